@@ -5,6 +5,7 @@
 //! median of many runs; that of the long read the fastest of a few, as nothing makes it faster than it can be.
 
 use std::collections::BTreeMap;
+use std::path::Path;
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
@@ -80,15 +81,20 @@ fn race(racers: &mut [Racer], runs: usize) -> Result<(), String> {
 }
 
 /// Measures the commands on a cluster; a column for each program that there is.
-pub async fn measure(running: &Running, client: &Client, options: &Options) -> Result<Table, String> {
-    let System::Kr { program, .. } = running.system() else { return Ok(Table::default()) };
+pub async fn measure(
+    running: &Running,
+    client: &Client,
+    options: &Options,
+    table: &mut Table,
+) -> Result<(), String> {
+    let System::Kr { name, program, .. } = running.system() else { return Ok(()) };
     let bench = Bench {
+        name,
         kr: program.display().to_string(),
         kcat: options.kcat.clone(),
         topics: options.kafka_topics.clone(),
         servers: &running.bootstrap,
     };
-    let mut table = Table::default();
     let mut note = |name: &str, figure: Figure| {
         eprintln!("{name:>12}: {figure}");
         table.add(name, figure);
@@ -101,10 +107,12 @@ pub async fn measure(running: &Running, client: &Client, options: &Options) -> R
     let count = options.scaled(10_000_000, 1_000_000);
     write_records(client, count).await?;
     bench.read(count, &mut note)?;
-    Ok(table)
+    bench.write(count / 5, &options.dir, &mut note)
 }
 
 struct Bench<'a> {
+    /// Heading of the column of `kr`.
+    name: &'static str,
     kr: String,
     kcat: Option<String>,
     topics: Option<String>,
@@ -114,7 +122,7 @@ struct Bench<'a> {
 impl Bench<'_> {
     fn racers(&self, kr: &str, kcat: Option<&str>, topics: Option<&str>) -> Vec<Racer> {
         let servers = self.servers;
-        let mut racers = vec![Racer::new("kr", &self.kr, &kr.replace("{servers}", servers))];
+        let mut racers = vec![Racer::new(self.name, &self.kr, &kr.replace("{servers}", servers))];
         if let (Some(program), Some(args)) = (&self.kcat, kcat) {
             racers.push(Racer::new("kcat", program, &args.replace("{servers}", servers)));
         }
@@ -147,7 +155,7 @@ impl Bench<'_> {
             note(racer.name, Figure::millis(format!("list {MANY} topics"), racer.median()));
         }
         let memory = peak(&mut racers[0].command())?;
-        note("kr", Figure::megabytes("memory for it", memory).at_most(MEMORY));
+        note(self.name, Figure::megabytes("memory for it", memory).at_most(MEMORY));
         Ok(())
     }
 
@@ -155,11 +163,11 @@ impl Bench<'_> {
         let mut racers = self.racers("group lag -b {servers}", None, None);
         race(&mut racers, SHORT_RUNS)?;
         let name = format!("lag of {MANY} groups in {PARTITIONS} partitions each");
-        note("kr", Figure::millis(name, racers[0].median()));
+        note(self.name, Figure::millis(name, racers[0].median()));
         let questions = most_questions(racers[0].command())?;
-        note("kr", Figure::count("questions to one broker for it", questions).at_most(2.0));
+        note(self.name, Figure::count("questions to one broker for it", questions).at_most(2.0));
         let memory = peak(&mut racers[0].command())?;
-        note("kr", Figure::megabytes("memory for that", memory).at_most(MEMORY));
+        note(self.name, Figure::megabytes("memory for that", memory).at_most(MEMORY));
         Ok(())
     }
 
@@ -178,6 +186,21 @@ impl Bench<'_> {
         for racer in &racers {
             let memory = peak(&mut racer.command())?;
             note(racer.name, Figure::megabytes("memory to read them", memory).at_most(MEMORY));
+        }
+        Ok(())
+    }
+
+    fn write(&self, count: u64, dir: &Path, note: &mut impl FnMut(&str, Figure)) -> Result<(), String> {
+        let file = tempfile::NamedTempFile::new_in(dir).map_err(|error| error.to_string())?;
+        let lines = format!("{:0VALUE_BYTES$}\n", 0).repeat(count as usize);
+        std::fs::write(&file, lines).map_err(|error| error.to_string())?;
+        let kcat = "-P -X enable.idempotence=true -t records -b {servers} -l";
+        let mut racers = self.racers("produce records -b {servers}", Some(kcat), None);
+        racers.iter_mut().for_each(|racer| racer.line.push(file.path().display().to_string()));
+        race(&mut racers, LONG_RUNS)?;
+        let name = format!("write {count} records of {VALUE_BYTES} bytes");
+        for racer in &racers {
+            note(racer.name, Figure::millis(&name, racer.fastest()));
         }
         Ok(())
     }

@@ -1,13 +1,14 @@
-//! `kr-bench`: measures a `kr dev` cluster of three nodes and, on request, Apache Kafka in the same run.
+//! `kr-bench`: measures a `kr dev` cluster of three nodes and, on request, Apache Kafka or another build of `kr` in the same run.
 //!
 //! ```text
 //! cargo build --release -p kr -p kr-tests --features kr-tests/bench
 //! target/release/kr-bench [--only start,latency] [--quick] [--gate] [--apache SCRIPT --apache-version 4.4.0]
 //! target/release/kr-bench --only commands [--kafka-topics "SCRIPT tool 4.4.0 kafka-topics"]
+//! target/release/kr-bench --baseline OLDER_KR --runs 5
 //! ```
-//! Both clusters get the same load from the same client (`kr-client`), one after the other, on the same disk. `SCRIPT`
+//! All clusters get the same load from the same client (`kr-client`), one after the other, on the same disk. `SCRIPT`
 //! controls Apache Kafka with the commands up, env, status, kill, start, pause, resume and down. With `--gate`, the exit
-//! code is 1 if a figure exceeds its limit or is worse than that of Apache Kafka. The part `commands` compares the command
+//! code is 1 if a figure exceeds its limit or is worse than in the second column. The part `commands` compares the command
 //! line with kcat and `kafka-topics` in a separate table.
 #![expect(clippy::print_stdout, clippy::print_stderr, reason = "a command line program prints its results")]
 
@@ -48,7 +49,8 @@ async fn main() -> ExitCode {
         }
     };
     let (mut table, mut commands) = (Table::default(), Table::default());
-    for system in &options.systems {
+    // The systems take turns, so that other load on the machine affects all of them alike.
+    for system in (0..options.runs.get()).flat_map(|_| &options.systems) {
         if let Err(what) = measure(system, &options, &mut table, &mut commands).await {
             println!("{table}{commands}");
             eprintln!("error: {}: {what}", system.name());
@@ -97,7 +99,7 @@ async fn measure_running(
     }
     let client = connect(&running.bootstrap, Duration::from_secs(10)).await?;
     if options.wants(Part::Commands) && matches!(running.system(), System::Kr { .. }) {
-        *commands = commands::measure(running, &client, options).await?;
+        commands::measure(running, &client, options, commands).await?;
     }
     if options.wants(Part::Latency) {
         note(latency::measure(&client, options).await?);

@@ -1,11 +1,13 @@
 //! What is typed after `kr-bench`. Parses and checks; measures nothing.
 
+use std::num::NonZeroUsize;
 use std::path::PathBuf;
 
 /// Shown when a command line cannot be read.
 pub const USAGE: &str = "\
 usage: kr-bench [--only PART,...] [--quick] [--gate] [--rounds N] [--profile fast|real] [--kr PATH] [--dir DIR]
                 [--no-kr] [--apache SCRIPT --apache-version VERSION] [--kcat PATH] [--kafka-topics COMMAND]
+                [--baseline PATH] [--runs N]
 parts: start, memory, latency, throughput, silence, rebalance, partitions; and compaction and commands, which only run
 when they are named";
 
@@ -52,6 +54,8 @@ impl Part {
 pub enum System {
     /// `kr dev up`.
     Kr {
+        /// Heading of its column.
+        name: &'static str,
         /// The program.
         program: PathBuf,
         /// `--profile`
@@ -70,7 +74,7 @@ impl System {
     /// The head of its column.
     pub fn name(&self) -> &'static str {
         match self {
-            Self::Kr { .. } => "kr",
+            Self::Kr { name, .. } => name,
             Self::Apache { .. } => "Apache Kafka",
         }
     }
@@ -89,6 +93,8 @@ pub struct Options {
     pub gate: bool,
     /// Cold starts of kr.
     pub rounds: usize,
+    /// Number of times that each system is measured. The table shows the medians.
+    pub runs: NonZeroUsize,
     /// The program `kcat`, to compare commands with; none when it is not there.
     pub kcat: Option<String>,
     /// Command that starts Apache Kafka's `kafka-topics`, words separated by blanks.
@@ -105,6 +111,7 @@ impl Options {
             quick: false,
             gate: false,
             rounds: 5,
+            runs: NonZeroUsize::MIN,
             kcat: is_there("kcat").then(|| "kcat".to_owned()),
             kafka_topics: None,
             only: Part::ALL
@@ -114,7 +121,7 @@ impl Options {
                 .collect(),
         };
         let (mut kr, mut profile, mut without_kr) = (beside_this("kr"), "fast".to_owned(), false);
-        let (mut script, mut version) = (None, None);
+        let (mut baseline, mut script, mut version) = (None, None, None);
         while let Some(word) = words.next() {
             let mut value = || words.next().ok_or(format!("{word} needs a value"));
             match word.as_str() {
@@ -125,6 +132,8 @@ impl Options {
                 "--rounds" => {
                     options.rounds = value()?.parse().map_err(|_| "--rounds needs a number".to_owned())?
                 }
+                "--runs" => options.runs = value()?.parse().map_err(|_| "--runs needs a number above 0")?,
+                "--baseline" => baseline = Some(PathBuf::from(value()?)),
                 "--profile" => profile = value()?,
                 "--kr" => kr = value()?.into(),
                 "--dir" => options.dir = value()?.into(),
@@ -136,8 +145,9 @@ impl Options {
             }
         }
         if !without_kr {
-            options.systems.push(System::Kr { program: kr, profile });
+            options.systems.push(System::Kr { name: "kr", program: kr, profile: profile.clone() });
         }
+        options.systems.extend(baseline.map(|program| System::Kr { name: "baseline", program, profile }));
         match (script, version) {
             (Some(script), Some(version)) => options.systems.push(System::Apache { script, version }),
             (None, None) => {}

@@ -45,7 +45,7 @@ impl Running {
         let home = TempDir::with_prefix_in("kr-bench-", dir).map_err(|error| error.to_string())?;
         let port = free_ports()?;
         let mut command = match system {
-            System::Kr { program, profile } => {
+            System::Kr { program, profile, .. } => {
                 let mut command = Command::new(program);
                 let port = port.to_string();
                 command.args(["dev", "up", "--name", NAME, "--port", &port, "--profile", profile]);

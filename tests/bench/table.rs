@@ -72,8 +72,10 @@ impl Figure {
             0
         } else if self.value >= 10.0 {
             1
-        } else {
+        } else if self.value >= 1.0 {
             2
+        } else {
+            3
         };
         let unit = match self.unit {
             Unit::Millis => " ms",
@@ -108,15 +110,14 @@ impl Table {
 
     /// Describes figures in the first column that exceed their limit or are worse than the second column.
     pub fn misses(&self) -> Vec<String> {
-        let Some((_, figures)) = self.columns.first() else { return Vec::new() };
         let mut misses = Vec::new();
-        for figure in figures {
+        for name in self.names() {
+            let row = self.row(name);
+            let Some(Some(figure)) = row.first() else { continue };
             if let Some(limit) = figure.limit.filter(|limit| figure.value > *limit) {
-                misses.push(format!("{figure}, at most {limit} is wanted"));
+                misses.push(format!("{figure}, the limit is {limit}"));
             }
-            let Some(other) = self.columns.get(1).and_then(|(_, others)| named(others, &figure.name)) else {
-                continue;
-            };
+            let Some(Some(other)) = row.get(1) else { continue };
             let is_behind = match figure.better {
                 Better::Lower => figure.value > other.value,
                 Better::Higher => figure.value < other.value,
@@ -129,18 +130,28 @@ impl Table {
         misses
     }
 
+    /// Returns the names of all figures, in the order in which they were first measured.
+    fn names(&self) -> Vec<&str> {
+        let mut names = Vec::new();
+        for figure in self.columns.iter().flat_map(|(_, figures)| figures) {
+            if !names.contains(&figure.name.as_str()) {
+                names.push(figure.name.as_str());
+            }
+        }
+        names
+    }
+
+    /// Returns a figure for each column.
+    fn row(&self, name: &str) -> Vec<Option<&Figure>> {
+        self.columns.iter().map(|(_, figures)| summary(figures, name)).collect()
+    }
+
     fn rows(&self) -> Vec<Vec<String>> {
         let mut head = vec!["figure".to_owned()];
         head.extend(self.columns.iter().map(|(name, _)| name.clone()));
         head.extend(["ratio".to_owned(), "limit".to_owned()]);
-        let mut names: Vec<&str> = Vec::new();
-        for figure in self.columns.iter().flat_map(|(_, figures)| figures) {
-            if !names.contains(&figure.name.as_str()) {
-                names.push(&figure.name);
-            }
-        }
         let row = |name: &&str| {
-            let found: Vec<_> = self.columns.iter().map(|(_, figures)| named(figures, name)).collect();
+            let found = self.row(name);
             let mut row = vec![(*name).to_owned()];
             row.extend(found.iter().map(|figure| figure.map_or("-".to_owned(), Figure::shown)));
             row.push(ratio(&found));
@@ -148,23 +159,27 @@ impl Table {
             row.push(limit.map_or("-".to_owned(), |limit| format!("{limit}")));
             row
         };
-        std::iter::once(head).chain(names.iter().map(row)).collect()
+        std::iter::once(head).chain(self.names().iter().map(row)).collect()
     }
 }
 
-fn named<'a>(figures: &'a [Figure], name: &str) -> Option<&'a Figure> {
-    figures.iter().find(|figure| figure.name == name)
+/// Returns the median of all runs. For a count with a limit, such as lost records, returns the worst run.
+fn summary<'a>(figures: &'a [Figure], name: &str) -> Option<&'a Figure> {
+    let mut runs: Vec<&Figure> = figures.iter().filter(|figure| figure.name == name).collect();
+    runs.sort_by(|a, b| a.value.total_cmp(&b.value));
+    let largest = *runs.last()?;
+    Some(if largest.unit == Unit::Count && largest.limit.is_some() { largest } else { runs[runs.len() / 2] })
 }
 
 /// Factor by which the first column is better than the second.
 fn ratio(found: &[Option<&Figure>]) -> String {
-    let [Some(ours), Some(theirs)] = found else { return "-".to_owned() };
+    let [Some(ours), Some(theirs), ..] = found else { return "-".to_owned() };
     let times = match ours.better {
         Better::Lower => theirs.value / ours.value,
         Better::Higher => ours.value / theirs.value,
         Better::Neither => return "-".to_owned(),
     };
-    if times.is_finite() { format!("{times:.1}x") } else { "-".to_owned() }
+    if times.is_finite() { format!("{times:.2}x") } else { "-".to_owned() }
 }
 
 impl fmt::Display for Table {
@@ -208,16 +223,26 @@ mod tests {
     fn misses_are_of_kr_and_name_the_limit_or_the_other() {
         assert_eq!(
             table().misses(),
-            ["ready: 310.0 ms, at most 300 is wanted", "produce: 100.0 MB/s, behind 125.0 MB/s"]
+            ["ready: 310.0 ms, the limit is 300", "produce: 100.0 MB/s, behind 125.0 MB/s"]
         );
+    }
+
+    #[test]
+    fn several_runs_show_the_median_but_hide_no_lost_record() {
+        let mut table = Table::default();
+        for (millis, lost) in [(900, 0), (400, 0), (100, 2)] {
+            table.add("kr", Figure::millis("ready", Duration::from_millis(millis)).at_most(300.0));
+            table.add("kr", Figure::wrongs("lost", lost));
+        }
+        assert_eq!(table.misses(), ["ready: 400.0 ms, the limit is 300", "lost: 2, the limit is 0"]);
     }
 
     #[test]
     fn ratio_says_how_many_times_better_kr_is() {
         let shown = table().to_string();
         let cells: Vec<Vec<&str>> = shown.lines().map(|line| line.split_whitespace().collect()).collect();
-        assert_eq!(cells[1], ["ready", "310.0", "ms", "3100", "ms", "10.0x", "300"]);
-        assert_eq!(cells[2], ["produce", "100.0", "MB/s", "125.0", "MB/s", "0.8x", "-"]);
+        assert_eq!(cells[1], ["ready", "310.0", "ms", "3100", "ms", "10.00x", "300"]);
+        assert_eq!(cells[2], ["produce", "100.0", "MB/s", "125.0", "MB/s", "0.80x", "-"]);
         assert_eq!(cells[3], ["lost", "0", "-", "-", "0"]);
     }
 }
