@@ -13,18 +13,18 @@ use kr_wire::time::{Mono, Now};
 use rand_chacha::ChaCha8Rng;
 use rand_chacha::rand_core::Rng;
 
+use crate::auto_create::AutoCreate;
 use crate::config::Settings;
 use crate::conns::{Origin, Pending};
 use crate::drive::coordinators::Coordinators;
 use crate::drive::group_metadata::GroupSetup;
+use crate::drive::share_group_offsets::ShareOffsetsWaits;
 use crate::drive::share_state_calls::ShareStateCalls;
 use crate::drive::share_state_queries::ShareStateQueries;
 use crate::drive::txn_markers::MarkerCalls;
 use crate::drive::txn_writes::TxnWrites;
 use crate::event::{ConnId, Listener};
-use crate::handlers::auto_create::AutoCreate;
 use crate::handlers::group_responses::GroupWaits;
-use crate::handlers::share_group_offsets::ShareOffsetsWaits;
 use crate::handlers::share_state_parts::ShareStateWaits;
 use crate::handlers::txn_responses::TxnWaits;
 use crate::lifecycle::{self, Consequence, Identity, Lifecycle};
@@ -32,10 +32,8 @@ use crate::links::{Call, CallBody, CallFailure, CallReply, CallTag, Purpose};
 use crate::node::Node;
 use crate::output::Level;
 use crate::producer_ids::ProducerIds;
-use crate::replica::delete_waits::DeleteRecordsWaits;
 use crate::replica::preload::Joining;
 use crate::replica::sessions::FetchSessions;
-use crate::replica::waits::MarkerWaits;
 use crate::replica::{Found, Replicas};
 use crate::request::Context;
 use crate::share::Shares;
@@ -52,13 +50,11 @@ pub(crate) struct Broker {
     pub(crate) txn_waits: TxnWaits,
     pub(crate) txn_writes: TxnWrites,
     pub(crate) marker_calls: MarkerCalls,
-    pub(crate) marker_waits: MarkerWaits,
     pub(crate) share_states: Coordinators<ShareStateShard>,
     pub(crate) share_state_waits: ShareStateWaits,
     pub(crate) share_state_calls: ShareStateCalls,
     pub(crate) fetch_sessions: FetchSessions,
     pub(crate) shares: Shares,
-    pub(crate) delete_records: DeleteRecordsWaits,
     pub(crate) producer_ids: ProducerIds,
     pub(crate) auto_create: AutoCreate,
     /// True if the applied metadata contains this run's registration. Before that, the metadata may still name this
@@ -93,13 +89,11 @@ impl Broker {
             txn_waits: TxnWaits::new(),
             txn_writes: TxnWrites::default(),
             marker_calls: MarkerCalls::default(),
-            marker_waits: MarkerWaits::new(),
             share_states: Coordinators::new(settings.share_states.clone()),
             share_state_waits: ShareStateWaits::new(),
             share_state_calls: ShareStateCalls::default(),
             fetch_sessions: FetchSessions::new(settings.fetch_sessions, rng.next_u64()),
             shares: Shares::default(),
-            delete_records: DeleteRecordsWaits::default(),
             producer_ids: ProducerIds::default(),
             auto_create: AutoCreate::default(),
             takes_part: false,
@@ -128,7 +122,6 @@ impl Broker {
             self.share_states.next_deadline(),
             self.share_state_calls.next_deadline(),
             self.shares.next_deadline(),
-            self.delete_records.next_deadline(),
             self.producer_ids.next_deadline(),
             self.auto_create.next_deadline(),
         ]

@@ -12,14 +12,15 @@ use kr_wire::message::{self, RequestKind, ResponseKind};
 use kr_wire::messages::ApiKey;
 use kr_wire::primitives::DecodeError;
 
+use crate::action::Action;
 use crate::conns::{Origin, Pending, Token};
 use crate::event::{ConnId, Listener};
-use crate::handlers;
 use crate::handlers::refusals::refuse;
 use crate::handlers::unserved::{self, Unserved};
 use crate::node::Node;
 use crate::output::{Level, Output};
 use crate::request::{Answer, Context};
+use crate::{apis, handlers};
 
 impl Node {
     /// Handles a complete frame of an inbound connection.
@@ -42,7 +43,7 @@ impl Node {
         let Some(row) = served(api_key, listener) else {
             return self.refuse_unserved(conn, listener, &header, frame.slice(length..));
         };
-        let (min, max) = handlers::versions(row);
+        let (min, max) = apis::versions(row);
         let is_served = (min..=max).contains(&version);
         // A client that sent an unknown version of ApiVersions can only read a response in version 0 (KIP-511).
         let answered_in = if is_served { version } else { 0 };
@@ -81,7 +82,7 @@ impl Node {
             };
         }
         match handlers::hot(self, ctx, &body) {
-            Some(answer) => answer,
+            Some(action) => self.perform_action(ctx, action),
             None => match message::decode_request(ctx.api_key, ctx.version, body) {
                 Ok(request) => self.dispatch(ctx, request),
                 Err(error) => Answer::HangUp(format!("unreadable {} from {}: {error}", row.name, ctx.client)),
@@ -94,13 +95,51 @@ impl Node {
         if let Some(answer) = handlers::constant(&request) {
             return answer;
         }
-        match ctx.listener {
+        let action = match ctx.listener {
             Listener::Broker => handlers::broker(self, ctx, request),
             Listener::Controller => handlers::controller(self, ctx, request),
-        }
+        };
+        self.perform_action(ctx, action)
     }
 
-    /// Performs the result of a handler.
+    /// Continues a request after its handler has run.
+    pub(crate) fn perform_action(&mut self, ctx: &Context, action: Action) -> Answer {
+        self.handle_storage_errors();
+        match action {
+            Action::Answer(answer) => return answer,
+            Action::InitIdempotentProducer => return self.producer_id(ctx.token),
+            Action::InitTransactionalProducer(request) => {
+                return self.transactional_producer_id(ctx, request);
+            }
+            Action::MoveLogs(moves, answer) => {
+                moves.into_iter().for_each(|(key, to)| self.move_log(key, &to));
+                return answer;
+            }
+            Action::AskGroups(api, requests) => self.ask_group_coordinators(ctx, api, requests),
+            Action::ListGroups(request) => self.list_groups(ctx, &request),
+            Action::AskTransactions(api, parts) => self.ask_transaction_coordinators(ctx, api, parts),
+            Action::ListTransactions(api, request) => self.list_transactions(ctx, api, &request),
+            Action::AskShareStates(requests) => {
+                for (place, request) in requests.into_iter().enumerate() {
+                    self.ask_share_state(request, (ctx.token, place));
+                }
+            }
+            Action::AskRaft(request) => {
+                let id = kr_raft::RequestId(ctx.token.0);
+                self.raft_event(kr_raft::Event::Request { id, request: *request });
+            }
+            Action::WriteInTransaction(write) => self.write_in_transaction(*write),
+            Action::Share(request) => self.begin_share_request(ctx.token, *request),
+            Action::Dispatch(inner) => {
+                let (ctx, request) = *inner;
+                let answer = self.dispatch(&ctx, request);
+                self.answer(ctx.token, answer);
+            }
+        }
+        Answer::Later
+    }
+
+    /// Sends an answer to the client of a request.
     pub(crate) fn answer(&mut self, token: Token, answer: Answer) {
         match answer {
             Answer::Now(response) => self.respond(token, *response),
@@ -224,7 +263,7 @@ impl Node {
     fn refuse_version(&mut self, conn: ConnId, header: &RequestHeader, row: &ApiRow) {
         let client = self.conns.client(conn, header.client_id.as_deref().unwrap_or_default());
         let (name, version) = (row.name, header.api_version);
-        let (min, max) = handlers::versions(row);
+        let (min, max) = apis::versions(row);
         let what = format!("{name} requests of version {version}; versions {min} to {max} are served");
         self.close_refused(conn, &client, &what);
     }
@@ -248,5 +287,5 @@ fn decoded(pending: &Pending, frame: Frame<Piece>) -> Option<ResponseKind> {
 
 /// Returns the API's row if a listener supports it.
 pub(crate) fn served(api_key: i16, listener: Listener) -> Option<&'static ApiRow> {
-    api::row(api_key).filter(|_| handlers::serves(api_key, listener))
+    api::row(api_key).filter(|_| apis::serves(api_key, listener))
 }

@@ -1,17 +1,18 @@
 //! Drivers inside the node. Each one passes events to a state machine and performs its outputs.
 //!
-//! Here and in the modules `replica` and `producer_ids`, `X.rs` contains a state and its rules, which do not know the
+//! In this crate, `X.rs` contains a state and its rules, which do not know the
 //! node. If the methods of `Node` that use them would make the file long, they are in `X/run.rs`.
 
 pub(crate) mod controller;
 pub(crate) mod coordinators;
 mod group;
 pub(crate) mod group_metadata;
-pub(crate) mod own_log;
+mod group_requests;
 pub(crate) mod raft;
 pub(crate) mod raft_fetch;
 pub(crate) mod raft_messages;
 pub(crate) mod raft_store;
+pub(crate) mod share_group_offsets;
 mod share_state;
 pub(crate) mod share_state_calls;
 pub(crate) mod share_state_messages;
@@ -19,4 +20,5 @@ pub(crate) mod share_state_queries;
 pub(crate) mod snapshots;
 mod txn;
 pub(crate) mod txn_markers;
+mod txn_requests;
 pub(crate) mod txn_writes;

@@ -56,7 +56,7 @@ impl Forwards {
 impl Node {
     /// Forwards a client's request to the active controller.
     pub(crate) fn forward(&mut self, ctx: &Context, mut request: RequestKind, whole: Bytes) -> Answer {
-        let refused = alter_configs::take_refused(&self.config_scope(), &mut request);
+        let refused = alter_configs::take_refused(&self.view().configs(), &mut request);
         if refused.is_empty() {
             return self.forward_whole(ctx, request, whole);
         }

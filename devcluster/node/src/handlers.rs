@@ -1,21 +1,24 @@
-//! API handlers, one file per API, and the tables of supported APIs.
+//! API handlers, one file per API. This file passes each handler the parts of the node that it uses.
 //!
-//! Handlers check requests and convert them. The rules for records, replicas, groups and metadata are in other modules.
+//! Handlers check requests and convert them. They return an [`Answer`], or an [`Action`] if another part of the node has
+//! to continue. The rules for records, replicas, groups and metadata are in other modules.
 //! The header of each file lists the versions, behaviour and KIPs, and what is missing.
 
 use bytes::Bytes;
-use kr_wire::api::{ApiKey, ApiRow};
+use kr_wire::api::ApiKey;
 use kr_wire::message::RequestKind;
 
-use crate::event::Listener;
+use crate::action::Action;
+use crate::broker::Broker;
+use crate::event::{ConnId, Listener};
 use crate::node::Node;
 use crate::request::{Answer, Context};
+use crate::view::ClusterView;
 
 pub(crate) mod advertised;
 pub(crate) mod alter_configs;
 pub(crate) mod alter_replica_log_dirs;
 pub(crate) mod api_versions;
-pub(crate) mod auto_create;
 pub(crate) mod delegation_tokens;
 pub(crate) mod delete_records;
 pub(crate) mod describe_acls;
@@ -33,7 +36,6 @@ pub(crate) mod find_coordinator;
 pub(crate) mod group_responses;
 pub(crate) mod groups;
 pub(crate) mod init_producer_id;
-pub(crate) mod led;
 pub(crate) mod list_config_resources;
 pub(crate) mod list_offsets;
 pub(crate) mod metadata;
@@ -46,7 +48,6 @@ pub(crate) mod refusals;
 pub(crate) mod sasl;
 pub(crate) mod share_acknowledge;
 pub(crate) mod share_fetch;
-pub(crate) mod share_group_offsets;
 pub(crate) mod share_groups;
 pub(crate) mod share_state;
 pub(crate) mod share_state_parts;
@@ -57,113 +58,6 @@ pub(crate) mod txn_responses;
 pub(crate) mod unserved;
 pub(crate) mod write_txn_markers;
 
-/// APIs of the broker listener, in addition to forwarded ones.
-const BROKER: &[ApiKey] = &[
-    ApiKey::Produce,
-    ApiKey::Fetch,
-    ApiKey::ListOffsets,
-    ApiKey::Metadata,
-    ApiKey::OffsetCommit,
-    ApiKey::OffsetFetch,
-    ApiKey::FindCoordinator,
-    ApiKey::JoinGroup,
-    ApiKey::Heartbeat,
-    ApiKey::LeaveGroup,
-    ApiKey::SyncGroup,
-    ApiKey::DescribeGroups,
-    ApiKey::ListGroups,
-    ApiKey::ApiVersions,
-    ApiKey::DeleteRecords,
-    ApiKey::InitProducerId,
-    ApiKey::OffsetForLeaderEpoch,
-    ApiKey::DescribeConfigs,
-    ApiKey::DescribeLogDirs,
-    ApiKey::DeleteGroups,
-    ApiKey::OffsetDelete,
-    ApiKey::DescribeCluster,
-    ApiKey::DescribeTopicPartitions,
-    ApiKey::AlterReplicaLogDirs,
-    ApiKey::DescribeAcls,
-    ApiKey::DescribeClientQuotas,
-    ApiKey::DescribeUserScramCredentials,
-    ApiKey::DescribeProducers,
-    ApiKey::DescribeTransactions,
-    ApiKey::ListTransactions,
-    ApiKey::ListConfigResources,
-    ApiKey::AddPartitionsToTxn,
-    ApiKey::AddOffsetsToTxn,
-    ApiKey::EndTxn,
-    ApiKey::WriteTxnMarkers,
-    ApiKey::TxnOffsetCommit,
-    ApiKey::ConsumerGroupHeartbeat,
-    ApiKey::ConsumerGroupDescribe,
-    ApiKey::InitializeShareGroupState,
-    ApiKey::ReadShareGroupState,
-    ApiKey::WriteShareGroupState,
-    ApiKey::DeleteShareGroupState,
-    ApiKey::ReadShareGroupStateSummary,
-    ApiKey::ShareFetch,
-    ApiKey::ShareAcknowledge,
-    ApiKey::ShareGroupHeartbeat,
-    ApiKey::ShareGroupDescribe,
-    ApiKey::DescribeShareGroupOffsets,
-    ApiKey::AlterShareGroupOffsets,
-    ApiKey::DeleteShareGroupOffsets,
-    ApiKey::StreamsGroupHeartbeat,
-    ApiKey::StreamsGroupDescribe,
-];
-
-/// APIs of the controller listener, in addition to forwarded ones, which both listeners support.
-const CONTROLLER: &[ApiKey] = &[
-    ApiKey::Fetch,
-    ApiKey::ApiVersions,
-    ApiKey::DescribeConfigs,
-    ApiKey::Vote,
-    ApiKey::BeginQuorumEpoch,
-    ApiKey::EndQuorumEpoch,
-    ApiKey::AlterPartition,
-    ApiKey::Envelope,
-    ApiKey::FetchSnapshot,
-    ApiKey::DescribeCluster,
-    ApiKey::BrokerRegistration,
-    ApiKey::BrokerHeartbeat,
-    ApiKey::AllocateProducerIds,
-    ApiKey::ControllerRegistration,
-    ApiKey::AssignReplicasToDirs,
-];
-
-/// APIs that clients send to brokers but only the active controller answers (KIP-590).
-const FORWARDED: &[ApiKey] = &[
-    ApiKey::CreateTopics,
-    ApiKey::DeleteTopics,
-    ApiKey::CreatePartitions,
-    ApiKey::AlterConfigs,
-    ApiKey::IncrementalAlterConfigs,
-    ApiKey::ElectLeaders,
-    ApiKey::AlterPartitionReassignments,
-    ApiKey::ListPartitionReassignments,
-    ApiKey::DescribeQuorum,
-    ApiKey::UpdateFeatures,
-    ApiKey::UnregisterBroker,
-    ApiKey::UnregisterController,
-    ApiKey::AlterClientQuotas,
-    ApiKey::AlterUserScramCredentials,
-    ApiKey::CreateAcls,
-    ApiKey::DeleteAcls,
-];
-
-/// APIs whose response never changes. Every node answers them on both listeners.
-const CONSTANT: &[ApiKey] = &[
-    ApiKey::SaslHandshake,
-    ApiKey::SaslAuthenticate,
-    ApiKey::CreateDelegationToken,
-    ApiKey::RenewDelegationToken,
-    ApiKey::ExpireDelegationToken,
-    ApiKey::DescribeDelegationToken,
-    ApiKey::AddRaftVoter,
-    ApiKey::RemoveRaftVoter,
-];
-
 /// Returns the response to a request if it does not depend on the state of the cluster.
 pub(crate) fn constant(request: &RequestKind) -> Option<Answer> {
     let response = sasl::answer(request)
@@ -172,84 +66,89 @@ pub(crate) fn constant(request: &RequestKind) -> Option<Answer> {
     response.map(Answer::now)
 }
 
-/// Returns true if a listener supports an API.
-pub(crate) fn serves(api_key: i16, listener: Listener) -> bool {
-    let own = match listener {
-        Listener::Broker => BROKER,
-        Listener::Controller => CONTROLLER,
-    };
-    own.iter().chain(FORWARDED).chain(CONSTANT).any(|key| *key as i16 == api_key)
-}
-
-/// Returns the lowest and highest supported version of an API.
-pub fn versions(row: &ApiRow) -> (i16, i16) {
-    const BROKER_HEARTBEAT: i16 = ApiKey::BrokerHeartbeat as i16;
-    match row.key {
-        // Version 2 contains cordoned log directories (KIP-1066), which the metadata does not support.
-        BROKER_HEARTBEAT => (row.min, 1),
-        _ => (row.min, row.max),
-    }
-}
-
-/// Returns the keys of all APIs that a listener supports, in ascending order. Used for the protocol documentation.
-pub fn served(listener: Listener) -> Vec<i16> {
-    kr_wire::api::rows().iter().map(|row| row.key).filter(|key| serves(*key, listener)).collect()
-}
-
 /// Handles Produce and Fetch, whose frames are not decoded as messages. Returns `None` for other APIs.
-pub(crate) fn hot(node: &mut Node, ctx: &Context, body: &Bytes) -> Option<Answer> {
+pub(crate) fn hot(node: &mut Node, ctx: &Context, body: &Bytes) -> Option<Action> {
     const PRODUCE: i16 = ApiKey::Produce as i16;
     const FETCH: i16 = ApiKey::Fetch as i16;
-    match (ctx.api_key, ctx.listener) {
-        (PRODUCE, Listener::Broker) => Some(produce::handle(node, ctx, body)),
-        (FETCH, Listener::Broker) => Some(fetch::handle(node, ctx, body)),
-        (FETCH, Listener::Controller) => Some(metadata_log::handle(node, ctx, body)),
+    match (ctx.api_key, ctx.listener, node.broker_parts()) {
+        (PRODUCE, Listener::Broker, Some((view, broker))) => {
+            Some(produce::handle(&view, &mut broker.replicas, ctx, body))
+        }
+        (FETCH, Listener::Broker, Some((view, broker))) => {
+            Some(fetch::handle(&view, &mut broker.replicas, &mut broker.fetch_sessions, ctx, body).into())
+        }
+        (FETCH, Listener::Controller, _) => Some(metadata_log::handle(ctx, body)),
         _ => None,
     }
 }
 
 /// Handles the APIs of the broker listener.
-pub(crate) fn broker(node: &mut Node, ctx: &Context, request: RequestKind) -> Answer {
+pub(crate) fn broker(node: &mut Node, ctx: &Context, request: RequestKind) -> Action {
+    let Node { config, quorum, conns, log_dirs, disk, broker, .. } = node;
+    match (request, broker) {
+        (RequestKind::ApiVersions(r), _) => api_versions::handle(config, quorum, conns, ctx, &r).into(),
+        (RequestKind::DescribeLogDirs(r), Some(broker)) => {
+            describe_log_dirs::handle(log_dirs, &broker.replicas, &**disk, ctx, &r).into()
+        }
+        (RequestKind::AlterReplicaLogDirs(r), Some(broker)) => {
+            alter_replica_log_dirs::handle(quorum.image(), &broker.replicas, log_dirs, &r)
+        }
+        (request, _) => match (conns.conn_of(ctx.token), node.broker_parts()) {
+            (conn, Some((view, broker))) => with_broker_parts(&view, broker, conn, ctx, request),
+            (_, None) => Answer::HangUp("not a broker".to_owned()).into(),
+        },
+    }
+}
+
+/// Handles the APIs that need only the view of the cluster and parts of the broker.
+fn with_broker_parts(
+    view: &ClusterView<'_>,
+    broker: &mut Broker,
+    conn: Option<ConnId>,
+    ctx: &Context,
+    request: RequestKind,
+) -> Action {
+    let Broker { replicas, auto_create, groups, shares, share_state_waits, .. } = broker;
+    let image = view.image;
     match request {
-        RequestKind::ApiVersions(r) => api_versions::handle(node, ctx, &r),
-        RequestKind::Metadata(r) => metadata::handle(node, ctx, &r),
-        RequestKind::Produce(r) => produce::handle_own(node, ctx, r),
-        RequestKind::ListOffsets(r) => list_offsets::handle(node, ctx, &r),
-        RequestKind::OffsetForLeaderEpoch(r) => offset_for_leader_epoch::handle(node, ctx, &r),
-        RequestKind::DeleteRecords(r) => delete_records::handle(node, ctx, &r),
-        RequestKind::InitProducerId(r) => init_producer_id::handle(node, ctx, &r),
-        RequestKind::FindCoordinator(r) => find_coordinator::handle(node, ctx, &r),
-        RequestKind::DescribeConfigs(r) => describe_configs::handle(node, ctx, &r),
-        RequestKind::DescribeLogDirs(r) => describe_log_dirs::handle(node, ctx, &r),
-        RequestKind::DescribeCluster(r) => describe_cluster::handle(node, ctx, &r),
-        RequestKind::DescribeTopicPartitions(r) => describe_topic_partitions::handle(node, ctx, &r),
-        RequestKind::AlterReplicaLogDirs(r) => alter_replica_log_dirs::handle(node, &r),
-        RequestKind::DescribeAcls(r) => describe_acls::handle(node, &r),
-        RequestKind::DescribeClientQuotas(r) => describe_client_quotas::handle(node, &r),
-        RequestKind::DescribeUserScramCredentials(r) => describe_user_scram_credentials::handle(node, &r),
-        RequestKind::DescribeProducers(r) => describe_producers::handle(node, &r),
-        RequestKind::ShareFetch(r) => share_fetch::handle(node, ctx, &r),
-        RequestKind::ShareAcknowledge(r) => share_acknowledge::handle(node, ctx, &r),
-        RequestKind::ListConfigResources(r) => list_config_resources::handle(node, ctx, &r),
-        RequestKind::WriteTxnMarkers(r) => write_txn_markers::handle(node, ctx, &r),
-        RequestKind::TxnOffsetCommit(r) => txn_offset_commit::handle(node, ctx, r),
+        RequestKind::Metadata(r) => metadata::handle(view, auto_create, ctx, &r).into(),
+        RequestKind::Produce(r) => produce::handle_own(view, replicas, ctx, r).into(),
+        RequestKind::ListOffsets(r) => list_offsets::handle(image, replicas, ctx, &r).into(),
+        RequestKind::OffsetForLeaderEpoch(r) => offset_for_leader_epoch::handle(image, replicas, &r).into(),
+        RequestKind::DeleteRecords(r) => delete_records::handle(view, replicas, ctx, &r).into(),
+        RequestKind::InitProducerId(r) => init_producer_id::handle(&r),
+        RequestKind::FindCoordinator(r) => find_coordinator::handle(view, auto_create, ctx, &r).into(),
+        RequestKind::DescribeConfigs(r) => describe_configs::handle(view, ctx, &r).into(),
+        RequestKind::DescribeCluster(r) => describe_cluster::handle(view, ctx, &r).into(),
+        RequestKind::DescribeTopicPartitions(r) => describe_topic_partitions::handle(view, &r).into(),
+        RequestKind::DescribeAcls(r) => describe_acls::handle(image, &r).into(),
+        RequestKind::DescribeClientQuotas(r) => describe_client_quotas::handle(image, &r).into(),
+        RequestKind::DescribeUserScramCredentials(r) => {
+            describe_user_scram_credentials::handle(image, &r).into()
+        }
+        RequestKind::DescribeProducers(r) => describe_producers::handle(image, replicas, &r).into(),
+        RequestKind::ShareFetch(r) => share_fetch::handle(view, &mut shares.sessions, conn, ctx, &r),
+        RequestKind::ShareAcknowledge(r) => share_acknowledge::handle(view, &mut shares.sessions, ctx, &r),
+        RequestKind::ListConfigResources(r) => list_config_resources::handle(image, ctx, &r).into(),
+        RequestKind::WriteTxnMarkers(r) => write_txn_markers::handle(view, replicas, groups, ctx, &r).into(),
+        RequestKind::TxnOffsetCommit(r) => txn_offset_commit::handle(view, replicas, ctx, r),
         request @ (RequestKind::AddPartitionsToTxn(_)
         | RequestKind::AddOffsetsToTxn(_)
         | RequestKind::EndTxn(_)
         | RequestKind::DescribeTransactions(_)
-        | RequestKind::ListTransactions(_)) => transactions::handle(node, ctx, request),
+        | RequestKind::ListTransactions(_)) => transactions::handle(view, ctx, request),
         request @ (RequestKind::InitializeShareGroupState(_)
         | RequestKind::ReadShareGroupState(_)
         | RequestKind::WriteShareGroupState(_)
         | RequestKind::DeleteShareGroupState(_)
-        | RequestKind::ReadShareGroupStateSummary(_)) => share_state::handle(node, ctx, request),
+        | RequestKind::ReadShareGroupStateSummary(_)) => share_state::handle(share_state_waits, ctx, request),
         request @ (RequestKind::ShareGroupHeartbeat(_)
         | RequestKind::ShareGroupDescribe(_)
         | RequestKind::DescribeShareGroupOffsets(_)
         | RequestKind::AlterShareGroupOffsets(_)
-        | RequestKind::DeleteShareGroupOffsets(_)) => share_groups::handle(node, ctx, request),
+        | RequestKind::DeleteShareGroupOffsets(_)) => share_groups::handle(image, ctx, request),
         request @ (RequestKind::StreamsGroupHeartbeat(_) | RequestKind::StreamsGroupDescribe(_)) => {
-            streams_groups::handle(node, ctx, request)
+            streams_groups::handle(image, ctx, request)
         }
         request @ (RequestKind::OffsetCommit(_)
         | RequestKind::OffsetFetch(_)
@@ -262,54 +161,29 @@ pub(crate) fn broker(node: &mut Node, ctx: &Context, request: RequestKind) -> An
         | RequestKind::DeleteGroups(_)
         | RequestKind::ConsumerGroupHeartbeat(_)
         | RequestKind::ConsumerGroupDescribe(_)
-        | RequestKind::OffsetDelete(_)) => groups::handle(node, ctx, request),
-        _ => Answer::HangUp(format!("API key {} is not a broker's", ctx.api_key)),
+        | RequestKind::OffsetDelete(_)) => groups::handle(image, ctx, request),
+        _ => Answer::HangUp(format!("API key {} is not a broker's", ctx.api_key)).into(),
     }
 }
 
 /// Handles the APIs of the controller listener, and forwarded requests.
-pub(crate) fn controller(node: &mut Node, ctx: &Context, request: RequestKind) -> Answer {
+pub(crate) fn controller(node: &mut Node, ctx: &Context, request: RequestKind) -> Action {
     if let Some(answer) = node.raft_request(ctx, &request) {
-        return answer;
+        return answer.into();
     }
     match request {
-        RequestKind::ApiVersions(r) => api_versions::handle(node, ctx, &r),
-        RequestKind::Envelope(r) => envelope::handle(node, ctx, &r),
-        RequestKind::DescribeCluster(r) => describe_cluster::handle(node, ctx, &r),
-        RequestKind::DescribeQuorum(r) => describe_quorum::handle(node, ctx, &r),
-        RequestKind::DescribeConfigs(r) => describe_configs::handle(node, ctx, &r),
+        RequestKind::ApiVersions(r) => {
+            api_versions::handle(&node.config, &node.quorum, &mut node.conns, ctx, &r).into()
+        }
+        RequestKind::Envelope(r) => envelope::handle(node.is_active_controller(), &mut node.conns, ctx, &r),
+        RequestKind::DescribeCluster(r) => describe_cluster::handle(&node.view(), ctx, &r).into(),
+        RequestKind::DescribeQuorum(r) => describe_quorum::handle(&node.quorum.raft, ctx, &r).into(),
+        RequestKind::DescribeConfigs(r) => describe_configs::handle(&node.view(), ctx, &r).into(),
         request => {
             if let RequestKind::BrokerHeartbeat(heartbeat) = &request {
                 node.heard_of(ctx, heartbeat.broker_id.0.into());
             }
-            node.controller_request(ctx, request)
-        }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn every_served_api_has_a_row_that_allows_it() {
-        for (keys, listener) in [(BROKER, Listener::Broker), (CONTROLLER, Listener::Controller)] {
-            for key in keys {
-                let row = kr_wire::api::row(*key as i16).expect("served APIs are in the table");
-                let allowed = match listener {
-                    Listener::Broker => row.broker,
-                    Listener::Controller => row.controller,
-                };
-                assert!(allowed, "{} on {listener:?}", row.name);
-            }
-        }
-        for key in CONSTANT {
-            let row = kr_wire::api::row(*key as i16).expect("served APIs are in the table");
-            assert!(row.broker && row.controller, "{}", row.name);
-        }
-        for key in FORWARDED {
-            let row = kr_wire::api::row(*key as i16).expect("served APIs are in the table");
-            assert!(row.forwardable && row.broker && row.controller, "{}", row.name);
+            node.controller_request(ctx, request).into()
         }
     }
 }

@@ -5,6 +5,9 @@
 //! clock, sockets or threads. It accesses the disk synchronously through [`kr_log::Disk`], except for flushes, which
 //! are outputs.
 
+mod action;
+mod apis;
+mod auto_create;
 mod broker;
 mod config;
 mod conns;
@@ -30,12 +33,13 @@ mod seed;
 mod share;
 mod start;
 mod status;
+mod view;
 
 pub use kr_metadata::snapshot::SnapshotError;
 
+pub use apis::{served, versions};
 pub use config::{BadProperty, NodeConfig, Profile, Roles, Settings, Voter, check_property};
 pub use event::{CleaningToken, ConnId, Event, FlushToken, LinkDownReason, LinkId, Listener};
-pub use handlers::{served, versions};
 pub use inspect::{CoordinatorView, Inspection, ReplicaView};
 #[cfg(feature = "mutants")]
 pub use mutants::Mutants;

@@ -8,7 +8,6 @@ use std::fmt::Display;
 use std::sync::Arc;
 
 use kr_log::{Disk, DiskFile, FlushMark};
-use kr_metadata::configs::Scope;
 use kr_raft::FlushId;
 use kr_wire::ids::{NodeId, Uuid};
 use kr_wire::message::ResponseKind;
@@ -31,6 +30,7 @@ use crate::replica::log_dirs::LogDirs;
 use crate::replica::partition::PartitionKey;
 use crate::replica::preload::Joining;
 use crate::status::{BrokerStatus, NodeStatus, QuorumStatus};
+use crate::view::ClusterView;
 
 /// Purpose of a flush.
 #[derive(Debug)]
@@ -461,13 +461,25 @@ impl Node {
         self.conns.heard_of(ctx.token, broker);
     }
 
-    /// Returns the configs as seen by this node.
-    pub(crate) fn config_scope(&self) -> Scope<'_> {
-        Scope {
-            configs: self.quorum.image().configs(),
-            node: self.config.node_id,
-            static_config: &self.properties,
+    /// Returns the cluster as this node sees it.
+    pub(crate) fn view(&self) -> ClusterView<'_> {
+        let Self { quorum, config, settings, properties, now, .. } = self;
+        ClusterView {
+            image: quorum.image(),
+            controller: quorum.leader(),
+            config,
+            settings,
+            properties,
+            now: *now,
         }
+    }
+
+    /// Returns the view of the cluster together with the parts that handlers may change. Returns `None` if this node is
+    /// not a broker.
+    pub(crate) fn broker_parts(&mut self) -> Option<(ClusterView<'_>, &mut Broker)> {
+        let Self { quorum, config, settings, properties, now, broker, .. } = self;
+        let (image, controller) = (quorum.image(), quorum.leader());
+        Some((ClusterView { image, controller, config, settings, properties, now: *now }, broker.as_mut()?))
     }
 
     pub(crate) fn random_uuid(&mut self) -> Uuid {

@@ -12,6 +12,7 @@ use kr_log::{CleaningId, Disk, Log, LogError, TailCache, layout};
 use kr_wire::ids::Offset;
 use kr_wire::time::{Mono, Now};
 
+use self::delete_waits::DeleteRecordsWaits;
 use self::fetch_waits::FetchWaits;
 use self::fetcher::Fetchers;
 use self::index::PartitionIndex;
@@ -34,8 +35,10 @@ mod index;
 mod isr;
 pub(crate) mod log_config;
 pub(crate) mod log_dirs;
+pub(crate) mod lookup;
 mod moves;
-mod nearest;
+pub(crate) mod nearest;
+mod own_appends;
 pub(crate) mod partition;
 mod placements;
 pub(crate) mod preload;
@@ -64,6 +67,8 @@ pub(crate) struct Replicas {
     partitions: BTreeMap<PartitionKey, Box<Partition>>,
     pub(crate) appends: AppendWaits,
     pub(crate) produces: BTreeMap<crate::conns::Token, waits::ProduceWait>,
+    pub(crate) markers: waits::MarkerWaits,
+    pub(crate) deletions: DeleteRecordsWaits,
     pub(crate) fetches: FetchWaits,
     pub(crate) fetchers: Fetchers,
     pub(crate) isr: IsrSender,
@@ -73,6 +78,8 @@ pub(crate) struct Replicas {
     index: PartitionIndex,
     /// Partitions that changed in this turn.
     touched: BTreeSet<PartitionKey>,
+    /// Disk errors that the node has not handled yet, each with the operation that failed.
+    pub(crate) storage_errors: Vec<(LogError, String)>,
     found: Found,
     pub(crate) preload: Preload,
     tail: TailCache,
@@ -93,6 +100,8 @@ impl Replicas {
             partitions: BTreeMap::new(),
             appends: AppendWaits::default(),
             produces: BTreeMap::new(),
+            markers: BTreeMap::new(),
+            deletions: DeleteRecordsWaits::default(),
             fetches: FetchWaits::default(),
             fetchers: Fetchers::default(),
             isr: IsrSender::default(),
@@ -101,6 +110,7 @@ impl Replicas {
             placements: Placements::default(),
             index: PartitionIndex::default(),
             touched: BTreeSet::new(),
+            storage_errors: Vec::new(),
             found,
             preload: Preload::default(),
             tail: TailCache::new(TAIL_BYTES, TAIL_BYTES_PER_LOG),
@@ -167,6 +177,7 @@ impl Replicas {
         ];
         [
             self.appends.next_deadline(),
+            self.deletions.next_deadline(),
             self.fetches.next_deadline(),
             self.fetchers.next_deadline(),
             self.isr.next_deadline(),

@@ -234,7 +234,9 @@ impl Node {
         for (record_key, value) in records {
             batch.push(now.wall_ms, Some(record_key), value.as_deref(), &[]);
         }
-        let appended = self.append_own(key, epoch, &batch.build(), Origin::Coordinator);
+        let Some(broker) = &mut self.broker else { return };
+        let appended = broker.replicas.append_own(key, epoch, &batch.build(), Origin::Coordinator, now);
+        self.handle_storage_errors();
         let Some(broker) = &mut self.broker else { return };
         match appended {
             Ok(end) => {
@@ -246,7 +248,7 @@ impl Node {
                 if let (Some(producer), Some(partition)) = (transaction, broker.replicas.untouched(key)) {
                     partition.verified.transaction_began(producer.id);
                 }
-                self.advance(key);
+                self.advance_high_watermark(key);
             }
             Err(code) => {
                 if let Some(coordinator) = S::coordinators(broker).shards.get_mut(&key.partition) {

@@ -9,7 +9,7 @@ use kr_coordinator::{
 };
 use kr_metadata::{Delta, topic_name};
 use kr_wire::error_code::ErrorCode;
-use kr_wire::ids::{LeaderEpoch, Offset, PartitionId, ProducerId};
+use kr_wire::ids::{Offset, PartitionId, ProducerId};
 use kr_wire::primitives::DecodeError;
 use kr_wire::time::Now;
 
@@ -128,12 +128,6 @@ impl Node {
         if let Some(shard) = broker.groups.shard_of(key) {
             shard.replay_end_transaction(producer, committed);
         }
-    }
-
-    /// Returns true if this broker coordinates the groups of a partition in this leader epoch.
-    pub(crate) fn coordinates_groups(&self, key: PartitionKey, epoch: LeaderEpoch) -> bool {
-        let led = Leadership { key, epoch };
-        self.broker.as_ref().is_some_and(|broker| broker.groups.loaded().any(|(at, _)| at == led))
     }
 
     /// Updates the group coordinators for committed metadata. They move with the leaders of their partitions, and

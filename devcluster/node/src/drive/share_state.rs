@@ -16,6 +16,7 @@ use kr_wire::time::Now;
 use super::coordinators::{Coordinators, Leadership, Shard, call_own_methods};
 use crate::broker::Broker;
 use crate::conns::Token;
+use crate::handlers::share_state_parts::{ShareStateWait, join};
 use crate::node::Node;
 use crate::replica::partition::PartitionKey;
 use crate::replica::waits::CoordinatorKind;
@@ -68,6 +69,25 @@ impl Shard for ShareStateShard {
 }
 
 impl Node {
+    /// Handles the response of one share coordinator.
+    fn share_state_replied(
+        &mut self,
+        request: Token,
+        place: usize,
+        result: kr_coordinator::ShareStateResult,
+    ) {
+        let Some(broker) = &mut self.broker else { return };
+        let Some(wait) = broker.share_state_waits.get_mut(&request) else { return };
+        wait.parts[place].1 = Some(result);
+        if wait.parts.iter().any(|(_, result)| result.is_none()) {
+            return;
+        }
+        if let Some(ShareStateWait { api, parts }) = broker.share_state_waits.remove(&request) {
+            let parts = parts.into_iter().filter_map(|(key, result)| Some((key, result?))).collect();
+            self.respond(request, join(api, parts));
+        }
+    }
+
     /// Returns the partition of `__share_group_state` for a share partition. If the topic does not exist yet, uses the
     /// configured partition count.
     pub(crate) fn share_state_partition(&self, key: &SharePartitionKey) -> PartitionId {

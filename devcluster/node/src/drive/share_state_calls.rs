@@ -91,7 +91,9 @@ impl Node {
         let Some(request) = call.map(|call| call.request.clone()) else { return };
         let image = self.quorum.image();
         if image.topic_by_name(SHARE_GROUP_STATE).is_none() {
-            self.auto_create(SHARE_GROUP_STATE);
+            if let Some(broker) = &mut self.broker {
+                broker.auto_create.want(SHARE_GROUP_STATE, self.now.mono);
+            }
             return self.share_coordinator_answered(number, Err(ErrorCode::COORDINATOR_NOT_AVAILABLE));
         }
         let partition = self.share_state_partition(&request.key);

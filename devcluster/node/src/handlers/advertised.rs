@@ -12,8 +12,8 @@ use kr_wire::message::StrBytes;
 use kr_wire::topic_ref::TopicRef;
 
 use crate::event::{BROKER_LISTENER, EXTERNAL_LISTENER};
-use crate::node::Node;
 use crate::request::Context;
+use crate::view::ClusterView;
 
 /// All operations on a cluster, as bits of `AclOperation`. There is no authorizer, so all are allowed (KIP-430).
 pub(crate) const CLUSTER_OPERATIONS: i32 = 1 << 5 | 1 << 7 | 1 << 8 | 1 << 9 | 1 << 10 | 1 << 11 | 1 << 12;
@@ -70,38 +70,34 @@ pub(crate) fn alive_broker(image: &Image, id: NodeId, ctx: &Context) -> Option<A
     image.broker(id).filter(|b| !b.fenced).and_then(|b| broker(b, ctx.local.ip()))
 }
 
-impl Node {
-    /// Returns the leader of a partition and its address, as a hint for clients that sent a request to the wrong broker
-    /// (KIP-951).
-    pub(crate) fn leader_hint(
-        &self,
-        topic: &TopicRef,
-        partition: PartitionId,
-        local: IpAddr,
-    ) -> (CurrentLeader, Option<NodeEndpoint>) {
-        let image = self.quorum.image();
-        let known = match topic {
-            TopicRef::Id(id) => image.partition(*id, partition),
-            TopicRef::Name(name) => image.partition_by_name(name.as_str(), partition),
-        };
-        let Some(known) = known else { return (CurrentLeader::default(), None) };
-        let hint = CurrentLeader { leader: known.leader, epoch: Some(known.leader_epoch) };
-        let leader = known.leader.and_then(|id| broker(image.broker(id)?, local));
-        let endpoint =
-            leader.map(|Advertised { id, host, port, rack, .. }| NodeEndpoint { node: id, host, port, rack });
-        (hint, endpoint)
-    }
+/// Returns the leader of a partition and its address, as a hint for clients that sent a request to the wrong broker
+/// (KIP-951).
+pub(crate) fn leader_hint(
+    image: &Image,
+    topic: &TopicRef,
+    partition: PartitionId,
+    local: IpAddr,
+) -> (CurrentLeader, Option<NodeEndpoint>) {
+    let known = match topic {
+        TopicRef::Id(id) => image.partition(*id, partition),
+        TopicRef::Name(name) => image.partition_by_name(name.as_str(), partition),
+    };
+    let Some(known) = known else { return (CurrentLeader::default(), None) };
+    let hint = CurrentLeader { leader: known.leader, epoch: Some(known.leader_epoch) };
+    let leader = known.leader.and_then(|id| broker(image.broker(id)?, local));
+    let endpoint =
+        leader.map(|Advertised { id, host, port, rack, .. }| NodeEndpoint { node: id, host, port, rack });
+    (hint, endpoint)
+}
 
-    /// Returns the broker that clients should use as the controller.
-    ///
-    /// Any broker works, because brokers forward requests. The active controller is preferred if it is also a broker.
-    pub(crate) fn controller_for_clients(&self) -> Option<NodeId> {
-        let image = self.quorum.image();
-        let alive = |id: &NodeId| {
-            image.broker(*id).is_some_and(|b| !b.fenced && b.endpoint(BROKER_LISTENER).is_some())
-        };
-        self.quorum.leader().filter(alive).or_else(|| image.brokers().map(|b| b.id).find(alive))
-    }
+/// Returns the broker that clients should use as the controller.
+///
+/// Any broker works, because brokers forward requests. The active controller is preferred if it is also a broker.
+pub(crate) fn controller_for_clients(view: &ClusterView<'_>) -> Option<NodeId> {
+    let image = view.image;
+    let alive =
+        |id: &NodeId| image.broker(*id).is_some_and(|b| !b.fenced && b.endpoint(BROKER_LISTENER).is_some());
+    view.controller.filter(alive).or_else(|| image.brokers().map(|b| b.id).find(alive))
 }
 
 #[cfg(test)]

@@ -8,24 +8,45 @@
 
 use std::path::Path;
 
+use kr_metadata::image::Image;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::message::ResponseKind;
 use kr_wire::messages::alter_replica_log_dirs_response::{
     AlterReplicaLogDirPartitionResult, AlterReplicaLogDirTopicResult,
 };
-use kr_wire::messages::{AlterReplicaLogDirsRequest, AlterReplicaLogDirsResponse, TopicName};
+use kr_wire::messages::{AlterReplicaLogDirsRequest, AlterReplicaLogDirsResponse};
 use kr_wire::topic_ref::TopicRef;
 
-use crate::node::Node;
+use crate::action::Action;
+use crate::replica::Replicas;
+use crate::replica::log_dirs::LogDirs;
 use crate::request::Answer;
 
 /// Handles AlterReplicaLogDirs.
-pub(crate) fn handle(node: &mut Node, request: &AlterReplicaLogDirsRequest) -> Answer {
-    let mut results = Vec::new();
+pub(crate) fn handle(
+    image: &Image,
+    replicas: &Replicas,
+    dirs: &mut LogDirs,
+    request: &AlterReplicaLogDirsRequest,
+) -> Action {
+    let (mut results, mut moves) = (Vec::new(), Vec::new());
     for dir in &request.dirs {
+        let to = Path::new(dir.path.as_str());
         for topic in &dir.topics {
             let partitions = topic.partitions.iter().map(|index| {
-                let code = alter(node, Path::new(dir.path.as_str()), &topic.name, *index);
+                let found =
+                    replicas.find_partition(image, &TopicRef::Name(topic.name.0.clone()), (*index).into());
+                let code = match (check_dir(dirs, to), found) {
+                    (Err(code), _) => code,
+                    (Ok(()), Ok(key)) => {
+                        moves.push((key, to.to_owned()));
+                        ErrorCode::NONE
+                    }
+                    (Ok(()), Err(_)) => {
+                        dirs.want(topic.name.as_str(), (*index).into(), to.to_owned());
+                        ErrorCode::REPLICA_NOT_AVAILABLE
+                    }
+                };
                 AlterReplicaLogDirPartitionResult::default()
                     .with_partition_index(*index)
                     .with_error_code(code.0)
@@ -38,23 +59,14 @@ pub(crate) fn handle(node: &mut Node, request: &AlterReplicaLogDirsRequest) -> A
         }
     }
     let response = AlterReplicaLogDirsResponse::default().with_results(results);
-    Answer::now(ResponseKind::AlterReplicaLogDirs(response))
+    Action::MoveLogs(moves, Answer::now(ResponseKind::AlterReplicaLogDirs(response)))
 }
 
-fn alter(node: &mut Node, to: &Path, topic: &TopicName, index: i32) -> ErrorCode {
-    match node.log_dirs.iter().find(|dir| dir.path == to) {
-        None => return ErrorCode::LOG_DIR_NOT_FOUND,
-        Some(dir) if !dir.is_online => return ErrorCode::KAFKA_STORAGE_ERROR,
-        Some(_) => {}
-    }
-    match node.find_partition(&TopicRef::Name(topic.0.clone()), index.into()) {
-        Ok(key) => {
-            node.move_log(key, to);
-            ErrorCode::NONE
-        }
-        Err(_) => {
-            node.log_dirs.want(topic.as_str(), index.into(), to.to_owned());
-            ErrorCode::REPLICA_NOT_AVAILABLE
-        }
+/// Checks that a directory exists and works.
+fn check_dir(dirs: &LogDirs, path: &Path) -> Result<(), ErrorCode> {
+    match dirs.iter().find(|dir| dir.path == path) {
+        None => Err(ErrorCode::LOG_DIR_NOT_FOUND),
+        Some(dir) if !dir.is_online => Err(ErrorCode::KAFKA_STORAGE_ERROR),
+        Some(_) => Ok(()),
     }
 }

@@ -13,8 +13,11 @@ use kr_wire::message::{ResponseKind, StrBytes};
 use kr_wire::messages::api_versions_response::{ApiVersion, FinalizedFeatureKey, SupportedFeatureKey};
 use kr_wire::messages::{ApiVersionsRequest, ApiVersionsResponse};
 
+use crate::apis;
+use crate::config::NodeConfig;
+use crate::conns::Conns;
+use crate::drive::raft::Quorum;
 use crate::event::Listener;
-use crate::node::Node;
 use crate::request::{Answer, Context};
 
 /// First version with the name of the client software and with features.
@@ -26,16 +29,22 @@ const FIRST_WITH_LEVEL_ZERO: i16 = 4;
 const ANY_NODE: i32 = -1;
 
 /// Handles ApiVersions.
-pub(crate) fn handle(node: &mut Node, ctx: &Context, request: &ApiVersionsRequest) -> Answer {
-    if let Err(code) = check(node, ctx, request) {
+pub(crate) fn handle(
+    config: &NodeConfig,
+    quorum: &Quorum,
+    conns: &mut Conns,
+    ctx: &Context,
+    request: &ApiVersionsRequest,
+) -> Answer {
+    if let Err(code) = check(config, ctx, request) {
         let refused = ApiVersionsResponse::default().with_error_code(code.0);
         return Answer::now(ResponseKind::ApiVersions(refused));
     }
     if ctx.version >= FIRST_WITH_FEATURES {
         let software = format!("{} {}", request.client_software_name, request.client_software_version);
-        node.conns.introduced(ctx.token, software);
+        conns.introduced(ctx.token, software);
     }
-    let image = node.quorum.image();
+    let image = quorum.image();
     let supported = kr_metadata::features::supported()
         .into_iter()
         .filter(|(_, min, _)| *min > 0 || ctx.version >= FIRST_WITH_LEVEL_ZERO)
@@ -56,7 +65,7 @@ pub(crate) fn handle(node: &mut Node, ctx: &Context, request: &ApiVersionsReques
                 .with_min_version_level(*level)
         })
         .collect();
-    let epoch = if image.features().is_empty() { -1 } else { node.quorum.applied().0 - 1 };
+    let epoch = if image.features().is_empty() { -1 } else { quorum.applied().0 - 1 };
     let response = ApiVersionsResponse::default()
         .with_api_keys(api_keys(ctx.listener))
         .with_supported_features(supported)
@@ -65,7 +74,7 @@ pub(crate) fn handle(node: &mut Node, ctx: &Context, request: &ApiVersionsReques
     Answer::now(ResponseKind::ApiVersions(response))
 }
 
-fn check(node: &Node, ctx: &Context, request: &ApiVersionsRequest) -> Result<(), ErrorCode> {
+fn check(config: &NodeConfig, ctx: &Context, request: &ApiVersionsRequest) -> Result<(), ErrorCode> {
     if ctx.version >= FIRST_WITH_FEATURES
         && !(is_software(&request.client_software_name) && is_software(&request.client_software_version))
     {
@@ -76,7 +85,7 @@ fn check(node: &Node, ctx: &Context, request: &ApiVersionsRequest) -> Result<(),
         (None, ANY_NODE) => Ok(()),
         (None, _) | (Some(_), ANY_NODE) => Err(ErrorCode::INVALID_REQUEST),
         (Some(cluster), id) => {
-            let is_meant = cluster.as_str() == node.config.cluster_id && id == node.config.node_id.0;
+            let is_meant = cluster.as_str() == config.cluster_id && id == config.node_id.0;
             // As in Kafka, controllers ignore these fields.
             if is_meant || ctx.listener == Listener::Controller {
                 Ok(())
@@ -89,7 +98,7 @@ fn check(node: &Node, ctx: &Context, request: &ApiVersionsRequest) -> Result<(),
 
 /// Builds the response to an unsupported version. It is encoded in version 0.
 pub(crate) fn unsupported_version(row: &ApiRow) -> ResponseKind {
-    let (min, max) = super::versions(row);
+    let (min, max) = apis::versions(row);
     let own = ApiVersion::default().with_api_key(row.key).with_min_version(min).with_max_version(max);
     let response = ApiVersionsResponse::default()
         .with_error_code(ErrorCode::UNSUPPORTED_VERSION.0)
@@ -100,9 +109,9 @@ pub(crate) fn unsupported_version(row: &ApiRow) -> ResponseKind {
 fn api_keys(listener: Listener) -> Vec<ApiVersion> {
     api::rows()
         .iter()
-        .filter(|row| super::serves(row.key, listener))
+        .filter(|row| apis::serves(row.key, listener))
         .map(|row| {
-            let (min, max) = super::versions(row);
+            let (min, max) = apis::versions(row);
             let min = if row.key == ApiKey::Produce as i16 { 0 } else { min };
             ApiVersion::default().with_api_key(row.key).with_min_version(min).with_max_version(max)
         })

@@ -15,22 +15,22 @@ use kr_wire::messages::{BrokerId, DescribeClusterRequest, DescribeClusterRespons
 use super::advertised::{self, Advertised, CLUSTER_OPERATIONS};
 use crate::event::CONTROLLER_LISTENER;
 use crate::event::Listener;
-use crate::node::Node;
 use crate::request::{Answer, Context};
+use crate::view::ClusterView;
 
 /// Values of Kafka's `EndpointType`.
 const BROKERS: i8 = 1;
 const CONTROLLERS: i8 = 2;
 
 /// Handles DescribeCluster.
-pub(crate) fn handle(node: &Node, ctx: &Context, request: &DescribeClusterRequest) -> Answer {
+pub(crate) fn handle(view: &ClusterView<'_>, ctx: &Context, request: &DescribeClusterRequest) -> Answer {
     let (expected, nodes, controller) = match ctx.listener {
         Listener::Broker => (
             BROKERS,
-            node.described_brokers(ctx, request.include_fenced_brokers),
-            node.controller_for_clients(),
+            described_brokers(view, ctx, request.include_fenced_brokers),
+            advertised::controller_for_clients(view),
         ),
-        Listener::Controller => (CONTROLLERS, node.described_controllers(ctx), node.quorum.leader()),
+        Listener::Controller => (CONTROLLERS, described_controllers(view, ctx), view.controller),
     };
     if let Some((code, message)) = mismatch(request.endpoint_type, expected) {
         let response = DescribeClusterResponse::default()
@@ -48,7 +48,7 @@ pub(crate) fn handle(node: &Node, ctx: &Context, request: &DescribeClusterReques
     });
     let mut response = DescribeClusterResponse::default()
         .with_endpoint_type(expected)
-        .with_cluster_id(StrBytes::from_string(node.config.cluster_id.clone()))
+        .with_cluster_id(StrBytes::from_string(view.config.cluster_id.clone()))
         .with_controller_id(BrokerId(NodeId::to_wire(controller)))
         .with_brokers(brokers.collect());
     if request.include_cluster_authorized_operations {
@@ -71,31 +71,28 @@ fn mismatch(asked: i8, expected: i8) -> Option<(ErrorCode, String)> {
     }
 }
 
-impl Node {
-    fn described_brokers(&self, ctx: &Context, fenced_too: bool) -> Vec<Advertised> {
-        let brokers = self.quorum.image().brokers().filter(|b| fenced_too || !b.fenced);
-        brokers.filter_map(|b| advertised::broker(b, ctx.local.ip())).collect()
-    }
+fn described_brokers(view: &ClusterView<'_>, ctx: &Context, fenced_too: bool) -> Vec<Advertised> {
+    let brokers = view.image.brokers().filter(|b| fenced_too || !b.fenced);
+    brokers.filter_map(|b| advertised::broker(b, ctx.local.ip())).collect()
+}
 
-    /// Returns the voters. Their addresses come from their registrations, or from the static quorum if they are not
-    /// registered yet.
-    fn described_controllers(&self, ctx: &Context) -> Vec<Advertised> {
-        let image = self.quorum.image();
-        let voters = self.config.voters.iter().map(|voter| {
-            let registered = image.controllers().find(|c| c.id == voter.id);
-            let endpoint =
-                registered.and_then(|c| c.endpoints.iter().find(|e| e.name == CONTROLLER_LISTENER));
-            let (host, port) = endpoint.map_or((&voter.host, voter.port), |e| (&e.host, e.port));
-            Advertised {
-                id: voter.id,
-                host: advertised::host(host, ctx.local.ip()),
-                port: i32::from(port),
-                rack: None,
-                fenced: false,
-            }
-        });
-        voters.collect()
-    }
+/// Returns the voters. Their addresses come from their registrations, or from the static quorum if they are not
+/// registered yet.
+fn described_controllers(view: &ClusterView<'_>, ctx: &Context) -> Vec<Advertised> {
+    let image = view.image;
+    let voters = view.config.voters.iter().map(|voter| {
+        let registered = image.controllers().find(|c| c.id == voter.id);
+        let endpoint = registered.and_then(|c| c.endpoints.iter().find(|e| e.name == CONTROLLER_LISTENER));
+        let (host, port) = endpoint.map_or((&voter.host, voter.port), |e| (&e.host, e.port));
+        Advertised {
+            id: voter.id,
+            host: advertised::host(host, ctx.local.ip()),
+            port: i32::from(port),
+            rack: None,
+            fenced: false,
+        }
+    });
+    voters.collect()
 }
 
 #[cfg(test)]

@@ -16,16 +16,16 @@ use kr_wire::messages::describe_configs_response::{DescribeConfigsResourceResult
 use kr_wire::messages::{DescribeConfigsRequest, DescribeConfigsResponse};
 
 use crate::event::Listener;
-use crate::node::Node;
 use crate::request::{Answer, Context};
+use crate::view::ClusterView;
 
 /// Handles DescribeConfigs.
-pub(crate) fn handle(node: &Node, ctx: &Context, request: &DescribeConfigsRequest) -> Answer {
+pub(crate) fn handle(view: &ClusterView<'_>, ctx: &Context, request: &DescribeConfigsRequest) -> Answer {
     let results = request.resources.iter().map(|resource| {
         let answer = DescribeConfigsResult::default()
             .with_resource_type(resource.resource_type)
             .with_resource_name(resource.resource_name.clone());
-        match node.describe_resource(ctx.listener, resource, request) {
+        match describe_resource(view, ctx.listener, resource, request) {
             Ok(configs) => answer.with_error_message(None).with_configs(configs),
             Err((code, message)) => answer.with_error_code(code.0).with_error_message(message),
         }
@@ -43,33 +43,31 @@ fn check_kind(listener: Listener, resource_type: i8) -> Result<(), (ErrorCode, O
     Ok(())
 }
 
-impl Node {
-    fn describe_resource(
-        &self,
-        listener: Listener,
-        resource: &DescribeConfigsResource,
-        request: &DescribeConfigsRequest,
-    ) -> Result<Vec<DescribeConfigsResourceResult>, (ErrorCode, Option<StrBytes>)> {
-        check_kind(listener, resource.resource_type)?;
-        let name = resource.resource_name.as_str();
-        if resource.resource_type == ResourceType::Topic.to_wire() {
-            if let Err(error) = topic_name::check(name) {
-                let message = StrBytes::from_string(error.to_string());
-                return Err((ErrorCode::INVALID_TOPIC_EXCEPTION, Some(message)));
-            }
-            if self.quorum.image().topic_by_name(name).is_none() {
-                return Err((ErrorCode::UNKNOWN_TOPIC_OR_PARTITION, None));
-            }
+fn describe_resource(
+    view: &ClusterView<'_>,
+    listener: Listener,
+    resource: &DescribeConfigsResource,
+    request: &DescribeConfigsRequest,
+) -> Result<Vec<DescribeConfigsResourceResult>, (ErrorCode, Option<StrBytes>)> {
+    check_kind(listener, resource.resource_type)?;
+    let name = resource.resource_name.as_str();
+    if resource.resource_type == ResourceType::Topic.to_wire() {
+        if let Err(error) = topic_name::check(name) {
+            let message = StrBytes::from_string(error.to_string());
+            return Err((ErrorCode::INVALID_TOPIC_EXCEPTION, Some(message)));
         }
-        let options = DescribeOptions {
-            keys: resource.configuration_keys.as_deref(),
-            synonyms: request.include_synonyms,
-            documentation: request.include_documentation,
-        };
-        self.config_scope()
-            .describe(resource.resource_type, name, &options)
-            .map_err(|refusal| (refusal.code, refusal.text()))
+        if view.image.topic_by_name(name).is_none() {
+            return Err((ErrorCode::UNKNOWN_TOPIC_OR_PARTITION, None));
+        }
     }
+    let options = DescribeOptions {
+        keys: resource.configuration_keys.as_deref(),
+        synonyms: request.include_synonyms,
+        documentation: request.include_documentation,
+    };
+    view.configs()
+        .describe(resource.resource_type, name, &options)
+        .map_err(|refusal| (refusal.code, refusal.text()))
 }
 
 #[cfg(test)]

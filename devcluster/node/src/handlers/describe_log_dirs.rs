@@ -8,6 +8,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use kr_log::Disk;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::message::{ResponseKind, StrBytes};
 use kr_wire::messages::describe_log_dirs_request::DescribableLogDirTopic;
@@ -16,34 +17,46 @@ use kr_wire::messages::describe_log_dirs_response::{
 };
 use kr_wire::messages::{DescribeLogDirsRequest, DescribeLogDirsResponse, TopicName};
 
-use crate::node::Node;
-use crate::replica::log_dirs::LogDir;
+use crate::replica::Replicas;
+use crate::replica::log_dirs::{LogDir, LogDirs};
 use crate::request::{Answer, Context};
 
 /// First version with the space of the file system.
 const FIRST_WITH_SPACE: i16 = 4;
 
 /// Handles DescribeLogDirs.
-pub(crate) fn handle(node: &Node, ctx: &Context, request: &DescribeLogDirsRequest) -> Answer {
+pub(crate) fn handle(
+    dirs: &LogDirs,
+    replicas: &Replicas,
+    disk: &dyn Disk,
+    ctx: &Context,
+    request: &DescribeLogDirsRequest,
+) -> Answer {
     let filter = Filter::new(request.topics.as_deref());
-    let results = node.log_dirs.iter().map(|dir| describe(node, ctx, dir, &filter)).collect();
+    let results = dirs.iter().map(|dir| describe(replicas, disk, ctx, dir, &filter)).collect();
     let response = DescribeLogDirsResponse::default().with_results(results);
     Answer::now(ResponseKind::DescribeLogDirs(response))
 }
 
-fn describe(node: &Node, ctx: &Context, dir: &LogDir, filter: &Filter<'_>) -> DescribeLogDirsResult {
+fn describe(
+    replicas: &Replicas,
+    disk: &dyn Disk,
+    ctx: &Context,
+    dir: &LogDir,
+    filter: &Filter<'_>,
+) -> DescribeLogDirsResult {
     let mut result =
         DescribeLogDirsResult::default().with_log_dir(StrBytes::from_string(dir.path.display().to_string()));
     if !dir.is_online {
         return result.with_error_code(ErrorCode::KAFKA_STORAGE_ERROR.0);
     }
     let mut topics: BTreeMap<&str, Vec<DescribeLogDirsPartition>> = BTreeMap::new();
-    for partition in node.broker.iter().flat_map(|b| b.replicas.iter()) {
+    for partition in replicas.iter() {
         let index = partition.key.partition.0;
         if !filter.wants(&partition.topic, index) {
             continue;
         }
-        let copy = node.broker.as_ref().and_then(|b| b.replicas.moves.copy(partition.key));
+        let copy = replicas.moves.copy(partition.key);
         for (log, is_copy) in [(Some(&partition.log), false), (copy, true)] {
             let Some(log) = log.filter(|log| log.dir().starts_with(&dir.path)) else { continue };
             let lag = if is_copy { partition.log.end_offset().0 - log.end_offset().0 } else { 0 };
@@ -62,7 +75,7 @@ fn describe(node: &Node, ctx: &Context, dir: &LogDir, filter: &Filter<'_>) -> De
     result.topics = topics.collect();
     // If the size is unknown, both fields stay at -1, which is Kafka's value for "unknown".
     if ctx.version >= FIRST_WITH_SPACE
-        && let Ok(space) = node.disk.free_space(&dir.path)
+        && let Ok(space) = disk.free_space(&dir.path)
     {
         result.total_bytes = i64::try_from(space.total).unwrap_or(i64::MAX);
         result.usable_bytes = i64::try_from(space.usable).unwrap_or(i64::MAX);

@@ -5,24 +5,25 @@
 //! kips: 664
 //! left out: authorization
 
+use kr_metadata::image::Image;
 use kr_wire::ids::Offset;
 use kr_wire::message::ResponseKind;
 use kr_wire::messages::describe_producers_response::{PartitionResponse, ProducerState, TopicResponse};
 use kr_wire::messages::{DescribeProducersRequest, DescribeProducersResponse};
 
-use super::led::Who;
-use crate::node::Node;
+use crate::replica::Replicas;
+use crate::replica::lookup::Who;
 use crate::request::Answer;
 
 /// Leader epoch if the client does not send one.
 const NO_EPOCH: i32 = -1;
 
 /// Handles DescribeProducers.
-pub(crate) fn handle(node: &Node, request: &DescribeProducersRequest) -> Answer {
+pub(crate) fn handle(image: &Image, replicas: &Replicas, request: &DescribeProducersRequest) -> Answer {
     let topics = request.topics.iter().map(|topic| {
         let partitions = topic.partition_indexes.iter().map(|index| {
             let answer = PartitionResponse::default().with_partition_index(*index).with_error_message(None);
-            match node.answering_partition(&topic.name, *index, NO_EPOCH, Who::Leader) {
+            match replicas.answering_partition(image, &topic.name, *index, NO_EPOCH, Who::Leader) {
                 Ok((_, partition)) => {
                     let producers = partition.log.producers();
                     answer.with_active_producers(producers.iter().map(state).collect())

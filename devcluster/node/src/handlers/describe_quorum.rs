@@ -6,7 +6,7 @@
 //! kips: 595, 836, 853
 //! left out: authorization
 
-use kr_raft::{QuorumView, ReplicaView};
+use kr_raft::{QuorumView, Raft, ReplicaView};
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::Offset;
 use kr_wire::message::{ResponseKind, StrBytes};
@@ -15,19 +15,18 @@ use kr_wire::messages::describe_quorum_response::{
 };
 use kr_wire::messages::{BrokerId, DescribeQuorumRequest, DescribeQuorumResponse, TopicName};
 
-use crate::node::Node;
 use crate::request::{Answer, Context};
 
 /// First version with directory ids, listeners and error messages.
 const FIRST_WITH_NODES: i16 = 2;
 
 /// Handles DescribeQuorum on the controller listener, and forwarded requests.
-pub(crate) fn handle(node: &Node, ctx: &Context, request: &DescribeQuorumRequest) -> Answer {
+pub(crate) fn handle(raft: &Raft, ctx: &Context, request: &DescribeQuorumRequest) -> Answer {
     let response = if !asks_for_metadata_log(request) {
         unknown_partitions(request)
     } else {
-        match node.quorum.raft.describe() {
-            Ok(view) => described(node, &view, ctx.version),
+        match raft.describe() {
+            Ok(view) => described(raft, &view, ctx.version),
             Err(refusal) => DescribeQuorumResponse::default()
                 .with_error_code(refusal.code())
                 .with_error_message(Some(StrBytes::from_string(refusal.to_string()))),
@@ -59,7 +58,7 @@ fn unknown_partitions(request: &DescribeQuorumRequest) -> DescribeQuorumResponse
     DescribeQuorumResponse::default().with_error_message(None).with_topics(topics.collect())
 }
 
-fn described(node: &Node, view: &QuorumView, version: i16) -> DescribeQuorumResponse {
+fn described(raft: &Raft, view: &QuorumView, version: i16) -> DescribeQuorumResponse {
     let replicas = |views: &[ReplicaView]| views.iter().map(|v| replica(v, version)).collect::<Vec<_>>();
     let partition = PartitionData::default()
         .with_error_message(None)
@@ -72,13 +71,13 @@ fn described(node: &Node, view: &QuorumView, version: i16) -> DescribeQuorumResp
     let topic = TopicData::default().with_topic_name(name).with_partitions(vec![partition]);
     let mut response = DescribeQuorumResponse::default().with_error_message(None).with_topics(vec![topic]);
     if version >= FIRST_WITH_NODES {
-        response.nodes = view.voters.iter().map(|voter| voter_node(node, voter)).collect();
+        response.nodes = view.voters.iter().map(|voter| voter_node(raft, voter)).collect();
     }
     response
 }
 
-fn voter_node(node: &Node, voter: &ReplicaView) -> QuorumNode {
-    let listeners = node.quorum.raft.endpoints(voter.replica.id).iter().map(|endpoint| {
+fn voter_node(raft: &Raft, voter: &ReplicaView) -> QuorumNode {
+    let listeners = raft.endpoints(voter.replica.id).iter().map(|endpoint| {
         Listener::default()
             .with_name(StrBytes::from_string(endpoint.listener.clone()))
             .with_host(StrBytes::from_string(endpoint.host.clone()))

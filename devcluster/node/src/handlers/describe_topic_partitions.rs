@@ -21,15 +21,15 @@ use kr_wire::messages::{
 
 use super::advertised::TOPIC_OPERATIONS;
 use super::metadata::{broker_ids, offline_replicas, reachable_leader, topic_name_of};
-use crate::node::Node;
-use crate::request::{Answer, Context};
+use crate::request::Answer;
+use crate::view::ClusterView;
 
 /// Handles DescribeTopicPartitions.
-pub(crate) fn handle(node: &Node, _ctx: &Context, request: &DescribeTopicPartitionsRequest) -> Answer {
-    let limit = node.config_scope().broker_i64("max.request.partition.size.limit");
+pub(crate) fn handle(view: &ClusterView<'_>, request: &DescribeTopicPartitionsRequest) -> Answer {
+    let limit = view.configs().broker_i64("max.request.partition.size.limit");
     let limit = limit.min(i64::from(request.response_partition_limit)).max(1);
     let limit = usize::try_from(limit).unwrap_or(1);
-    let response = describe(node.quorum.image(), request, limit);
+    let response = describe(view.image, request, limit);
     Answer::now(ResponseKind::DescribeTopicPartitions(response))
 }
 

@@ -16,12 +16,10 @@ use kr_wire::messages::describe_user_scram_credentials_response::{
 };
 use kr_wire::messages::{DescribeUserScramCredentialsRequest, DescribeUserScramCredentialsResponse};
 
-use crate::node::Node;
 use crate::request::Answer;
 
 /// Handles DescribeUserScramCredentials.
-pub(crate) fn handle(node: &Node, request: &DescribeUserScramCredentialsRequest) -> Answer {
-    let image = node.quorum.image();
+pub(crate) fn handle(image: &Image, request: &DescribeUserScramCredentialsRequest) -> Answer {
     let asked = request.users.iter().flatten().map(|user| user.name.to_string());
     let mut users: BTreeMap<String, usize> = BTreeMap::new();
     for user in asked {

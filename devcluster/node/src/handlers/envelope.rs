@@ -18,38 +18,44 @@ use kr_wire::messages::{EnvelopeRequest, EnvelopeResponse};
 use kr_wire::primitives::Reader;
 
 use super::refusals;
-use crate::conns::{Origin, Pending};
+use crate::action::Action;
+use crate::apis;
+use crate::conns::{Conns, Origin, Pending};
 use crate::event::Listener;
 use crate::forward::PRINCIPAL_VERSION;
-use crate::node::Node;
 use crate::request::{Answer, Context};
 
 /// Handles an Envelope.
-pub(crate) fn handle(node: &mut Node, ctx: &Context, request: &EnvelopeRequest) -> Answer {
-    if !node.is_active_controller() {
-        return Answer::now(failed(ErrorCode::NOT_CONTROLLER));
+pub(crate) fn handle(
+    is_active_controller: bool,
+    conns: &mut Conns,
+    ctx: &Context,
+    request: &EnvelopeRequest,
+) -> Action {
+    if !is_active_controller {
+        return Answer::now(failed(ErrorCode::NOT_CONTROLLER)).into();
     }
     let Some(client) = address(&request.client_host_address) else {
-        return Answer::now(failed(ErrorCode::INVALID_REQUEST));
+        return Answer::now(failed(ErrorCode::INVALID_REQUEST)).into();
     };
     if request.request_principal.as_ref().is_none_or(|p| !is_principal(p)) {
-        return Answer::now(failed(ErrorCode::PRINCIPAL_DESERIALIZATION_FAILURE));
+        return Answer::now(failed(ErrorCode::PRINCIPAL_DESERIALIZATION_FAILURE)).into();
     }
     let data = &request.request_data;
     let Ok((header, length)) = RequestHeader::decode(data) else {
-        return Answer::now(failed(ErrorCode::INVALID_REQUEST));
+        return Answer::now(failed(ErrorCode::INVALID_REQUEST)).into();
     };
-    let row = api::row(header.api_key)
-        .filter(|row| row.forwardable && super::serves(row.key, Listener::Controller));
-    let Some(row) = row else { return Answer::now(failed(ErrorCode::INVALID_REQUEST)) };
-    let (min, max) = super::versions(row);
+    let row =
+        api::row(header.api_key).filter(|row| row.forwardable && apis::serves(row.key, Listener::Controller));
+    let Some(row) = row else { return Answer::now(failed(ErrorCode::INVALID_REQUEST)).into() };
+    let (min, max) = apis::versions(row);
     if header.api_version < min || header.api_version > max {
-        return Answer::now(failed(ErrorCode::UNSUPPORTED_VERSION));
+        return Answer::now(failed(ErrorCode::UNSUPPORTED_VERSION)).into();
     }
     let Ok(inner) = message::decode_request(header.api_key, header.api_version, data.slice(length..)) else {
-        return Answer::now(failed(ErrorCode::INVALID_REQUEST));
+        return Answer::now(failed(ErrorCode::INVALID_REQUEST)).into();
     };
-    let token = node.conns.name(Pending {
+    let token = conns.name(Pending {
         origin: Origin::Envelope { outer: ctx.token },
         api_key: header.api_key,
         api_version: header.api_version,
@@ -65,9 +71,7 @@ pub(crate) fn handle(node: &mut Node, ctx: &Context, request: &EnvelopeRequest) 
         client,
         local: ctx.local,
     };
-    let answer = node.dispatch(&inner_ctx, inner);
-    node.answer(token, answer);
-    Answer::Later
+    Action::Dispatch(Box::new((inner_ctx, inner)))
 }
 
 /// Builds a response without an inner response.

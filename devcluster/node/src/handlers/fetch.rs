@@ -15,13 +15,17 @@ use kr_wire::fetch::{
     FetchResponse, FetchTopicResponse, IsolationLevel,
 };
 use kr_wire::ids::Offset;
-use kr_wire::topic_ref::TopicRef;
 
+use super::advertised::leader_hint;
 use crate::conns::Token;
-use crate::node::Node;
+use crate::replica::Replicas;
 use crate::replica::fetch_waits::{FetchWait, Target};
-use crate::replica::partition::{Partition, PartitionKey};
+use crate::replica::lookup::check_epoch;
+use crate::replica::nearest::nearest_follower;
+use crate::replica::partition::Partition;
+use crate::replica::sessions::FetchSessions;
 use crate::request::{Answer, Context};
+use crate::view::ClusterView;
 
 /// First version in which a consumer may read from a follower (KIP-392).
 const FIRST_FROM_FOLLOWER: i16 = 11;
@@ -34,14 +38,19 @@ const FIRST_WITH_LEADER: i16 = 16;
 const SENT_FROM_FILE_BYTES: usize = 64 * 1024;
 
 /// Handles Fetch on the broker listener.
-pub(crate) fn handle(node: &mut Node, ctx: &Context, body: &Bytes) -> Answer {
+pub(crate) fn handle(
+    view: &ClusterView<'_>,
+    replicas: &mut Replicas,
+    sessions: &mut FetchSessions,
+    ctx: &Context,
+    body: &Bytes,
+) -> Answer {
     let request = match FetchRequest::decode(ctx.version, body) {
         Ok(request) => request,
         Err(error) => return Answer::HangUp(format!("unreadable Fetch from {}: {error}", ctx.client)),
     };
-    let now = node.now;
-    let Some(broker) = &mut node.broker else { return Answer::HangUp("not a broker".to_owned()) };
-    let plan = match broker.fetch_sessions.plan(&request, now.mono) {
+    let now = view.now;
+    let plan = match sessions.plan(&request, now.mono) {
         Ok(plan) => plan,
         Err(error) => {
             let response = FetchResponse { error, ..FetchResponse::default() };
@@ -49,8 +58,12 @@ pub(crate) fn handle(node: &mut Node, ctx: &Context, body: &Bytes) -> Answer {
         }
     };
     let max_wait = std::time::Duration::from_millis(u64::try_from(request.max_wait_ms).unwrap_or(0));
-    let max_bytes = request.max_bytes.min(node.settings.fetch_max_bytes);
-    let targets = plan.partitions.into_iter().map(|(topic, asked)| node.target(topic, asked)).collect();
+    let max_bytes = request.max_bytes.min(view.settings.fetch_max_bytes);
+    let targets = plan
+        .partitions
+        .into_iter()
+        .map(|(topic, asked)| replicas.fetch_target(view.image, topic, asked))
+        .collect();
     let wait = FetchWait {
         deadline: now.mono + max_wait,
         version: ctx.version,
@@ -66,242 +79,211 @@ pub(crate) fn handle(node: &mut Node, ctx: &Context, body: &Bytes) -> Answer {
         targets,
     };
     if let Some(replica) = wait.replica {
-        node.follower_progress(replica, &wait.targets);
+        follower_progress(view, replicas, replica, &wait.targets);
     }
     let give_up = max_wait.is_zero() || !plan.may_wait;
-    if let Some(wait) = node.complete_fetch(ctx.token, wait, give_up)
-        && let Some(broker) = &mut node.broker
-    {
-        broker.replicas.fetches.add(ctx.token, wait);
-    }
-    Answer::Later
+    complete_fetch(view, replicas, sessions, ctx.token, wait, give_up)
 }
 
 fn encode(response: &FetchResponse<Piece>, correlation_id: i32, version: i16) -> Answer {
     Answer::encoded(response.encode(correlation_id, version))
 }
 
-impl Node {
-    /// Finds a partition on this broker by the name or id of its topic.
-    pub(crate) fn find_partition(
-        &self,
-        topic: &TopicRef,
-        partition: kr_wire::ids::PartitionId,
-    ) -> Result<PartitionKey, ErrorCode> {
-        let image = self.quorum.image();
-        let (known, unknown) = match topic {
-            TopicRef::Id(id) => (image.topic(*id), ErrorCode::UNKNOWN_TOPIC_ID),
-            TopicRef::Name(name) => {
-                (image.topic_by_name(name.as_str()), ErrorCode::UNKNOWN_TOPIC_OR_PARTITION)
-            }
+/// Records the progress of a follower, which can advance high watermarks and expand ISRs.
+fn follower_progress(
+    view: &ClusterView<'_>,
+    replicas: &mut Replicas,
+    replica: FetchReplica,
+    targets: &[Target],
+) {
+    let now = view.now;
+    for target in targets {
+        let Ok(key) = target.found else { continue };
+        let Some(partition) = replicas.get(key) else { continue };
+        if check(partition, target, Some(replica), FIRST_WITH_LEADER).is_err()
+            || diverging(partition, &target.asked).is_some()
+            || target.asked.fetch_offset < partition.log.start_offset()
+            || target.asked.fetch_offset > partition.log.end_offset()
+        {
+            continue;
+        }
+        let Some(progress) = partition.leader().and_then(|l| l.followers.get(&replica.id)) else {
+            continue;
         };
-        let known = known.ok_or(unknown)?;
-        let key = PartitionKey { topic: known.id, partition };
-        if self.broker.as_ref().is_some_and(|b| b.replicas.get(key).is_some()) {
-            return Ok(key);
+        let moved = progress.log_end != Some(target.asked.fetch_offset)
+            || progress.log_start != target.asked.log_start_offset
+            || progress.broker_epoch != replica.epoch;
+        let out_of_sync = !partition.assignment.isr.contains(&replica.id);
+        // Without progress, only the time of the fetch is updated, and no waiting request needs to be checked.
+        let partition = if moved { replicas.touch(key) } else { replicas.untouched(key) };
+        let Some(partition) = partition else { continue };
+        let asked = &target.asked;
+        partition.follower_fetched(
+            replica.id,
+            asked.fetch_offset,
+            asked.log_start_offset,
+            replica.epoch,
+            now,
+        );
+        if moved {
+            replicas.advance_high_watermark(view, key);
         }
-        match known.partitions.get(&partition) {
-            Some(_) => Err(ErrorCode::NOT_LEADER_OR_FOLLOWER),
-            None => Err(ErrorCode::UNKNOWN_TOPIC_OR_PARTITION),
+        if out_of_sync {
+            replicas.try_expand_isr(view, key, replica.id);
         }
     }
+}
 
-    /// Finds a partition in a fetch request.
-    pub(crate) fn target(&self, topic: TopicRef, asked: FetchPartition) -> Target {
-        Target { found: self.find_partition(&topic, asked.index), topic, asked }
+/// Answers a fetch if it has enough data or has timed out. Otherwise it waits.
+pub(crate) fn complete_fetch(
+    view: &ClusterView<'_>,
+    replicas: &mut Replicas,
+    sessions: &mut FetchSessions,
+    token: Token,
+    wait: FetchWait,
+    give_up: bool,
+) -> Answer {
+    let mut left = wait.max_bytes;
+    let mut bytes = 0;
+    let mut urgent = give_up;
+    let mut answers = Vec::with_capacity(wait.targets.len());
+    for target in &wait.targets {
+        let answer = fetch_partition(view, replicas, &wait, target, left, bytes == 0);
+        let size = answer.records.as_ref().map_or(0, Piece::len);
+        bytes += size;
+        left = left.saturating_sub(size);
+        urgent |= !answer.error.is_ok()
+            || answer.diverging_epoch.is_some()
+            || answer.preferred_read_replica.is_some();
+        answers.push(answer);
     }
+    if !urgent && bytes < wait.min_bytes {
+        replicas.fetches.add(token, wait);
+        return Answer::Later;
+    }
+    let response = fetch_response(view, replicas, sessions, &wait, answers);
+    encode(&response, wait.correlation_id, wait.version)
+}
 
-    /// Records the progress of a follower, which can advance high watermarks and expand ISRs.
-    fn follower_progress(&mut self, replica: FetchReplica, targets: &[Target]) {
-        let now = self.now;
-        for target in targets {
-            let Ok(key) = target.found else { continue };
-            let Some(partition) = self.broker.as_ref().and_then(|b| b.replicas.get(key)) else { continue };
-            if check(partition, target, Some(replica), FIRST_WITH_LEADER).is_err()
-                || diverging(partition, &target.asked).is_some()
-                || target.asked.fetch_offset < partition.log.start_offset()
-                || target.asked.fetch_offset > partition.log.end_offset()
+fn fetch_partition(
+    view: &ClusterView<'_>,
+    replicas: &Replicas,
+    wait: &FetchWait,
+    target: &Target,
+    left: usize,
+    first: bool,
+) -> FetchPartitionResponse<Piece> {
+    let failed = |error| FetchPartitionResponse {
+        index: target.asked.index,
+        error,
+        records: Some(Piece::default()),
+        ..FetchPartitionResponse::default()
+    };
+    let key = match target.found {
+        Ok(key) => key,
+        Err(error) => return failed(error),
+    };
+    let Some(partition) = replicas.get(key) else {
+        return failed(ErrorCode::UNKNOWN_TOPIC_OR_PARTITION);
+    };
+    if let Err(error) = check(partition, target, wait.replica, wait.version) {
+        return failed(error);
+    }
+    let mut answer = FetchPartitionResponse {
+        index: target.asked.index,
+        high_watermark: Some(partition.high_watermark()),
+        last_stable_offset: Some(partition.last_stable_offset()),
+        log_start_offset: Some(partition.log.start_offset()),
+        records: Some(Piece::default()),
+        ..FetchPartitionResponse::default()
+    };
+    if wait.version >= FIRST_WITH_DIVERGING_EPOCH
+        && let Some(diverging) = diverging(partition, &target.asked)
+    {
+        answer.diverging_epoch = Some(diverging);
+        return answer;
+    }
+    let from = target.asked.fetch_offset;
+    if from < partition.log.start_offset() || from > partition.log.end_offset() {
+        answer.error = ErrorCode::OFFSET_OUT_OF_RANGE;
+        return answer;
+    }
+    if wait.replica.is_none()
+        && let Some(follower) = nearest_follower(view, partition, &wait.rack, from)
+    {
+        answer.preferred_read_replica = Some(follower);
+        return answer;
+    }
+    let bound = wait.bound(partition);
+    if from < bound {
+        let max_bytes = usize::try_from(target.asked.max_bytes).unwrap_or(0).min(left);
+        let span = Span { from, below: bound, max_bytes, at_least_one: first };
+        // Records requested by a follower may be truncated while they are being sent, so they are not sent from the
+        // file.
+        let in_file_from = if wait.replica.is_none() { SENT_FROM_FILE_BYTES } else { usize::MAX };
+        match partition.log.slice(span, in_file_from) {
+            Ok(records) => answer.records = Some(records),
+            Err(_) => return failed(ErrorCode::KAFKA_STORAGE_ERROR),
+        }
+    }
+    if wait.replica.is_none() && wait.isolation == IsolationLevel::ReadCommitted {
+        answer.aborted_transactions = Some(aborted(partition, from, answer.records.as_ref(), bound));
+    }
+    answer
+}
+
+/// Returns true if a partition has no more news for a follower until the partition changes.
+fn is_settled(
+    replicas: &Replicas,
+    follower: FetchReplica,
+    target: &Target,
+    answer: &FetchPartitionResponse<Piece>,
+) -> bool {
+    let partition = target.found.ok().and_then(|key| replicas.get(key));
+    let Some(partition) = partition else { return false };
+    answer.error.is_ok()
+        && answer.diverging_epoch.is_none()
+        && partition.is_caught_up_at(target.asked.fetch_offset)
+        // Otherwise the next fetch is another attempt to join the ISR.
+        && partition.maximal_isr_contains(follower.id)
+}
+
+fn fetch_response(
+    view: &ClusterView<'_>,
+    replicas: &Replicas,
+    sessions: &mut FetchSessions,
+    wait: &FetchWait,
+    answers: Vec<FetchPartitionResponse<Piece>>,
+) -> FetchResponse<Piece> {
+    let mut response = FetchResponse { session_id: wait.session_id, ..FetchResponse::default() };
+    for (target, mut answer) in wait.targets.iter().zip(answers) {
+        if wait.version >= FIRST_WITH_LEADER && elsewhere(answer.error) {
+            let (hint, endpoint) = leader_hint(view.image, &target.topic, target.asked.index, wait.local);
+            answer.current_leader = hint;
+            if let Some(endpoint) = endpoint
+                && !response.node_endpoints.iter().any(|e| e.node == endpoint.node)
             {
+                response.node_endpoints.push(endpoint);
+            }
+        }
+        let is_settled = wait.replica.is_some_and(|follower| is_settled(replicas, follower, target, &answer));
+        if wait.session_id != 0 {
+            if is_settled {
+                sessions.settled(wait.session_id, &target.topic, target.asked.index);
+            }
+            if !sessions.remember(wait.session_id, wait.incremental, &target.topic, &answer) {
                 continue;
             }
-            let Some(progress) = partition.leader().and_then(|l| l.followers.get(&replica.id)) else {
-                continue;
-            };
-            let moved = progress.log_end != Some(target.asked.fetch_offset)
-                || progress.log_start != target.asked.log_start_offset
-                || progress.broker_epoch != replica.epoch;
-            let out_of_sync = !partition.assignment.isr.contains(&replica.id);
-            let Some(broker) = &mut self.broker else { return };
-            // Without progress, only the time of the fetch is updated, and no waiting request needs to be checked.
-            let partition = if moved { broker.replicas.touch(key) } else { broker.replicas.untouched(key) };
-            let Some(partition) = partition else { continue };
-            let asked = &target.asked;
-            partition.follower_fetched(
-                replica.id,
-                asked.fetch_offset,
-                asked.log_start_offset,
-                replica.epoch,
-                now,
-            );
-            if moved {
-                self.advance(key);
-            }
-            if out_of_sync {
-                self.try_expand(key, replica.id);
+        }
+        match response.topics.last_mut() {
+            Some(topic) if topic.topic == target.topic => topic.partitions.push(answer),
+            _ => {
+                let topic = target.topic.clone();
+                response.topics.push(FetchTopicResponse { topic, partitions: vec![answer] });
             }
         }
     }
-
-    /// Answers a fetch if it has enough data or has timed out. Otherwise returns it.
-    pub(crate) fn complete_fetch(
-        &mut self,
-        token: Token,
-        wait: FetchWait,
-        give_up: bool,
-    ) -> Option<FetchWait> {
-        let mut left = wait.max_bytes;
-        let mut bytes = 0;
-        let mut urgent = give_up;
-        let mut answers = Vec::with_capacity(wait.targets.len());
-        for target in &wait.targets {
-            let answer = self.fetch_partition(&wait, target, left, bytes == 0);
-            let size = answer.records.as_ref().map_or(0, Piece::len);
-            bytes += size;
-            left = left.saturating_sub(size);
-            urgent |= !answer.error.is_ok()
-                || answer.diverging_epoch.is_some()
-                || answer.preferred_read_replica.is_some();
-            answers.push(answer);
-        }
-        if !urgent && bytes < wait.min_bytes {
-            return Some(wait);
-        }
-        let response = self.fetch_response(&wait, answers);
-        let answer = encode(&response, wait.correlation_id, wait.version);
-        self.answer(token, answer);
-        None
-    }
-
-    fn fetch_partition(
-        &self,
-        wait: &FetchWait,
-        target: &Target,
-        left: usize,
-        first: bool,
-    ) -> FetchPartitionResponse<Piece> {
-        let failed = |error| FetchPartitionResponse {
-            index: target.asked.index,
-            error,
-            records: Some(Piece::default()),
-            ..FetchPartitionResponse::default()
-        };
-        let key = match target.found {
-            Ok(key) => key,
-            Err(error) => return failed(error),
-        };
-        let Some(partition) = self.broker.as_ref().and_then(|b| b.replicas.get(key)) else {
-            return failed(ErrorCode::UNKNOWN_TOPIC_OR_PARTITION);
-        };
-        if let Err(error) = check(partition, target, wait.replica, wait.version) {
-            return failed(error);
-        }
-        let mut answer = FetchPartitionResponse {
-            index: target.asked.index,
-            high_watermark: Some(partition.high_watermark()),
-            last_stable_offset: Some(partition.last_stable_offset()),
-            log_start_offset: Some(partition.log.start_offset()),
-            records: Some(Piece::default()),
-            ..FetchPartitionResponse::default()
-        };
-        if wait.version >= FIRST_WITH_DIVERGING_EPOCH
-            && let Some(diverging) = diverging(partition, &target.asked)
-        {
-            answer.diverging_epoch = Some(diverging);
-            return answer;
-        }
-        let from = target.asked.fetch_offset;
-        if from < partition.log.start_offset() || from > partition.log.end_offset() {
-            answer.error = ErrorCode::OFFSET_OUT_OF_RANGE;
-            return answer;
-        }
-        if wait.replica.is_none()
-            && let Some(follower) = self.nearest_follower(partition, &wait.rack, from)
-        {
-            answer.preferred_read_replica = Some(follower);
-            return answer;
-        }
-        let bound = wait.bound(partition);
-        if from < bound {
-            let max_bytes = usize::try_from(target.asked.max_bytes).unwrap_or(0).min(left);
-            let span = Span { from, below: bound, max_bytes, at_least_one: first };
-            // Records requested by a follower may be truncated while they are being sent, so they are not sent from the
-            // file.
-            let in_file_from = if wait.replica.is_none() { SENT_FROM_FILE_BYTES } else { usize::MAX };
-            match partition.log.slice(span, in_file_from) {
-                Ok(records) => answer.records = Some(records),
-                Err(_) => return failed(ErrorCode::KAFKA_STORAGE_ERROR),
-            }
-        }
-        if wait.replica.is_none() && wait.isolation == IsolationLevel::ReadCommitted {
-            answer.aborted_transactions = Some(aborted(partition, from, answer.records.as_ref(), bound));
-        }
-        answer
-    }
-
-    /// Returns true if a partition has no more news for a follower until the partition changes.
-    fn is_settled(
-        &self,
-        follower: FetchReplica,
-        target: &Target,
-        answer: &FetchPartitionResponse<Piece>,
-    ) -> bool {
-        let partition = target.found.ok().and_then(|key| self.broker.as_ref()?.replicas.get(key));
-        let Some(partition) = partition else { return false };
-        answer.error.is_ok()
-            && answer.diverging_epoch.is_none()
-            && partition.is_caught_up_at(target.asked.fetch_offset)
-            // Otherwise the next fetch is another attempt to join the ISR.
-            && partition.maximal_isr_contains(follower.id)
-    }
-
-    fn fetch_response(
-        &mut self,
-        wait: &FetchWait,
-        answers: Vec<FetchPartitionResponse<Piece>>,
-    ) -> FetchResponse<Piece> {
-        let mut response = FetchResponse { session_id: wait.session_id, ..FetchResponse::default() };
-        for (target, mut answer) in wait.targets.iter().zip(answers) {
-            if wait.version >= FIRST_WITH_LEADER && elsewhere(answer.error) {
-                let (hint, endpoint) = self.leader_hint(&target.topic, target.asked.index, wait.local);
-                answer.current_leader = hint;
-                if let Some(endpoint) = endpoint
-                    && !response.node_endpoints.iter().any(|e| e.node == endpoint.node)
-                {
-                    response.node_endpoints.push(endpoint);
-                }
-            }
-            let is_settled = wait.replica.is_some_and(|follower| self.is_settled(follower, target, &answer));
-            if wait.session_id != 0
-                && let Some(broker) = &mut self.broker
-            {
-                if is_settled {
-                    broker.fetch_sessions.settled(wait.session_id, &target.topic, target.asked.index);
-                }
-                let sessions = &mut broker.fetch_sessions;
-                if !sessions.remember(wait.session_id, wait.incremental, &target.topic, &answer) {
-                    continue;
-                }
-            }
-            match response.topics.last_mut() {
-                Some(topic) if topic.topic == target.topic => topic.partitions.push(answer),
-                _ => {
-                    let topic = target.topic.clone();
-                    response.topics.push(FetchTopicResponse { topic, partitions: vec![answer] });
-                }
-            }
-        }
-        response
-    }
+    response
 }
 
 /// Returns true if the client should send its request to another broker.
@@ -317,14 +299,7 @@ fn check(
     version: i16,
 ) -> Result<(), ErrorCode> {
     let assignment = &partition.assignment;
-    if let Some(epoch) = target.asked.current_leader_epoch {
-        if epoch < assignment.leader_epoch {
-            return Err(ErrorCode::FENCED_LEADER_EPOCH);
-        }
-        if epoch > assignment.leader_epoch {
-            return Err(ErrorCode::UNKNOWN_LEADER_EPOCH);
-        }
-    }
+    check_epoch(target.asked.current_leader_epoch, assignment.leader_epoch)?;
     if (replica.is_some() || version < FIRST_FROM_FOLLOWER) && !partition.is_leader() {
         return Err(ErrorCode::NOT_LEADER_OR_FOLLOWER);
     }

@@ -15,8 +15,9 @@ use kr_wire::messages::{BrokerId, FindCoordinatorRequest, FindCoordinatorRespons
 use kr_wire::share_records::SharePartitionKey;
 
 use super::advertised::{self, Advertised};
-use crate::node::Node;
+use crate::auto_create::AutoCreate;
 use crate::request::{Answer, Context};
+use crate::view::ClusterView;
 
 /// First version with several coordinators per request.
 const FIRST_BATCHED: i16 = 4;
@@ -26,16 +27,22 @@ const FIRST_WITH_MESSAGE: i16 = 1;
 const FIRST_WITH_SHARE: i16 = 6;
 
 /// Handles FindCoordinator.
-pub(crate) fn handle(node: &mut Node, ctx: &Context, request: &FindCoordinatorRequest) -> Answer {
+pub(crate) fn handle(
+    view: &ClusterView<'_>,
+    auto_create: &mut AutoCreate,
+    ctx: &Context,
+    request: &FindCoordinatorRequest,
+) -> Answer {
     if ctx.version >= FIRST_BATCHED {
         let keys = request.coordinator_keys.iter();
-        let coordinators =
-            keys.map(|key| batched(key, node.coordinator(request.key_type, key, ctx))).collect();
+        let coordinators = keys
+            .map(|key| batched(key, coordinator(view, auto_create, request.key_type, key, ctx)))
+            .collect();
         let response =
             FindCoordinatorResponse::default().with_error_message(None).with_coordinators(coordinators);
         return Answer::now(ResponseKind::FindCoordinator(response));
     }
-    let response = match node.coordinator(request.key_type, &request.key, ctx) {
+    let response = match coordinator(view, auto_create, request.key_type, &request.key, ctx) {
         Ok(found) => FindCoordinatorResponse::default()
             .with_error_message(None)
             .with_node_id(BrokerId(found.id.0))
@@ -100,23 +107,27 @@ fn topic_of(key_type: i8, key: &str, version: i16) -> Result<(&'static str, Stri
     }
 }
 
-impl Node {
-    fn coordinator(&mut self, key_type: i8, key: &str, ctx: &Context) -> Result<Advertised, Failure> {
-        const NO_TOPIC: Failure =
-            Failure::new(ErrorCode::COORDINATOR_NOT_AVAILABLE, "the coordinator's topic is being created");
-        const NO_LEADER: Failure =
-            Failure::new(ErrorCode::COORDINATOR_NOT_AVAILABLE, "the coordinator's partition has no leader");
-        let (name, key) = topic_of(key_type, key, ctx.version)?;
-        let image = self.quorum.image();
-        let Some(topic) = image.topic_by_name(name) else {
-            self.auto_create(name);
-            return Err(NO_TOPIC);
-        };
-        let count = i32::try_from(topic.partitions.len()).unwrap_or(i32::MAX);
-        let partition = topic.partitions.get(&kr_coordinator::partition_for(&key, count)).ok_or(NO_LEADER)?;
-        let leader = partition.leader.ok_or(NO_LEADER)?;
-        advertised::alive_broker(image, leader, ctx).ok_or(NO_LEADER)
-    }
+fn coordinator(
+    view: &ClusterView<'_>,
+    auto_create: &mut AutoCreate,
+    key_type: i8,
+    key: &str,
+    ctx: &Context,
+) -> Result<Advertised, Failure> {
+    const NO_TOPIC: Failure =
+        Failure::new(ErrorCode::COORDINATOR_NOT_AVAILABLE, "the coordinator's topic is being created");
+    const NO_LEADER: Failure =
+        Failure::new(ErrorCode::COORDINATOR_NOT_AVAILABLE, "the coordinator's partition has no leader");
+    let (name, key) = topic_of(key_type, key, ctx.version)?;
+    let image = view.image;
+    let Some(topic) = image.topic_by_name(name) else {
+        auto_create.want(name, view.now.mono);
+        return Err(NO_TOPIC);
+    };
+    let count = i32::try_from(topic.partitions.len()).unwrap_or(i32::MAX);
+    let partition = topic.partitions.get(&kr_coordinator::partition_for(&key, count)).ok_or(NO_LEADER)?;
+    let leader = partition.leader.ok_or(NO_LEADER)?;
+    advertised::alive_broker(image, leader, ctx).ok_or(NO_LEADER)
 }
 
 #[cfg(test)]

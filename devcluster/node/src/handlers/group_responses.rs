@@ -24,14 +24,14 @@ use crate::request::Answer;
 /// Request that waits for responses of several coordinators.
 #[derive(Debug)]
 pub(crate) struct GroupWait {
-    pub(super) version: i16,
-    pub(super) api: GroupApi,
-    pub(super) parts: Vec<Option<GroupResponse>>,
+    pub(crate) version: i16,
+    pub(crate) api: GroupApi,
+    pub(crate) parts: Vec<Option<GroupResponse>>,
 }
 
 /// Method to combine the responses of the coordinators.
 #[derive(Debug)]
-pub(super) enum GroupApi {
+pub(crate) enum GroupApi {
     /// The only response is returned unchanged.
     Single,
     /// The results for topics that the broker rejected are added to the only response.
@@ -71,7 +71,7 @@ pub(crate) type GroupWaits = BTreeMap<Token, GroupWait>;
 
 impl GroupWait {
     /// Combines the responses. Returns `None` if one has an unexpected type.
-    pub(super) fn answer(self) -> Option<ResponseKind> {
+    pub(crate) fn answer(self) -> Option<ResponseKind> {
         let version = self.version;
         let mut parts = self.parts.into_iter().flatten();
         Some(match self.api {
@@ -214,14 +214,14 @@ fn described(parts: impl Iterator<Item = GroupResponse>, wants_description: bool
 /// Commit that contains only existing topics and partitions.
 #[derive(Debug)]
 pub(crate) struct KnownCommit {
-    pub(super) request: OffsetCommitRequest,
+    pub(crate) request: OffsetCommitRequest,
     /// Results for unknown topics and partitions.
-    pub(super) refused: Vec<OffsetCommitResponseTopic>,
+    pub(crate) refused: Vec<OffsetCommitResponseTopic>,
 }
 
 impl KnownCommit {
     /// Rejects the commit for all existing partitions.
-    pub(super) fn refuse(self, code: ErrorCode) -> Answer {
+    pub(crate) fn refuse(self, code: ErrorCode) -> Answer {
         match GroupRequest::OffsetCommit(self.request).refuse(code, 0) {
             GroupResponse::OffsetCommit(mut answer) => {
                 add_refused(&mut answer.topics, self.refused);

@@ -13,19 +13,19 @@ use kr_wire::ids::ProducerId;
 use kr_wire::messages::InitProducerIdRequest;
 
 use super::txn_responses::init_refused;
-use crate::node::Node;
-use crate::request::{Answer, Context};
+use crate::action::Action;
+use crate::request::Answer;
 
 /// Handles InitProducerId.
-pub(crate) fn handle(node: &mut Node, ctx: &Context, request: &InitProducerIdRequest) -> Answer {
+pub(crate) fn handle(request: &InitProducerIdRequest) -> Action {
     let expected = match expected(request) {
         Ok(expected) => expected,
-        Err(code) => return Answer::now(init_refused(code)),
+        Err(code) => return Answer::now(init_refused(code)).into(),
     };
-    let Some(transactional_id) = &request.transactional_id else { return node.producer_id(ctx.token) };
+    let Some(transactional_id) = &request.transactional_id else { return Action::InitIdempotentProducer };
     let transactional_id = transactional_id.to_string();
     let request = InitProducer { transactional_id, timeout_ms: request.transaction_timeout_ms, expected };
-    node.transactional_producer_id(ctx, request)
+    Action::InitTransactionalProducer(request)
 }
 
 /// Returns the current producer if the request recovers from an error. Id and epoch must be both set or both absent.

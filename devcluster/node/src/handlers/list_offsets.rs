@@ -9,6 +9,7 @@
 use std::collections::BTreeSet;
 
 use kr_log::{FoundTimestamp, LogError};
+use kr_metadata::image::Image;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::{LeaderEpoch, Offset};
 use kr_wire::message::{ResponseKind, StrBytes};
@@ -16,8 +17,8 @@ use kr_wire::messages::list_offsets_request::ListOffsetsPartition;
 use kr_wire::messages::list_offsets_response::{ListOffsetsPartitionResponse, ListOffsetsTopicResponse};
 use kr_wire::messages::{ListOffsetsRequest, ListOffsetsResponse};
 
-use super::led::Who;
-use crate::node::Node;
+use crate::replica::Replicas;
+use crate::replica::lookup::Who;
 use crate::replica::partition::Partition;
 use crate::request::{Answer, Context};
 
@@ -61,7 +62,12 @@ fn wanted(timestamp: i64, version: i16) -> Result<Wanted, ErrorCode> {
 }
 
 /// Handles ListOffsets.
-pub(crate) fn handle(node: &Node, ctx: &Context, request: &ListOffsetsRequest) -> Answer {
+pub(crate) fn handle(
+    image: &Image,
+    replicas: &Replicas,
+    ctx: &Context,
+    request: &ListOffsetsRequest,
+) -> Answer {
     let twice = named_twice(request);
     let asker = Asker {
         version: ctx.version,
@@ -75,7 +81,7 @@ pub(crate) fn handle(node: &Node, ctx: &Context, request: &ListOffsetsRequest) -
             let found = if twice.contains(&(topic.name.as_str(), partition.partition_index)) {
                 Err(ErrorCode::INVALID_REQUEST)
             } else {
-                node.list_offset(&topic.name, partition, &asker)
+                list_offset(image, replicas, &topic.name, partition, &asker)
             };
             match found {
                 Ok(found) => answer
@@ -150,34 +156,33 @@ impl Asker {
     }
 }
 
-impl Node {
-    fn list_offset(
-        &self,
-        topic: &StrBytes,
-        asked: &ListOffsetsPartition,
-        asker: &Asker,
-    ) -> Result<Found, ErrorCode> {
-        let wanted = wanted(asked.timestamp, asker.version)?;
-        let who = if asker.replica_id == DEBUGGING_CONSUMER { Who::Any } else { Who::Leader };
-        let (_, partition) =
-            self.answering_partition(topic, asked.partition_index, asked.current_leader_epoch, who)?;
-        let bound = asker.bound(partition);
-        match wanted {
-            Wanted::Latest => {
-                asker.check_available(partition)?;
-                Ok(Found::end(bound, Some(partition.assignment.leader_epoch)))
-            }
-            Wanted::Earliest => {
-                let start = partition.log.start_offset();
-                let entries = partition.log.epochs().entries();
-                let epoch = entries.iter().take_while(|e| e.start <= start).last().map(|e| e.epoch);
-                Ok(Found::end(start, epoch))
-            }
-            Wanted::Tiered => Ok(Found::NOTHING),
-            Wanted::MaxTimestamp => by_timestamp(partition.log.max_timestamp_offset(bound), asker, partition),
-            Wanted::At(timestamp) => {
-                by_timestamp(partition.log.offset_for_timestamp(timestamp, bound), asker, partition)
-            }
+fn list_offset(
+    image: &Image,
+    replicas: &Replicas,
+    topic: &StrBytes,
+    asked: &ListOffsetsPartition,
+    asker: &Asker,
+) -> Result<Found, ErrorCode> {
+    let wanted = wanted(asked.timestamp, asker.version)?;
+    let who = if asker.replica_id == DEBUGGING_CONSUMER { Who::Any } else { Who::Leader };
+    let (_, partition) =
+        replicas.answering_partition(image, topic, asked.partition_index, asked.current_leader_epoch, who)?;
+    let bound = asker.bound(partition);
+    match wanted {
+        Wanted::Latest => {
+            asker.check_available(partition)?;
+            Ok(Found::end(bound, Some(partition.assignment.leader_epoch)))
+        }
+        Wanted::Earliest => {
+            let start = partition.log.start_offset();
+            let entries = partition.log.epochs().entries();
+            let epoch = entries.iter().take_while(|e| e.start <= start).last().map(|e| e.epoch);
+            Ok(Found::end(start, epoch))
+        }
+        Wanted::Tiered => Ok(Found::NOTHING),
+        Wanted::MaxTimestamp => by_timestamp(partition.log.max_timestamp_offset(bound), asker, partition),
+        Wanted::At(timestamp) => {
+            by_timestamp(partition.log.offset_for_timestamp(timestamp, bound), asker, partition)
         }
     }
 }

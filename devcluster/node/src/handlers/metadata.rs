@@ -21,9 +21,10 @@ use kr_wire::messages::metadata_response::{
 use kr_wire::messages::{BrokerId, MetadataRequest, MetadataResponse, TopicName};
 
 use super::advertised::{self, CLUSTER_OPERATIONS, TOPIC_OPERATIONS};
+use crate::auto_create::AutoCreate;
 use crate::event::BROKER_LISTENER;
-use crate::node::Node;
 use crate::request::{Answer, Context};
+use crate::view::ClusterView;
 
 /// First version in which null means all topics, and an empty list means none.
 const FIRST_WITH_NULL_TOPICS: i16 = 1;
@@ -33,23 +34,28 @@ const FIRST_WITH_LISTENER_ERRORS: i16 = 6;
 const FIRST_BY_ID: i16 = 12;
 
 /// Handles Metadata.
-pub(crate) fn handle(node: &mut Node, ctx: &Context, request: &MetadataRequest) -> Answer {
+pub(crate) fn handle(
+    view: &ClusterView<'_>,
+    auto_create: &mut AutoCreate,
+    ctx: &Context,
+    request: &MetadataRequest,
+) -> Answer {
     let asked = match asked(request.topics.as_deref(), ctx.version) {
         Ok(asked) => asked,
         Err(code) => return Answer::now(refused(request, ctx.version, code)),
     };
     let mut topics = Vec::new();
     match asked {
-        Asked::All => topics.extend(node.quorum.image().topics_by_name().map(|t| node.topic(t, ctx))),
-        Asked::Ids(ids) => topics.extend(ids.into_iter().map(|id| match node.quorum.image().topic(id) {
-            Some(topic) => node.topic(topic, ctx),
+        Asked::All => topics.extend(view.image.topics_by_name().map(|t| describe_topic(view.image, t, ctx))),
+        Asked::Ids(ids) => topics.extend(ids.into_iter().map(|id| match view.image.topic(id) {
+            Some(topic) => describe_topic(view.image, topic, ctx),
             None => failed(ErrorCode::UNKNOWN_TOPIC_ID).with_topic_id(id.0).with_name(None),
         })),
         Asked::Names(names) => {
             for name in names {
-                let answer = match node.quorum.image().topic_by_name(&name) {
-                    Some(topic) => node.topic(topic, ctx),
-                    None => node.missing(&name, request.allow_auto_topic_creation),
+                let answer = match view.image.topic_by_name(&name) {
+                    Some(topic) => describe_topic(view.image, topic, ctx),
+                    None => unknown_topic(view, auto_create, &name, request.allow_auto_topic_creation),
                 };
                 topics.push(answer);
             }
@@ -61,9 +67,9 @@ pub(crate) fn handle(node: &mut Node, ctx: &Context, request: &MetadataRequest) 
         }
     }
     let mut response = MetadataResponse::default()
-        .with_brokers(node.alive_brokers(ctx))
-        .with_cluster_id(Some(StrBytes::from_string(node.config.cluster_id.clone())))
-        .with_controller_id(BrokerId(NodeId::to_wire(node.controller_for_clients())))
+        .with_brokers(alive_brokers(view.image, ctx))
+        .with_cluster_id(Some(StrBytes::from_string(view.config.cluster_id.clone())))
+        .with_controller_id(BrokerId(NodeId::to_wire(advertised::controller_for_clients(view))))
         .with_topics(topics);
     if request.include_cluster_authorized_operations {
         response.cluster_authorized_operations = CLUSTER_OPERATIONS;
@@ -119,46 +125,48 @@ fn failed(code: ErrorCode) -> MetadataResponseTopic {
     MetadataResponseTopic::default().with_error_code(code.0)
 }
 
-impl Node {
-    fn alive_brokers(&self, ctx: &Context) -> Vec<MetadataResponseBroker> {
-        let brokers = self.quorum.image().brokers().filter(|b| !b.fenced);
-        brokers
-            .filter_map(|b| advertised::broker(b, ctx.local.ip()))
-            .map(|b| {
-                MetadataResponseBroker::default()
-                    .with_node_id(BrokerId(b.id.0))
-                    .with_host(b.host)
-                    .with_port(b.port)
-                    .with_rack(b.rack)
-            })
-            .collect()
-    }
+fn alive_brokers(image: &Image, ctx: &Context) -> Vec<MetadataResponseBroker> {
+    let brokers = image.brokers().filter(|b| !b.fenced);
+    brokers
+        .filter_map(|b| advertised::broker(b, ctx.local.ip()))
+        .map(|b| {
+            MetadataResponseBroker::default()
+                .with_node_id(BrokerId(b.id.0))
+                .with_host(b.host)
+                .with_port(b.port)
+                .with_rack(b.rack)
+        })
+        .collect()
+}
 
-    fn topic(&self, topic: &Topic, ctx: &Context) -> MetadataResponseTopic {
-        let image = self.quorum.image();
-        let partitions =
-            topic.partitions.iter().map(|(index, p)| partition(image, *index, p, ctx.version)).collect();
-        MetadataResponseTopic::default()
-            .with_name(Some(topic_name_of(topic)))
-            .with_topic_id(topic.id.0)
-            .with_is_internal(topic_name::is_internal(&topic.name))
-            .with_partitions(partitions)
-    }
+fn describe_topic(image: &Image, topic: &Topic, ctx: &Context) -> MetadataResponseTopic {
+    let partitions =
+        topic.partitions.iter().map(|(index, p)| partition(image, *index, p, ctx.version)).collect();
+    MetadataResponseTopic::default()
+        .with_name(Some(topic_name_of(topic)))
+        .with_topic_id(topic.id.0)
+        .with_is_internal(topic_name::is_internal(&topic.name))
+        .with_partitions(partitions)
+}
 
-    /// Builds the result for an unknown topic. Starts to create it if that is allowed.
-    fn missing(&mut self, name: &str, client_allows: bool) -> MetadataResponseTopic {
-        let code = if topic_name::check(name).is_err() {
-            ErrorCode::INVALID_TOPIC_EXCEPTION
-        } else {
-            if client_allows && self.settings.auto_create_topics {
-                self.auto_create(name);
-            }
-            ErrorCode::UNKNOWN_TOPIC_OR_PARTITION
-        };
-        failed(code)
-            .with_name(Some(TopicName(StrBytes::from_string(name.to_owned()))))
-            .with_is_internal(topic_name::is_internal(name))
-    }
+/// Builds the result for an unknown topic. Starts to create it if that is allowed.
+fn unknown_topic(
+    view: &ClusterView<'_>,
+    auto_create: &mut AutoCreate,
+    name: &str,
+    client_allows: bool,
+) -> MetadataResponseTopic {
+    let code = if topic_name::check(name).is_err() {
+        ErrorCode::INVALID_TOPIC_EXCEPTION
+    } else {
+        if client_allows && view.settings.auto_create_topics {
+            auto_create.want(name, view.now.mono);
+        }
+        ErrorCode::UNKNOWN_TOPIC_OR_PARTITION
+    };
+    failed(code)
+        .with_name(Some(TopicName(StrBytes::from_string(name.to_owned()))))
+        .with_is_internal(topic_name::is_internal(name))
 }
 
 /// Converts the name of a topic for a response.

@@ -6,29 +6,24 @@
 //! left out: nothing
 
 use bytes::Bytes;
-use kr_raft::RequestId;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::fetch::FetchRequest;
 
+use crate::action::Action;
 use crate::drive::raft_fetch;
-use crate::node::Node;
 use crate::request::{Answer, Context};
 
 /// Handles Fetch on the controller listener.
-pub(crate) fn handle(node: &mut Node, ctx: &Context, body: &Bytes) -> Answer {
+pub(crate) fn handle(ctx: &Context, body: &Bytes) -> Action {
     let request = match FetchRequest::decode(ctx.version, body) {
         Ok(request) => request,
-        Err(error) => return Answer::HangUp(format!("unreadable Fetch from {}: {error}", ctx.client)),
+        Err(error) => return Answer::HangUp(format!("unreadable Fetch from {}: {error}", ctx.client)).into(),
     };
     match raft_fetch::read_request(&request, ctx.version) {
-        Ok(request) => {
-            let id = RequestId(ctx.token.0);
-            node.raft_event(kr_raft::Event::Request { id, request: kr_raft::Request::Fetch(request) });
-            Answer::Later
-        }
+        Ok(request) => Action::AskRaft(Box::new(kr_raft::Request::Fetch(request))),
         Err(_) => {
             let response = raft_fetch::refused(ErrorCode::INVALID_REQUEST);
-            Answer::encoded(response.encode(ctx.correlation_id, ctx.version))
+            Answer::encoded(response.encode(ctx.correlation_id, ctx.version)).into()
         }
     }
 }

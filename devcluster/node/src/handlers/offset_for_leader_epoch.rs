@@ -5,6 +5,7 @@
 //! kips: 101, 279, 320
 //! left out: authorization
 
+use kr_metadata::image::Image;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::LeaderEpoch;
 use kr_wire::message::{ResponseKind, StrBytes};
@@ -12,14 +13,14 @@ use kr_wire::messages::offset_for_leader_epoch_request::OffsetForLeaderPartition
 use kr_wire::messages::offset_for_leader_epoch_response::{EpochEndOffset, OffsetForLeaderTopicResult};
 use kr_wire::messages::{OffsetForLeaderEpochRequest, OffsetForLeaderEpochResponse};
 
-use super::led::Who;
-use crate::node::Node;
-use crate::request::{Answer, Context};
+use crate::replica::Replicas;
+use crate::replica::lookup::Who;
+use crate::request::Answer;
 
 /// Handles OffsetForLeaderEpoch.
-pub(crate) fn handle(node: &Node, _ctx: &Context, request: &OffsetForLeaderEpochRequest) -> Answer {
+pub(crate) fn handle(image: &Image, replicas: &Replicas, request: &OffsetForLeaderEpochRequest) -> Answer {
     let topics = request.topics.iter().map(|topic| {
-        let partitions = topic.partitions.iter().map(|asked| node.epoch_end(&topic.topic, asked));
+        let partitions = topic.partitions.iter().map(|asked| epoch_end(image, replicas, &topic.topic, asked));
         OffsetForLeaderTopicResult::default()
             .with_topic(topic.topic.clone())
             .with_partitions(partitions.collect())
@@ -28,24 +29,28 @@ pub(crate) fn handle(node: &Node, _ctx: &Context, request: &OffsetForLeaderEpoch
     Answer::now(ResponseKind::OffsetForLeaderEpoch(response))
 }
 
-impl Node {
-    fn epoch_end(&self, topic: &StrBytes, asked: &OffsetForLeaderPartition) -> EpochEndOffset {
-        let answer = EpochEndOffset::default().with_partition(asked.partition);
-        match self.find_epoch_end(topic, asked) {
-            Ok(Some(end)) => answer.with_leader_epoch(end.epoch.0).with_end_offset(end.end.0),
-            Ok(None) => answer,
-            Err(code) => answer.with_error_code(code.0),
-        }
+fn epoch_end(
+    image: &Image,
+    replicas: &Replicas,
+    topic: &StrBytes,
+    asked: &OffsetForLeaderPartition,
+) -> EpochEndOffset {
+    let answer = EpochEndOffset::default().with_partition(asked.partition);
+    match find_epoch_end(image, replicas, topic, asked) {
+        Ok(Some(end)) => answer.with_leader_epoch(end.epoch.0).with_end_offset(end.end.0),
+        Ok(None) => answer,
+        Err(code) => answer.with_error_code(code.0),
     }
+}
 
-    fn find_epoch_end(
-        &self,
-        topic: &StrBytes,
-        asked: &OffsetForLeaderPartition,
-    ) -> Result<Option<kr_log::EpochEnd>, ErrorCode> {
-        let epoch = asked.current_leader_epoch;
-        let (_, partition) = self.answering_partition(topic, asked.partition, epoch, Who::Leader)?;
-        let Some(epoch) = LeaderEpoch::from_wire(asked.leader_epoch) else { return Ok(None) };
-        Ok(partition.log.epochs().end_offset_for(epoch, partition.log.end_offset()))
-    }
+fn find_epoch_end(
+    image: &Image,
+    replicas: &Replicas,
+    topic: &StrBytes,
+    asked: &OffsetForLeaderPartition,
+) -> Result<Option<kr_log::EpochEnd>, ErrorCode> {
+    let epoch = asked.current_leader_epoch;
+    let (_, partition) = replicas.answering_partition(image, topic, asked.partition, epoch, Who::Leader)?;
+    let Some(epoch) = LeaderEpoch::from_wire(asked.leader_epoch) else { return Ok(None) };
+    Ok(partition.log.epochs().end_offset_for(epoch, partition.log.end_offset()))
 }

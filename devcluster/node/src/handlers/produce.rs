@@ -8,10 +8,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
+use std::time::Duration;
 
 use bytes::Bytes;
 use kr_coordinator::Producer;
 use kr_log::{AppendError, Origin};
+use kr_metadata::image::Image;
 use kr_metadata::topic_name;
 use kr_wire::batch::BatchHeader;
 use kr_wire::compression::Codec;
@@ -23,16 +25,19 @@ use kr_wire::produce::{
     ProducePartition, ProducePartitionResponse, ProduceRequest, ProduceResponse, ProduceTopic,
     ProduceTopicResponse, RecordError,
 };
+use kr_wire::time::Mono;
 use kr_wire::topic_ref::TopicRef;
 
+use super::advertised::leader_hint;
+use crate::action::Action;
 use crate::conns::Token;
 use crate::drive::txn_writes::{Refused, TxnClient, TxnWrite, Work};
-use crate::node::Node;
-use crate::output::Level;
+use crate::replica::Replicas;
 use crate::replica::partition::{NotWritable, PartitionKey};
 use crate::replica::verified::FirstWrite;
 use crate::replica::waits::{Owner, ProduceWait};
 use crate::request::{Answer, Context};
+use crate::view::ClusterView;
 
 /// First version that allows zstd compression (KIP-110).
 const FIRST_WITH_ZSTD: i16 = 7;
@@ -52,32 +57,45 @@ struct Replicating {
 }
 
 /// Handles Produce on the broker listener.
-pub(crate) fn handle(node: &mut Node, ctx: &Context, body: &Bytes) -> Answer {
+pub(crate) fn handle(view: &ClusterView<'_>, replicas: &mut Replicas, ctx: &Context, body: &Bytes) -> Action {
     let request = match ProduceRequest::decode(ctx.version, body) {
         Ok(request) => request,
-        Err(error) => return Answer::HangUp(format!("unreadable Produce from {}: {error}", ctx.client)),
+        Err(error) => {
+            return Answer::HangUp(format!("unreadable Produce from {}: {error}", ctx.client)).into();
+        }
     };
     let Some(transactional_id) = request.transactional_id.as_ref().map(ToString::to_string) else {
-        return perform(node, ctx, &request, &Refused::new());
+        return perform(view, replicas, ctx, &request, &Refused::new()).into();
     };
-    let (producers, partitions) = node.transactional_batches(&request);
+    let (producers, partitions) = transactional_batches(view.image, replicas, &request);
     match producers.len() {
-        0 => perform(node, ctx, &request, &Refused::new()),
+        0 => perform(view, replicas, ctx, &request, &Refused::new()).into(),
         1 => {
             let producer = producers.into_iter().next().expect("there is one");
             let (ctx, client, work) = (ctx.clone(), client(ctx.version), Work::Produce(request));
-            node.write_in_transaction(TxnWrite { ctx, transactional_id, producer, client, partitions, work });
-            Answer::Later
+            Action::WriteInTransaction(Box::new(TxnWrite {
+                ctx,
+                transactional_id,
+                producer,
+                client,
+                partitions,
+                work,
+            }))
         }
         _ => {
             let refused = partitions.into_keys().map(|key| (key, ErrorCode::INVALID_PRODUCER_ID_MAPPING));
-            perform(node, ctx, &request, &refused.collect())
+            perform(view, replicas, ctx, &request, &refused.collect()).into()
         }
     }
 }
 
 /// Handles a request of this broker to itself, which names topics by id and has no transaction.
-pub(crate) fn handle_own(node: &mut Node, ctx: &Context, request: messages::ProduceRequest) -> Answer {
+pub(crate) fn handle_own(
+    view: &ClusterView<'_>,
+    replicas: &mut Replicas,
+    ctx: &Context,
+    request: messages::ProduceRequest,
+) -> Answer {
     let topics = request.topic_data.into_iter().map(|topic| {
         let partitions = topic.partition_data.into_iter();
         let partitions =
@@ -90,7 +108,7 @@ pub(crate) fn handle_own(node: &mut Node, ctx: &Context, request: messages::Prod
         timeout_ms: request.timeout_ms,
         topics: topics.collect(),
     };
-    perform(node, ctx, &request, &Refused::new())
+    perform(view, replicas, ctx, &request, &Refused::new())
 }
 
 fn client(version: i16) -> TxnClient {
@@ -103,7 +121,8 @@ fn client(version: i16) -> TxnClient {
 
 /// Appends the batches of a request, except those for partitions that the transaction coordinator rejected.
 pub(crate) fn perform(
-    node: &mut Node,
+    view: &ClusterView<'_>,
+    replicas: &mut Replicas,
     ctx: &Context,
     request: &ProduceRequest,
     refused_writes: &Refused,
@@ -124,7 +143,7 @@ pub(crate) fn perform(
             let place = (response.topics.len(), answers.len());
             let appended = match refused {
                 Some(code) => Err(Failure::code(code)),
-                None => node.produce(&writing, &topic.topic, partition),
+                None => produce(view, replicas, &writing, &topic.topic, partition),
             };
             answers.push(match appended {
                 Ok((answer, key, epoch, end)) => {
@@ -136,14 +155,15 @@ pub(crate) fn perform(
         }
         response.topics.push(ProduceTopicResponse { topic: topic.topic.clone(), partitions: answers });
     }
-    node.add_leader_hints(ctx.version, ctx.local.ip(), &mut response);
+    add_leader_hints(view.image, ctx.version, ctx.local.ip(), &mut response);
     if request.acks == 0 {
-        return node.unanswered(&response);
+        return unanswered(&response);
     }
     if request.acks == 1 || replicating.is_empty() {
         return encode(&response, ctx.correlation_id, ctx.version);
     }
-    node.await_replication(ctx, request.timeout_ms, response, &replicating);
+    let timeout = Duration::from_millis(u64::try_from(request.timeout_ms).unwrap_or(0));
+    await_replication(replicas, ctx, view.now.mono + timeout, response, &replicating);
     Answer::Later
 }
 
@@ -158,170 +178,160 @@ struct Writing<'a> {
     refused_writes: &'a Refused,
 }
 
-impl Node {
-    /// Returns the producers of the transactional batches in a request, and their partitions with the first sequence
-    /// numbers.
-    fn transactional_batches(
-        &self,
-        request: &ProduceRequest,
-    ) -> (BTreeSet<Producer>, BTreeMap<PartitionKey, i32>) {
-        let (mut producers, mut partitions) = (BTreeSet::new(), BTreeMap::new());
-        let all = request.topics.iter().flat_map(|t| t.partitions.iter().map(|p| (&t.topic, p)));
-        for (topic, partition) in all {
-            let header = partition.records.as_ref().and_then(|records| BatchHeader::parse(records).ok());
-            let header = header.filter(|header| header.attributes.is_transactional());
-            let Some((header, id)) = header.and_then(|header| Some((header, header.producer_id?))) else {
+/// Returns the producers of the transactional batches in a request, and their partitions with the first sequence
+/// numbers.
+fn transactional_batches(
+    image: &Image,
+    replicas: &Replicas,
+    request: &ProduceRequest,
+) -> (BTreeSet<Producer>, BTreeMap<PartitionKey, i32>) {
+    let (mut producers, mut partitions) = (BTreeSet::new(), BTreeMap::new());
+    let all = request.topics.iter().flat_map(|t| t.partitions.iter().map(|p| (&t.topic, p)));
+    for (topic, partition) in all {
+        let header = partition.records.as_ref().and_then(|records| BatchHeader::parse(records).ok());
+        let header = header.filter(|header| header.attributes.is_transactional());
+        let Some((header, id)) = header.and_then(|header| Some((header, header.producer_id?))) else {
+            continue;
+        };
+        producers.insert(Producer { id, epoch: header.producer_epoch });
+        if let Ok(key) = replicas.find_partition(image, topic, partition.index) {
+            partitions.insert(key, header.base_sequence.unwrap_or_default());
+        }
+    }
+    (producers, partitions)
+}
+
+fn produce(
+    view: &ClusterView<'_>,
+    replicas: &mut Replicas,
+    writing: &Writing<'_>,
+    topic: &TopicRef,
+    partition: &ProducePartition,
+) -> Result<(ProducePartitionResponse, PartitionKey, LeaderEpoch, Offset), Failure> {
+    let (ctx, acks) = (writing.ctx, writing.acks);
+    let key = replicas.find_partition(view.image, topic, partition.index)?;
+    if let Some(code) = writing.refused_writes.get(&key) {
+        return Err(Failure::unconfirmed(*code, ctx.version));
+    }
+    let records = partition.records.as_ref().filter(|r| !r.is_empty());
+    let records =
+        records.ok_or_else(|| Failure::said(ErrorCode::INVALID_RECORD, "the request has no batch"))?;
+    let header = check_batch(records, ctx.version)?;
+    let now = view.now;
+    let Some(partition_state) = replicas.touch(key) else {
+        return Err(ErrorCode::NOT_LEADER_OR_FOLLOWER.into());
+    };
+    if topic_name::is_internal(&partition_state.topic) && ctx.client_id != "__admin_client" {
+        return Err(ErrorCode::INVALID_TOPIC_EXCEPTION.into());
+    }
+    partition_state.writable(acks == -1).map_err(|why| match why {
+        NotWritable::NotLeader => ErrorCode::NOT_LEADER_OR_FOLLOWER,
+        NotWritable::NotEnoughReplicas => ErrorCode::NOT_ENOUGH_REPLICAS,
+    })?;
+    let first_write = first_write(&header, ctx.version);
+    let log_start = partition_state.log.start_offset();
+    if let Some(write) = first_write {
+        let checked = partition_state.check_first_write(write);
+        checked.map_err(|code| Failure { log_start: Some(log_start), ..Failure::code(code) })?;
+    }
+    let epoch = partition_state.assignment.leader_epoch;
+    let appended = match partition_state.log.append_as_leader(records, epoch, Origin::Client, now) {
+        Ok(appended) => {
+            if let Some(write) = first_write {
+                partition_state.verified.transaction_began(write.producer);
+            }
+            appended
+        }
+        Err(AppendError::Storage(error)) => {
+            let what = format!("write the log of {}-{}", partition_state.topic, key.partition);
+            replicas.storage_errors.push((error, what));
+            return Err(ErrorCode::KAFKA_STORAGE_ERROR.into());
+        }
+        Err(error) => return Err(Failure::append(&error, log_start)),
+    };
+    replicas.advance_high_watermark(view, key);
+    let answer = ProducePartitionResponse {
+        index: partition.index,
+        base_offset: Some(appended.base_offset),
+        log_append_time_ms: appended.log_append_time_ms,
+        log_start_offset: Some(appended.log_start),
+        ..ProducePartitionResponse::default()
+    };
+    Ok((answer, key, epoch, appended.last_offset + 1))
+}
+
+fn await_replication(
+    replicas: &mut Replicas,
+    ctx: &Context,
+    deadline: Mono,
+    response: ProduceResponse,
+    replicating: &[Replicating],
+) {
+    let wait = ProduceWait {
+        version: ctx.version,
+        correlation_id: ctx.correlation_id,
+        local: ctx.local.ip(),
+        response,
+        missing: replicating.len(),
+    };
+    replicas.produces.insert(ctx.token, wait);
+    for Replicating { key, end, epoch, place: (topic, partition) } in replicating {
+        let owner = Owner::Produce { token: ctx.token, topic: *topic, partition: *partition };
+        replicas.appends.add(*key, *end, *epoch, owner, deadline);
+    }
+}
+
+/// Stores the result of replicating one batch. Returns the response once all batches of the request have a result.
+pub(crate) fn produce_decided(
+    image: &Image,
+    replicas: &mut Replicas,
+    token: Token,
+    (topic, partition): (usize, usize),
+    code: ErrorCode,
+) -> Answer {
+    let Some(wait) = replicas.produces.get_mut(&token) else { return Answer::Later };
+    if !code.is_ok() {
+        let answer = &mut wait.response.topics[topic].partitions[partition];
+        answer.error = code;
+        answer.base_offset = None;
+        answer.log_append_time_ms = None;
+        answer.log_start_offset = None;
+    }
+    wait.missing -= 1;
+    if wait.missing > 0 {
+        return Answer::Later;
+    }
+    let Some(mut wait) = replicas.produces.remove(&token) else { return Answer::Later };
+    add_leader_hints(image, wait.version, wait.local, &mut wait.response);
+    encode(&wait.response, wait.correlation_id, wait.version)
+}
+
+fn add_leader_hints(image: &Image, version: i16, local: IpAddr, response: &mut ProduceResponse) {
+    if version < FIRST_WITH_LEADER {
+        return;
+    }
+    let mut endpoints = Vec::new();
+    for topic in &mut response.topics {
+        for partition in &mut topic.partitions {
+            if partition.error != ErrorCode::NOT_LEADER_OR_FOLLOWER {
                 continue;
-            };
-            producers.insert(Producer { id, epoch: header.producer_epoch });
-            if let Ok(key) = self.find_partition(topic, partition.index) {
-                partitions.insert(key, header.base_sequence.unwrap_or_default());
             }
-        }
-        (producers, partitions)
-    }
-
-    fn produce(
-        &mut self,
-        writing: &Writing<'_>,
-        topic: &TopicRef,
-        partition: &ProducePartition,
-    ) -> Result<(ProducePartitionResponse, PartitionKey, LeaderEpoch, Offset), Failure> {
-        let (ctx, acks) = (writing.ctx, writing.acks);
-        let key = self.find_partition(topic, partition.index)?;
-        if let Some(code) = writing.refused_writes.get(&key) {
-            return Err(Failure::unconfirmed(*code, ctx.version));
-        }
-        let records = partition.records.as_ref().filter(|r| !r.is_empty());
-        let records =
-            records.ok_or_else(|| Failure::said(ErrorCode::INVALID_RECORD, "the request has no batch"))?;
-        let header = check_batch(records, ctx.version)?;
-        let now = self.now;
-        let Some(partition_state) = self.broker.as_mut().and_then(|b| b.replicas.touch(key)) else {
-            return Err(ErrorCode::NOT_LEADER_OR_FOLLOWER.into());
-        };
-        if topic_name::is_internal(&partition_state.topic) && ctx.client_id != "__admin_client" {
-            return Err(ErrorCode::INVALID_TOPIC_EXCEPTION.into());
-        }
-        partition_state.writable(acks == -1).map_err(|why| match why {
-            NotWritable::NotLeader => ErrorCode::NOT_LEADER_OR_FOLLOWER,
-            NotWritable::NotEnoughReplicas => ErrorCode::NOT_ENOUGH_REPLICAS,
-        })?;
-        let first_write = first_write(&header, ctx.version);
-        let log_start = partition_state.log.start_offset();
-        if let Some(write) = first_write {
-            let checked = partition_state.check_first_write(write);
-            checked.map_err(|code| Failure { log_start: Some(log_start), ..Failure::code(code) })?;
-        }
-        let epoch = partition_state.assignment.leader_epoch;
-        let label = format_args!("{}-{}", partition_state.topic, key.partition).to_string();
-        let appended = match partition_state.log.append_as_leader(records, epoch, Origin::Client, now) {
-            Ok(appended) => {
-                if let Some(write) = first_write {
-                    partition_state.verified.transaction_began(write.producer);
-                }
-                appended
-            }
-            Err(AppendError::Storage(error)) => {
-                self.storage_failed(&error, &format!("write the log of {label}"));
-                return Err(ErrorCode::KAFKA_STORAGE_ERROR.into());
-            }
-            Err(error) => return Err(Failure::append(&error, log_start)),
-        };
-        self.advance(key);
-        let answer = ProducePartitionResponse {
-            index: partition.index,
-            base_offset: Some(appended.base_offset),
-            log_append_time_ms: appended.log_append_time_ms,
-            log_start_offset: Some(appended.log_start),
-            ..ProducePartitionResponse::default()
-        };
-        Ok((answer, key, epoch, appended.last_offset + 1))
-    }
-
-    fn await_replication(
-        &mut self,
-        ctx: &Context,
-        timeout_ms: i32,
-        response: ProduceResponse,
-        replicating: &[Replicating],
-    ) {
-        let timeout = std::time::Duration::from_millis(u64::try_from(timeout_ms).unwrap_or(0));
-        let deadline = self.now.mono + timeout;
-        let Some(broker) = &mut self.broker else { return };
-        let wait = ProduceWait {
-            version: ctx.version,
-            correlation_id: ctx.correlation_id,
-            local: ctx.local.ip(),
-            response,
-            missing: replicating.len(),
-        };
-        broker.replicas.produces.insert(ctx.token, wait);
-        for Replicating { key, end, epoch, place: (topic, partition) } in replicating {
-            let owner = Owner::Produce { token: ctx.token, topic: *topic, partition: *partition };
-            broker.replicas.appends.add(*key, *end, *epoch, owner, deadline);
+            let (hint, endpoint) = leader_hint(image, &topic.topic, partition.index, local);
+            partition.current_leader = hint;
+            endpoints.extend(endpoint);
         }
     }
+    endpoints.sort_by_key(|e| e.node);
+    endpoints.dedup_by_key(|e| e.node);
+    response.node_endpoints = endpoints;
+}
 
-    /// Passes the result of an append to the component or request that waits for it.
-    pub(crate) fn append_decided(&mut self, owner: Owner, code: ErrorCode) {
-        match owner {
-            Owner::Produce { token, topic, partition } => self.produce_decided(token, topic, partition, code),
-            Owner::Coordinator(append) => self.shard_append_decided(append, code),
-            Owner::Marker { token, place, marker } => self.marker_decided(token, place, marker, code),
-        }
-    }
-
-    fn produce_decided(&mut self, token: Token, topic: usize, partition: usize, code: ErrorCode) {
-        let Some(broker) = &mut self.broker else { return };
-        let Some(wait) = broker.replicas.produces.get_mut(&token) else { return };
-        if !code.is_ok() {
-            let answer = &mut wait.response.topics[topic].partitions[partition];
-            answer.error = code;
-            answer.base_offset = None;
-            answer.log_append_time_ms = None;
-            answer.log_start_offset = None;
-        }
-        wait.missing -= 1;
-        if wait.missing > 0 {
-            return;
-        }
-        let Some(mut wait) = broker.replicas.produces.remove(&token) else { return };
-        self.add_leader_hints(wait.version, wait.local, &mut wait.response);
-        let answer = encode(&wait.response, wait.correlation_id, wait.version);
-        self.answer(token, answer);
-    }
-
-    fn add_leader_hints(&self, version: i16, local: IpAddr, response: &mut ProduceResponse) {
-        if version < FIRST_WITH_LEADER {
-            return;
-        }
-        let mut endpoints = Vec::new();
-        for topic in &mut response.topics {
-            for partition in &mut topic.partitions {
-                if partition.error != ErrorCode::NOT_LEADER_OR_FOLLOWER {
-                    continue;
-                }
-                let (hint, endpoint) = self.leader_hint(&topic.topic, partition.index, local);
-                partition.current_leader = hint;
-                endpoints.extend(endpoint);
-            }
-        }
-        endpoints.sort_by_key(|e| e.node);
-        endpoints.dedup_by_key(|e| e.node);
-        response.node_endpoints = endpoints;
-    }
-
-    /// Ends a request with acks=0. Errors can only be reported by closing the connection.
-    fn unanswered(&mut self, response: &ProduceResponse) -> Answer {
-        let failed = response.topics.iter().flat_map(|t| &t.partitions).find(|p| !p.error.is_ok());
-        match failed {
-            Some(partition) => {
-                self.log(Level::Debug, format!("a write with acks=0 failed with {}", partition.error));
-                Answer::HangUp(format!("a write with acks=0 failed with {}", partition.error))
-            }
-            None => Answer::Nothing,
-        }
+/// Ends a request with acks=0. Errors can only be reported by closing the connection.
+fn unanswered(response: &ProduceResponse) -> Answer {
+    let failed = response.topics.iter().flat_map(|t| &t.partitions).find(|p| !p.error.is_ok());
+    match failed {
+        Some(partition) => Answer::HangUp(format!("a write with acks=0 failed with {}", partition.error)),
+        None => Answer::Nothing,
     }
 }
 

@@ -15,46 +15,51 @@ use kr_wire::messages::share_acknowledge_response::{
 use kr_wire::messages::{BrokerId, ShareAcknowledgeRequest, ShareAcknowledgeResponse};
 use kr_wire::topic_ref::TopicRef;
 
+use super::advertised::leader_hint;
 use super::share_fetch::{acknowledgements, add_partition, is_elsewhere, member};
-use crate::node::Node;
+use crate::action::Action;
 use crate::replica::partition::PartitionKey;
 use crate::request::{Answer, Context};
-use crate::share::acknowledgements::acknowledgement;
-use crate::share::requests::{ShareRequest, Stage};
-use crate::share::sessions::ENDS;
+use crate::share::acknowledgements::{Outcomes, acknowledgement};
+use crate::share::requests::{NewShareRequest, ShareRequest, Stage};
+use crate::share::sessions::{ENDS, ShareSessions};
+use crate::view::ClusterView;
 
 /// Handles ShareAcknowledge.
-pub(crate) fn handle(node: &mut Node, ctx: &Context, request: &ShareAcknowledgeRequest) -> Answer {
+pub(crate) fn handle(
+    view: &ClusterView<'_>,
+    sessions: &mut ShareSessions,
+    ctx: &Context,
+    request: &ShareAcknowledgeRequest,
+) -> Action {
     let refused = |code: ErrorCode| {
         let response = ShareAcknowledgeResponse::default().with_error_code(code.0);
         Answer::now(ResponseKind::ShareAcknowledge(response))
     };
-    let member = match member(node, request.group_id.as_ref(), request.member_id.as_ref()) {
+    let member = match member(view, request.group_id.as_ref(), request.member_id.as_ref()) {
         Ok(member) => member,
-        Err(code) => return refused(code),
+        Err(code) => return refused(code).into(),
     };
-    let Some(broker) = &mut node.broker else { return Answer::HangUp("not a broker".to_owned()) };
-    if let Err(code) = broker.shares.sessions.acknowledge(&member, request.share_session_epoch) {
-        return refused(code);
+    if let Err(code) = sessions.acknowledge(&member, request.share_session_epoch) {
+        return refused(code).into();
     }
     let asked = acknowledgements!(request.topics).collect();
-    let outcomes = node.acknowledge_records(ctx.token, &member, asked, request.is_renew_ack);
+    let (outcomes, renews) = (Outcomes::default(), request.is_renew_ack);
     let ends_session = request.share_session_epoch == ENDS;
     let (local, stage) = (ctx.local.ip(), Stage::Acknowledge);
     let request = ShareRequest { member, local, outcomes, ends_session, stage };
-    node.go_on_with_share_request(ctx.token, request, false);
-    Answer::Later
+    Action::Share(Box::new(NewShareRequest { request, acknowledgements: asked, renews, is_late: false }))
 }
 
 /// The response to a request whose acknowledgements are decided.
-pub(crate) fn response(node: &Node, request: &ShareRequest) -> ResponseKind {
-    let lock_duration = node.share_config(&request.member.group).lock_duration;
+pub(crate) fn response(view: &ClusterView<'_>, request: &ShareRequest) -> ResponseKind {
+    let lock_duration = view.share_config(&request.member.group).lock_duration;
     let mut response = ShareAcknowledgeResponse::default()
         .with_acquisition_lock_timeout_ms(i32::try_from(lock_duration.as_millis()).unwrap_or(i32::MAX));
     for (key, code) in &request.outcomes.codes {
         let mut data = PartitionData::default().with_partition_index(key.partition.0).with_error_code(code.0);
         let is_elsewhere = is_elsewhere(code.0);
-        add_partition!(node, request.local, response, ShareAcknowledgeTopicResponse, key, data, is_elsewhere);
+        add_partition!(view, request.local, response, ShareAcknowledgeTopicResponse, key, data, is_elsewhere);
     }
     ResponseKind::ShareAcknowledge(response)
 }

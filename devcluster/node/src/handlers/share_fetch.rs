@@ -24,13 +24,16 @@ use kr_wire::messages::share_fetch_response::{
 use kr_wire::messages::{BrokerId, GroupId, ShareFetchRequest, ShareFetchResponse};
 use kr_wire::topic_ref::TopicRef;
 
-use crate::node::Node;
+use super::advertised::leader_hint;
+use crate::action::Action;
+use crate::event::ConnId;
 use crate::replica::partition::PartitionKey;
 use crate::request::{Answer, Context};
-use crate::share::acknowledgements::{Asked, acknowledgement};
+use crate::share::acknowledgements::{Asked, Outcomes, acknowledgement};
 use crate::share::fetching::FetchedPartition;
-use crate::share::requests::{ShareFetchWait, ShareRequest, Stage};
-use crate::share::sessions::{ENDS, SessionChange, ShareMember};
+use crate::share::requests::{NewShareRequest, ShareFetchWait, ShareRequest, Stage};
+use crate::share::sessions::{ENDS, SessionChange, ShareMember, ShareSessions};
+use crate::view::ClusterView;
 
 /// Maximum length of a member id, which is a UUID.
 const MAX_MEMBER_ID: usize = 36;
@@ -56,9 +59,10 @@ pub(super) use acknowledgements;
 /// Adds the result of a partition to the response to ShareFetch or ShareAcknowledge. If it sends the member to another
 /// broker, its leader is added too.
 macro_rules! add_partition {
-    ($node:ident, $local:expr, $response:ident, $topic:ident, $key:ident, $data:ident, $is_elsewhere:expr) => {
+    ($view:ident, $local:expr, $response:ident, $topic:ident, $key:ident, $data:ident, $is_elsewhere:expr) => {
         if $is_elsewhere {
-            let (leader, endpoint) = $node.leader_hint(&TopicRef::Id($key.topic), $key.partition, $local);
+            let (leader, endpoint) =
+                leader_hint($view.image, &TopicRef::Id($key.topic), $key.partition, $local);
             $data.current_leader.leader_id = NodeId::to_wire(leader.leader);
             $data.current_leader.leader_epoch = LeaderEpoch::to_wire(leader.epoch);
             let endpoint = endpoint.map(|leader| {
@@ -82,39 +86,48 @@ macro_rules! add_partition {
 pub(super) use add_partition;
 
 /// Handles ShareFetch.
-pub(crate) fn handle(node: &mut Node, ctx: &Context, request: &ShareFetchRequest) -> Answer {
-    let member = match member(node, request.group_id.as_ref(), request.member_id.as_ref()) {
+pub(crate) fn handle(
+    view: &ClusterView<'_>,
+    sessions: &mut ShareSessions,
+    conn: Option<ConnId>,
+    ctx: &Context,
+    request: &ShareFetchRequest,
+) -> Action {
+    let member = match member(view, request.group_id.as_ref(), request.member_id.as_ref()) {
         Ok(member) => member,
-        Err(code) => return refused(code),
+        Err(code) => return refused(code).into(),
     };
     let is_empty =
         (request.max_bytes, request.min_bytes, request.max_records, request.max_wait_ms) == (0, 0, 0, 0);
-    let Some(conn) = node.conns.conn_of(ctx.token).filter(|_| !request.is_renew_ack || is_empty) else {
-        return refused(ErrorCode::INVALID_REQUEST);
+    let Some(conn) = conn.filter(|_| !request.is_renew_ack || is_empty) else {
+        return refused(ErrorCode::INVALID_REQUEST).into();
     };
     let asked = acknowledgements!(request.topics);
     let asked: Vec<Asked> =
         asked.filter(|(_, batches): &Asked| batches.as_ref().is_none_or(|b| !b.is_empty())).collect();
     let change = session_change(request, !asked.is_empty());
-    let max_sessions = node.config_scope().broker_i64("group.share.max.share.sessions");
+    let max_sessions = view.configs().broker_i64("group.share.max.share.sessions");
     let max_sessions = usize::try_from(max_sessions).unwrap_or(usize::MAX);
     let max_wait = Duration::from_millis(u64::try_from(request.max_wait_ms).unwrap_or(0));
-    let deadline = node.now.mono + max_wait;
-    let Some(broker) = &mut node.broker else { return Answer::HangUp("not a broker".to_owned()) };
-    let partitions = broker.shares.sessions.fetch(&member, conn, change, max_sessions);
+    let deadline = view.now.mono + max_wait;
+    let partitions = sessions.fetch(&member, conn, change, max_sessions);
     let ends_session = request.share_session_epoch == ENDS;
     let (stage, asked) = match partitions {
         Err(code) if code == ErrorCode::SHARE_SESSION_LIMIT_REACHED => {
             (Stage::Refused { code, at: deadline }, Vec::new())
         }
-        Err(code) => return refused(code),
+        Err(code) => return refused(code).into(),
         Ok(_) if ends_session || request.is_renew_ack => (Stage::Fetched(Vec::new()), asked),
-        Ok(partitions) => (Stage::Fetching(wait(node, request, &member, partitions)), asked),
+        Ok(partitions) => (Stage::Fetching(wait(view, request, &member, partitions)), asked),
     };
-    let outcomes = node.acknowledge_records(ctx.token, &member, asked, request.is_renew_ack);
+    let (outcomes, renews) = (Outcomes::default(), request.is_renew_ack);
     let request = ShareRequest { member, local: ctx.local.ip(), outcomes, ends_session, stage };
-    node.go_on_with_share_request(ctx.token, request, max_wait.is_zero());
-    Answer::Later
+    Action::Share(Box::new(NewShareRequest {
+        request,
+        acknowledgements: asked,
+        renews,
+        is_late: max_wait.is_zero(),
+    }))
 }
 
 fn session_change(request: &ShareFetchRequest, has_acknowledgements: bool) -> SessionChange {
@@ -129,13 +142,13 @@ fn session_change(request: &ShareFetchRequest, has_acknowledgements: bool) -> Se
 }
 
 fn wait(
-    node: &Node,
+    view: &ClusterView<'_>,
     request: &ShareFetchRequest,
     member: &ShareMember,
     partitions: Vec<PartitionKey>,
 ) -> ShareFetchWait {
     let max_wait = Duration::from_millis(u64::try_from(request.max_wait_ms).unwrap_or(0));
-    let max_bytes = request.max_bytes.min(node.settings.fetch_max_bytes);
+    let max_bytes = request.max_bytes.min(view.settings.fetch_max_bytes);
     let is_strict = request.share_acquire_mode == RECORD_LIMIT;
     let acquire = AcquireRequest {
         member: Arc::clone(&member.member),
@@ -146,7 +159,7 @@ fn wait(
     // Without a limit above 0, the response is empty (Kafka does the same).
     let partitions = if max_bytes > 0 && acquire.max_records > 0 { partitions } else { Vec::new() };
     ShareFetchWait {
-        deadline: node.now.mono + max_wait,
+        deadline: view.now.mono + max_wait,
         min_bytes: usize::try_from(request.min_bytes.min(max_bytes)).unwrap_or(0),
         max_bytes: usize::try_from(max_bytes).unwrap_or(0),
         acquire,
@@ -156,11 +169,11 @@ fn wait(
 
 /// Checks who sends a request.
 pub(crate) fn member(
-    node: &Node,
+    view: &ClusterView<'_>,
     group: Option<&GroupId>,
     member: Option<&StrBytes>,
 ) -> Result<ShareMember, ErrorCode> {
-    if node.quorum.image().feature_level(SHARE_VERSION) == 0 {
+    if view.image.feature_level(SHARE_VERSION) == 0 {
         return Err(ErrorCode::UNSUPPORTED_VERSION);
     }
     let member = member.filter(|id| (1..=MAX_MEMBER_ID).contains(&id.len()));
@@ -181,8 +194,8 @@ fn keys(topic: kr_wire::ids::Uuid, partitions: impl Iterator<Item = i32>) -> Vec
 }
 
 /// The response to a request whose records and acknowledgements are known.
-pub(crate) fn response(node: &Node, request: ShareRequest) -> ResponseKind {
-    let lock_duration = node.share_config(&request.member.group).lock_duration;
+pub(crate) fn response(view: &ClusterView<'_>, request: ShareRequest) -> ResponseKind {
+    let lock_duration = view.share_config(&request.member.group).lock_duration;
     let mut response = ShareFetchResponse::default()
         .with_acquisition_lock_timeout_ms(i32::try_from(lock_duration.as_millis()).unwrap_or(i32::MAX));
     let fetched = match request.stage {
@@ -198,7 +211,7 @@ pub(crate) fn response(node: &Node, request: ShareRequest) -> ResponseKind {
     }
     for (key, mut data) in partitions {
         let is_elsewhere = [data.error_code, data.acknowledge_error_code].into_iter().any(is_elsewhere);
-        add_partition!(node, request.local, response, ShareFetchableTopicResponse, key, data, is_elsewhere);
+        add_partition!(view, request.local, response, ShareFetchableTopicResponse, key, data, is_elsewhere);
     }
     ResponseKind::ShareFetch(response)
 }

@@ -9,20 +9,21 @@
 
 use kr_coordinator::GroupRequest;
 use kr_metadata::features::SHARE_VERSION;
+use kr_metadata::image::Image;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::message::RequestKind;
 
 use super::group_responses::GroupApi;
 use super::refusals;
-use crate::node::Node;
+use crate::action::Action;
 use crate::request::{Answer, Context};
 
 /// Handles the requests about share groups.
-pub(super) fn handle(node: &mut Node, ctx: &Context, request: RequestKind) -> Answer {
-    if node.quorum.image().feature_level(SHARE_VERSION) == 0 {
+pub(super) fn handle(image: &Image, ctx: &Context, request: RequestKind) -> Action {
+    if image.feature_level(SHARE_VERSION) == 0 {
         let message =
             "share groups are disabled: run kr feature upgrade share.version=1, or use a consumer group";
-        return refusals::answer(&request, ErrorCode::UNSUPPORTED_VERSION, message);
+        return refusals::answer(&request, ErrorCode::UNSUPPORTED_VERSION, message).into();
     }
     let (api, requests) = match request {
         RequestKind::ShareGroupHeartbeat(r) => (GroupApi::Single, vec![GroupRequest::ShareHeartbeat(r)]),
@@ -40,8 +41,7 @@ pub(super) fn handle(node: &mut Node, ctx: &Context, request: RequestKind) -> An
             let groups = groups.collect();
             (GroupApi::ShareOffsets(r.groups), groups)
         }
-        _ => return Answer::HangUp(format!("API key {} is not about share groups", ctx.api_key)),
+        _ => return Answer::HangUp(format!("API key {} is not about share groups", ctx.api_key)).into(),
     };
-    node.ask_coordinators(ctx, api, requests);
-    Answer::Later
+    Action::AskGroups(api, requests)
 }

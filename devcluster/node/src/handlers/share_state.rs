@@ -7,43 +7,21 @@
 //! kips: 932
 //! left out: authorization
 
-use kr_coordinator::ShareStateResult;
 use kr_wire::message::RequestKind;
 
-use super::share_state_parts::{ShareStateWait, join, split};
-use crate::conns::Token;
-use crate::node::Node;
+use super::share_state_parts::{ShareStateWait, ShareStateWaits, join, split};
+use crate::action::Action;
 use crate::request::{Answer, Context};
 
 /// Handles the requests to a share coordinator.
-pub(crate) fn handle(node: &mut Node, ctx: &Context, request: RequestKind) -> Answer {
+pub(crate) fn handle(waits: &mut ShareStateWaits, ctx: &Context, request: RequestKind) -> Action {
     let Some((api, requests)) = split(request) else {
-        return Answer::HangUp(format!("API key {} is not about share state", ctx.api_key));
+        return Answer::HangUp(format!("API key {} is not about share state", ctx.api_key)).into();
     };
     if requests.is_empty() {
-        return Answer::now(join(api, Vec::new()));
+        return Answer::now(join(api, Vec::new())).into();
     }
-    let Some(broker) = &mut node.broker else { return Answer::HangUp("not a broker".to_owned()) };
     let parts = requests.iter().map(|request| (request.key.clone(), None)).collect();
-    broker.share_state_waits.insert(ctx.token, ShareStateWait { api, parts });
-    for (place, request) in requests.into_iter().enumerate() {
-        node.ask_share_state(request, (ctx.token, place));
-    }
-    Answer::Later
-}
-
-impl Node {
-    /// A share coordinator has answered its part of a request.
-    pub(crate) fn share_state_replied(&mut self, request: Token, place: usize, result: ShareStateResult) {
-        let Some(broker) = &mut self.broker else { return };
-        let Some(wait) = broker.share_state_waits.get_mut(&request) else { return };
-        wait.parts[place].1 = Some(result);
-        if wait.parts.iter().any(|(_, result)| result.is_none()) {
-            return;
-        }
-        if let Some(ShareStateWait { api, parts }) = broker.share_state_waits.remove(&request) {
-            let parts = parts.into_iter().filter_map(|(key, result)| Some((key, result?))).collect();
-            self.respond(request, join(api, parts));
-        }
-    }
+    waits.insert(ctx.token, ShareStateWait { api, parts });
+    Action::AskShareStates(requests)
 }

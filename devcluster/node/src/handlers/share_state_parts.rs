@@ -22,15 +22,15 @@ use crate::conns::Token;
 /// A request of which not all share partitions have a result.
 #[derive(Debug)]
 pub(crate) struct ShareStateWait {
-    pub(super) api: ShareStateApi,
-    pub(super) parts: Vec<(SharePartitionKey, Option<ShareStateResult>)>,
+    pub(crate) api: ShareStateApi,
+    pub(crate) parts: Vec<(SharePartitionKey, Option<ShareStateResult>)>,
 }
 
 /// Requests whose results are not complete.
 pub(crate) type ShareStateWaits = BTreeMap<Token, ShareStateWait>;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum ShareStateApi {
+pub(crate) enum ShareStateApi {
     Initialize,
     Read,
     Write,
@@ -39,7 +39,7 @@ pub(super) enum ShareStateApi {
 }
 
 /// Splits a request by share partition; `None` for requests of other APIs.
-pub(super) fn split(request: RequestKind) -> Option<(ShareStateApi, Vec<ShareStateRequest>)> {
+pub(crate) fn split(request: RequestKind) -> Option<(ShareStateApi, Vec<ShareStateRequest>)> {
     /// Splits the topics of a request, with a function from the data of a partition to what is to be done.
     macro_rules! split {
         ($request:ident, $action:expr) => {{
@@ -100,7 +100,7 @@ fn write_action(data: write_request::PartitionData) -> ShareStateAction {
 }
 
 /// Joins the results of share partitions.
-pub(super) fn join(api: ShareStateApi, parts: Vec<(SharePartitionKey, ShareStateResult)>) -> ResponseKind {
+pub(crate) fn join(api: ShareStateApi, parts: Vec<(SharePartitionKey, ShareStateResult)>) -> ResponseKind {
     /// The response of an API: its results by topic, each with its partition and error.
     macro_rules! response {
         ($response:ident, $module:ident::$topic:ident, $fill:expr) => {{

@@ -8,31 +8,34 @@
 
 use kr_coordinator::{GroupRequest, GroupResponse, MISSING_INTERNAL_TOPICS, topics_of};
 use kr_metadata::features::STREAMS_VERSION;
+use kr_metadata::image::Image;
 use kr_metadata::topic_name;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::message::{RequestKind, StrBytes};
+use kr_wire::time::Mono;
 
 use super::group_responses::GroupApi;
 use super::refusals;
-use crate::node::Node;
+use crate::action::Action;
+use crate::auto_create::AutoCreate;
 use crate::request::{Answer, Context};
 
 /// Most failed topics in the status of a member.
 const MAX_FAILURES: usize = 3;
 
 /// Handles the requests about streams groups.
-pub(crate) fn handle(node: &mut Node, ctx: &Context, request: RequestKind) -> Answer {
-    if node.quorum.image().feature_level(STREAMS_VERSION) == 0 {
+pub(crate) fn handle(image: &Image, ctx: &Context, request: RequestKind) -> Action {
+    if image.feature_level(STREAMS_VERSION) == 0 {
         let message = "the streams rebalance protocol is disabled: run kr feature upgrade streams.version=1, or set \
                        group.protocol=classic";
-        return refusals::answer(&request, ErrorCode::UNSUPPORTED_VERSION, message);
+        return refusals::answer(&request, ErrorCode::UNSUPPORTED_VERSION, message).into();
     }
     let (api, requests) = match request {
         RequestKind::StreamsGroupHeartbeat(r) => {
             let checked = r.topology.iter().flat_map(topics_of).try_for_each(check_topic);
             if let Err(message) = checked {
                 let request = RequestKind::StreamsGroupHeartbeat(r);
-                return refusals::answer(&request, ErrorCode::STREAMS_INVALID_TOPOLOGY, &message);
+                return refusals::answer(&request, ErrorCode::STREAMS_INVALID_TOPOLOGY, &message).into();
             }
             (GroupApi::Single, vec![GroupRequest::StreamsHeartbeat(Box::new(r))])
         }
@@ -40,10 +43,9 @@ pub(crate) fn handle(node: &mut Node, ctx: &Context, request: RequestKind) -> An
             let api = GroupApi::StreamsDescribe { wants_description: r.include_topology_description };
             (api, r.group_ids.into_iter().map(GroupRequest::StreamsDescribe).collect())
         }
-        _ => return Answer::HangUp(format!("API key {} is not about streams groups", ctx.api_key)),
+        _ => return Answer::HangUp(format!("API key {} is not about streams groups", ctx.api_key)).into(),
     };
-    node.ask_coordinators(ctx, api, requests);
-    Answer::Later
+    Action::AskGroups(api, requests)
 }
 
 /// Checks that a topology may use a topic.
@@ -54,24 +56,26 @@ fn check_topic(name: &str) -> Result<(), String> {
     topic_name::check(name).map_err(|error| error.to_string())
 }
 
-impl Node {
-    /// Schedules the creation of internal topics that a coordinator misses. Adds the reason to the member's status if that
-    /// failed before.
-    pub(super) fn create_internal_topics(&mut self, response: GroupResponse) -> GroupResponse {
-        let GroupResponse::StreamsHeartbeat(mut heartbeat, topics) = response else { return response };
-        let mut failures = Vec::new();
-        for topic in topics {
-            let name = topic.name.as_str().to_owned();
-            failures.extend(self.auto_create_specified(topic).map(|reason| format!("{name} ({reason})")));
-        }
-        failures.truncate(MAX_FAILURES);
-        let mut statuses = heartbeat.status.iter_mut().flatten();
-        if let Some(status) = statuses.find(|status| status.status_code == MISSING_INTERNAL_TOPICS)
-            && !failures.is_empty()
-        {
-            let detail = format!("{}; creation failed: {}", status.status_detail, failures.join(", "));
-            status.status_detail = StrBytes::from_string(detail);
-        }
-        GroupResponse::StreamsHeartbeat(heartbeat, Vec::new())
+/// Schedules the creation of internal topics that a coordinator misses. Adds the reason to the member's status if that
+/// failed before.
+pub(crate) fn create_internal_topics(
+    auto_create: &mut AutoCreate,
+    now: Mono,
+    response: GroupResponse,
+) -> GroupResponse {
+    let GroupResponse::StreamsHeartbeat(mut heartbeat, topics) = response else { return response };
+    let mut failures = Vec::new();
+    for topic in topics {
+        let name = topic.name.as_str().to_owned();
+        failures.extend(auto_create.want_specified(topic, now).map(|reason| format!("{name} ({reason})")));
     }
+    failures.truncate(MAX_FAILURES);
+    let mut statuses = heartbeat.status.iter_mut().flatten();
+    if let Some(status) = statuses.find(|status| status.status_code == MISSING_INTERNAL_TOPICS)
+        && !failures.is_empty()
+    {
+        let detail = format!("{}; creation failed: {}", status.status_detail, failures.join(", "));
+        status.status_detail = StrBytes::from_string(detail);
+    }
+    GroupResponse::StreamsHeartbeat(heartbeat, Vec::new())
 }

@@ -9,24 +9,22 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use kr_coordinator::{
-    AddPartitions, EndTransaction, Ending, InitProducer, Producer, TopicPartition, TxnRequest, TxnResponse,
-    partition_for,
+    AddPartitions, EndTransaction, Ending, Producer, TopicPartition, TxnRequest, TxnResponse,
 };
+use kr_metadata::image::Image;
 use kr_metadata::topic_name::CONSUMER_OFFSETS;
 use kr_wire::error_code::ErrorCode;
-use kr_wire::ids::{PartitionId, ProducerId};
+use kr_wire::ids::ProducerId;
 use kr_wire::message::RequestKind;
 use kr_wire::messages::add_partitions_to_txn_request::{
     AddPartitionsToTxnTopic, AddPartitionsToTxnTransaction,
 };
-use kr_wire::messages::{
-    AddOffsetsToTxnRequest, AddPartitionsToTxnRequest, EndTxnRequest, ListTransactionsRequest,
-};
+use kr_wire::messages::{AddOffsetsToTxnRequest, AddPartitionsToTxnRequest, EndTxnRequest};
 
-use super::txn_responses::{FIRST_BATCHED, TxnApi, TxnWait};
-use crate::conns::Token;
-use crate::node::Node;
+use super::txn_responses::{FIRST_BATCHED, TxnApi};
+use crate::action::Action;
 use crate::request::{Answer, Context};
+use crate::view::ClusterView;
 
 /// First version of EndTxn in which clients get a new epoch for each transaction (KIP-890).
 const FIRST_WITH_EPOCH_BUMP: i16 = 5;
@@ -47,29 +45,25 @@ const STATES: [&str; 8] = [
 ];
 
 /// Handles all requests for transaction coordinators.
-pub(crate) fn handle(node: &mut Node, ctx: &Context, request: RequestKind) -> Answer {
-    match request {
-        RequestKind::AddPartitionsToTxn(r) => node.add_partitions(ctx, r),
-        RequestKind::AddOffsetsToTxn(r) => {
-            let request = TxnRequest::Add(add_offsets(node, &r));
-            node.begin_transactions(ctx, TxnApi::AddOffsets, vec![request]);
-        }
-        RequestKind::EndTxn(r) => {
-            let request = TxnRequest::End(end(&r, ctx.version));
-            node.begin_transactions(ctx, TxnApi::End, vec![request]);
-        }
+pub(crate) fn handle(view: &ClusterView<'_>, ctx: &Context, request: RequestKind) -> Action {
+    let (api, requests) = match request {
+        RequestKind::AddPartitionsToTxn(r) => return add_partitions(view.image, ctx, r),
+        RequestKind::AddOffsetsToTxn(r) => (TxnApi::AddOffsets, vec![TxnRequest::Add(add_offsets(view, &r))]),
+        RequestKind::EndTxn(r) => (TxnApi::End, vec![TxnRequest::End(end(&r, ctx.version))]),
         RequestKind::DescribeTransactions(r) => {
-            let requests = r.transactional_ids.into_iter().map(TxnRequest::Describe).collect();
-            node.begin_transactions(ctx, TxnApi::Describe, requests);
+            (TxnApi::Describe, r.transactional_ids.into_iter().map(TxnRequest::Describe).collect())
         }
-        RequestKind::ListTransactions(r) => node.list_transactions(ctx, &r),
-        _ => return Answer::HangUp(format!("API key {} is not about transactions", ctx.api_key)),
-    }
-    Answer::Later
+        RequestKind::ListTransactions(r) => {
+            let unknown = r.state_filters.iter().filter(|state| !STATES.contains(&state.as_str()));
+            return Action::ListTransactions(TxnApi::List(unknown.cloned().collect()), Box::new(r));
+        }
+        _ => return Answer::HangUp(format!("API key {} is not about transactions", ctx.api_key)).into(),
+    };
+    Action::AskTransactions(api, requests.into_iter().map(Ok).collect())
 }
 
-fn add_offsets(node: &Node, request: &AddOffsetsToTxnRequest) -> AddPartitions {
-    let partition = partition_for(request.group_id.as_str(), node.offsets_partitions());
+fn add_offsets(view: &ClusterView<'_>, request: &AddOffsetsToTxnRequest) -> AddPartitions {
+    let partition = view.offsets_partition(request.group_id.as_str());
     AddPartitions {
         transactional_id: request.transactional_id.to_string(),
         producer: Producer { id: ProducerId(request.producer_id.0), epoch: request.producer_epoch },
@@ -87,121 +81,53 @@ fn end(request: &EndTxnRequest, version: i16) -> EndTransaction {
     }
 }
 
-impl Node {
-    /// Assigns a transactional id to a producer. The coordinator may need a new producer id for it.
-    pub(crate) fn init_transactional_producer(&mut self, ctx: &Context, request: InitProducer) {
-        self.begin_transactions(ctx, TxnApi::Init, vec![TxnRequest::Init(request)]);
-    }
-
-    fn add_partitions(&mut self, ctx: &Context, request: AddPartitionsToTxnRequest) {
-        let transactions = match ctx.version >= FIRST_BATCHED {
-            true => request.transactions,
-            false => vec![
-                AddPartitionsToTxnTransaction::default()
-                    .with_transactional_id(request.v3_and_below_transactional_id)
-                    .with_producer_id(request.v3_and_below_producer_id)
-                    .with_producer_epoch(request.v3_and_below_producer_epoch)
-                    .with_topics(request.v3_and_below_topics),
-            ],
+fn add_partitions(image: &Image, ctx: &Context, request: AddPartitionsToTxnRequest) -> Action {
+    let transactions = match ctx.version >= FIRST_BATCHED {
+        true => request.transactions,
+        false => vec![
+            AddPartitionsToTxnTransaction::default()
+                .with_transactional_id(request.v3_and_below_transactional_id)
+                .with_producer_id(request.v3_and_below_producer_id)
+                .with_producer_epoch(request.v3_and_below_producer_epoch)
+                .with_topics(request.v3_and_below_topics),
+        ],
+    };
+    let (mut named, mut parts) = (Vec::new(), Vec::new());
+    for transaction in transactions {
+        let partitions = partitions(&transaction.topics);
+        named.push((transaction.transactional_id.clone(), partitions.clone()));
+        if let Some(refused) = refuse_unknown(image, &partitions) {
+            parts.push(Err(TxnResponse::Verify(refused)));
+            continue;
+        }
+        let producer =
+            Producer { id: ProducerId(transaction.producer_id.0), epoch: transaction.producer_epoch };
+        let request = AddPartitions {
+            transactional_id: transaction.transactional_id.to_string(),
+            producer,
+            partitions,
+            client_version: if ctx.version >= FIRST_BATCHED { IMPLICIT } else { EXPLICIT },
         };
-        let (mut named, mut parts) = (Vec::new(), Vec::new());
-        for transaction in transactions {
-            let partitions = partitions(&transaction.topics);
-            named.push((transaction.transactional_id.clone(), partitions.clone()));
-            if let Some(refused) = self.refuse_unknown(&partitions) {
-                parts.push(Err(TxnResponse::Verify(refused)));
-                continue;
-            }
-            let producer =
-                Producer { id: ProducerId(transaction.producer_id.0), epoch: transaction.producer_epoch };
-            let request = AddPartitions {
-                transactional_id: transaction.transactional_id.to_string(),
-                producer,
-                partitions,
-                client_version: if ctx.version >= FIRST_BATCHED { IMPLICIT } else { EXPLICIT },
-            };
-            parts.push(Ok(match transaction.verify_only {
-                true => TxnRequest::Verify(request),
-                false => TxnRequest::Add(request),
-            }));
-        }
-        self.begin_parts(ctx, TxnApi::AddPartitions(named), parts);
+        parts.push(Ok(match transaction.verify_only {
+            true => TxnRequest::Verify(request),
+            false => TxnRequest::Add(request),
+        }));
     }
+    Action::AskTransactions(TxnApi::AddPartitions(named), parts)
+}
 
-    /// Returns error codes for all partitions if any of them does not exist. In this case, none is added.
-    fn refuse_unknown(
-        &self,
-        partitions: &BTreeSet<TopicPartition>,
-    ) -> Option<BTreeMap<TopicPartition, ErrorCode>> {
-        let image = self.quorum.image();
-        let code = |at: &TopicPartition| match image.partition_by_name(&at.topic, at.partition) {
-            Some(_) => ErrorCode::OPERATION_NOT_ATTEMPTED,
-            None => ErrorCode::UNKNOWN_TOPIC_OR_PARTITION,
-        };
-        let codes: BTreeMap<_, _> = partitions.iter().map(|at| (at.clone(), code(at))).collect();
-        let is_unknown = |code: &ErrorCode| *code == ErrorCode::UNKNOWN_TOPIC_OR_PARTITION;
-        codes.values().any(is_unknown).then_some(codes)
-    }
-
-    fn list_transactions(&mut self, ctx: &Context, request: &ListTransactionsRequest) {
-        let unknown = request.state_filters.iter().filter(|state| !STATES.contains(&state.as_str()));
-        let unknown = unknown.cloned().collect();
-        let shards = self.broker.as_ref().map(|b| b.transactions.coordinated()).unwrap_or_default();
-        let parts = shards.iter().map(|_| Ok(TxnRequest::List(request.clone()))).collect();
-        self.begin_parts_at(ctx, TxnApi::List(unknown), shards, parts);
-    }
-
-    fn begin_transactions(&mut self, ctx: &Context, api: TxnApi, requests: Vec<TxnRequest>) {
-        self.begin_parts(ctx, api, requests.into_iter().map(Ok).collect());
-    }
-
-    fn begin_parts(&mut self, ctx: &Context, api: TxnApi, parts: Vec<Result<TxnRequest, TxnResponse>>) {
-        let shard = |part: &Result<TxnRequest, TxnResponse>| {
-            let id = part.as_ref().ok().and_then(TxnRequest::transactional_id);
-            self.transactions_partition(id.unwrap_or_default())
-        };
-        let shards = parts.iter().map(shard).collect();
-        self.begin_parts_at(ctx, api, shards, parts);
-    }
-
-    /// Passes the parts of a request to their shards. Parts that already have a result are skipped.
-    fn begin_parts_at(
-        &mut self,
-        ctx: &Context,
-        api: TxnApi,
-        shards: Vec<PartitionId>,
-        parts: Vec<Result<TxnRequest, TxnResponse>>,
-    ) {
-        let Some(broker) = &mut self.broker else { return };
-        let answered = parts.iter().map(|part| part.as_ref().err().cloned()).collect::<Vec<_>>();
-        let is_complete = answered.iter().all(Option::is_some);
-        broker.txn_waits.insert(ctx.token, TxnWait { version: ctx.version, api, parts: answered });
-        if is_complete {
-            return self.finish_transactions(ctx.token);
-        }
-        for (place, (shard, part)) in shards.into_iter().zip(parts).enumerate() {
-            if let Ok(request) = part {
-                self.ask_transactions(shard, request, (ctx.token, place));
-            }
-        }
-    }
-
-    /// Handles the response of one coordinator.
-    pub(crate) fn transaction_replied(&mut self, request: Token, place: usize, response: TxnResponse) {
-        let Some(wait) = self.broker.as_mut().and_then(|b| b.txn_waits.get_mut(&request)) else { return };
-        wait.parts[place] = Some(response);
-        if wait.parts.iter().all(Option::is_some) {
-            self.finish_transactions(request);
-        }
-    }
-
-    fn finish_transactions(&mut self, token: Token) {
-        let Some(wait) = self.broker.as_mut().and_then(|b| b.txn_waits.remove(&token)) else { return };
-        match wait.answer() {
-            Some(response) => self.respond(token, response),
-            None => self.answer(token, Answer::HangUp("a coordinator answered another question".to_owned())),
-        }
-    }
+/// Returns error codes for all partitions if any of them does not exist. In this case, none is added.
+fn refuse_unknown(
+    image: &Image,
+    partitions: &BTreeSet<TopicPartition>,
+) -> Option<BTreeMap<TopicPartition, ErrorCode>> {
+    let code = |at: &TopicPartition| match image.partition_by_name(&at.topic, at.partition) {
+        Some(_) => ErrorCode::OPERATION_NOT_ATTEMPTED,
+        None => ErrorCode::UNKNOWN_TOPIC_OR_PARTITION,
+    };
+    let codes: BTreeMap<_, _> = partitions.iter().map(|at| (at.clone(), code(at))).collect();
+    let is_unknown = |code: &ErrorCode| *code == ErrorCode::UNKNOWN_TOPIC_OR_PARTITION;
+    codes.values().any(is_unknown).then_some(codes)
 }
 
 fn partitions(topics: &[AddPartitionsToTxnTopic]) -> BTreeSet<TopicPartition> {

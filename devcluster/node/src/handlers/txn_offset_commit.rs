@@ -8,7 +8,7 @@
 
 use std::collections::BTreeMap;
 
-use kr_coordinator::{GroupRequest, Producer, partition_for};
+use kr_coordinator::{GroupRequest, Producer};
 use kr_metadata::topic_name::CONSUMER_OFFSETS;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::ProducerId;
@@ -16,13 +16,15 @@ use kr_wire::messages::offset_commit_request::{OffsetCommitRequestPartition, Off
 use kr_wire::messages::{OffsetCommitRequest, TxnOffsetCommitRequest};
 use kr_wire::topic_ref::TopicRef;
 
-use super::group_responses::KnownCommit;
-use super::groups;
+use super::group_responses::{GroupApi, KnownCommit};
+use super::offset_topics::known_commits;
+use crate::action::Action;
 use crate::drive::txn_writes::{Refused, TxnClient, TxnWrite, Work};
-use crate::node::Node;
+use crate::replica::Replicas;
 use crate::replica::partition::PartitionKey;
 use crate::replica::verified::FirstWrite;
-use crate::request::{Answer, Context};
+use crate::request::Context;
+use crate::view::ClusterView;
 
 /// First version with the error TRANSACTION_ABORTABLE.
 const FIRST_WITH_ABORTABLE: i16 = 4;
@@ -40,53 +42,61 @@ fn client(version: i16) -> TxnClient {
 }
 
 /// Handles TxnOffsetCommit.
-pub(crate) fn handle(node: &mut Node, ctx: &Context, request: TxnOffsetCommitRequest) -> Answer {
+pub(crate) fn handle(
+    view: &ClusterView<'_>,
+    replicas: &Replicas,
+    ctx: &Context,
+    request: TxnOffsetCommitRequest,
+) -> Action {
     let transactional_id = request.transactional_id.to_string();
     let producer = Producer { id: ProducerId(request.producer_id.0), epoch: request.producer_epoch };
-    let (request, refused) = node.known_commits(commit(request), ctx.version >= FIRST_BY_ID);
+    let (request, refused) = known_commits(view.image, commit(request), ctx.version >= FIRST_BY_ID);
     let known = KnownCommit { request, refused };
     if known.request.topics.is_empty() {
-        return known.refuse(ErrorCode::NONE);
+        return known.refuse(ErrorCode::NONE).into();
     }
     if known.request.group_id.is_empty() {
-        return known.refuse(ErrorCode::INVALID_GROUP_ID);
+        return known.refuse(ErrorCode::INVALID_GROUP_ID).into();
     }
-    let Some(key) = node.group_partition(known.request.group_id.as_str()) else {
-        return known.refuse(ErrorCode::NOT_COORDINATOR);
+    let Some(key) = group_partition(view, replicas, known.request.group_id.as_str()) else {
+        return known.refuse(ErrorCode::NOT_COORDINATOR).into();
     };
     let (ctx, client, work) = (ctx.clone(), client(ctx.version), Work::OffsetCommit(known));
     let partitions = BTreeMap::from([(key, 0)]);
-    node.write_in_transaction(TxnWrite { ctx, transactional_id, producer, client, partitions, work });
-    Answer::Later
+    Action::WriteInTransaction(Box::new(TxnWrite {
+        ctx,
+        transactional_id,
+        producer,
+        client,
+        partitions,
+        work,
+    }))
 }
 
 /// Passes the offsets to the group coordinator, unless the transaction coordinator rejected the partition of the group.
 pub(crate) fn perform(
-    node: &mut Node,
+    view: &ClusterView<'_>,
+    replicas: &Replicas,
     ctx: &Context,
     producer: Producer,
     commit: KnownCommit,
     refused: &Refused,
-) -> Answer {
+) -> Action {
     if let Some(code) = refused.values().next() {
-        return commit.refuse(unconfirmed(*code, ctx.version));
+        return commit.refuse(unconfirmed(*code, ctx.version)).into();
     }
     let Producer { id, epoch } = producer;
     let write = FirstWrite { producer: id, epoch, sequence: 0, begins_at_zero: false };
-    let key = node.group_partition(commit.request.group_id.as_str());
-    let partition = key.and_then(|key| node.broker.as_ref()?.replicas.get(key)).filter(|p| p.is_leader());
+    let key = group_partition(view, replicas, commit.request.group_id.as_str());
+    let partition = key.and_then(|key| replicas.get(key)).filter(|p| p.is_leader());
     match partition.map(|partition| partition.check_first_write(write)) {
         Some(Ok(())) => {
             let KnownCommit { request, refused } = commit;
-            groups::commit_in_transaction(
-                node,
-                ctx,
-                GroupRequest::TxnOffsetCommit(producer, request),
-                refused,
-            )
+            let api = GroupApi::Commit { refused, is_transactional: true };
+            Action::AskGroups(api, vec![GroupRequest::TxnOffsetCommit(producer, request)])
         }
-        Some(Err(code)) => commit.refuse(code),
-        None => commit.refuse(ErrorCode::NOT_COORDINATOR),
+        Some(Err(code)) => commit.refuse(code).into(),
+        None => commit.refuse(ErrorCode::NOT_COORDINATOR).into(),
     }
 }
 
@@ -124,10 +134,8 @@ fn commit(request: TxnOffsetCommitRequest) -> OffsetCommitRequest {
         .with_topics(topics.collect())
 }
 
-impl Node {
-    /// Returns the `__consumer_offsets` partition of a group, if this broker hosts it.
-    fn group_partition(&self, group: &str) -> Option<PartitionKey> {
-        let partition = partition_for(group, self.offsets_partitions());
-        self.find_partition(&TopicRef::Name(CONSUMER_OFFSETS.into()), partition).ok()
-    }
+/// Returns the `__consumer_offsets` partition of a group, if this broker hosts it.
+fn group_partition(view: &ClusterView<'_>, replicas: &Replicas, group: &str) -> Option<PartitionKey> {
+    let partition = view.offsets_partition(group);
+    replicas.find_partition(view.image, &TopicRef::Name(CONSUMER_OFFSETS.into()), partition).ok()
 }

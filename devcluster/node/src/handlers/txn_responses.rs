@@ -16,7 +16,7 @@ use kr_wire::messages::{
 use crate::conns::Token;
 
 /// First version of AddPartitionsToTxn with several transactions per request. Brokers send it.
-pub(super) const FIRST_BATCHED: i16 = 4;
+pub(crate) const FIRST_BATCHED: i16 = 4;
 /// First version of AddPartitionsToTxn, AddOffsetsToTxn and EndTxn with the error PRODUCER_FENCED.
 const FIRST_WITH_FENCED: i16 = 2;
 
@@ -26,9 +26,9 @@ const FIRST_INIT_WITH_FENCED: i16 = 4;
 /// Request that waits for responses of several coordinators.
 #[derive(Debug)]
 pub(crate) struct TxnWait {
-    pub(super) version: i16,
-    pub(super) api: TxnApi,
-    pub(super) parts: Vec<Option<TxnResponse>>,
+    pub(crate) version: i16,
+    pub(crate) api: TxnApi,
+    pub(crate) parts: Vec<Option<TxnResponse>>,
 }
 
 /// Requests that wait for responses of coordinators.
@@ -36,7 +36,7 @@ pub(crate) type TxnWaits = BTreeMap<Token, TxnWait>;
 
 /// Method to combine the responses of the coordinators.
 #[derive(Debug)]
-pub(super) enum TxnApi {
+pub(crate) enum TxnApi {
     Init,
     /// Transactions with their partitions.
     AddPartitions(Vec<(TransactionalId, BTreeSet<TopicPartition>)>),
@@ -49,7 +49,7 @@ pub(super) enum TxnApi {
 
 impl TxnWait {
     /// Combines the responses. Returns `None` if one has an unexpected type.
-    pub(super) fn answer(self) -> Option<ResponseKind> {
+    pub(crate) fn answer(self) -> Option<ResponseKind> {
         let version = self.version;
         let mut parts = self.parts.into_iter().flatten();
         Some(match self.api {

@@ -45,7 +45,7 @@ mod tests {
     #[test]
     fn every_broker_api_is_served_or_belongs_to_a_part_that_is_missing() {
         for row in api::rows().iter().filter(|row| row.broker) {
-            let is_served = super::super::serves(row.key, Listener::Broker);
+            let is_served = crate::apis::serves(row.key, Listener::Broker);
             assert_ne!(is_served, part_of(row.key).is_some(), "{}", row.name);
         }
     }

@@ -7,6 +7,7 @@
 //! kips: 98, 664, 890
 //! left out: authorization
 
+use kr_coordinator::GroupShard;
 use kr_log::Origin;
 use kr_metadata::topic_name::CONSUMER_OFFSETS;
 use kr_wire::batch::BatchBuilder;
@@ -22,14 +23,21 @@ use kr_wire::messages::{WriteTxnMarkersRequest, WriteTxnMarkersResponse};
 use kr_wire::time::Mono;
 use kr_wire::topic_ref::TopicRef;
 
-use crate::conns::Token;
-use crate::node::Node;
+use crate::drive::coordinators::{Coordinators, Leadership};
+use crate::replica::Replicas;
 use crate::replica::partition::PartitionKey;
 use crate::replica::waits::{MarkerPlace, MarkerWait, Owner, WrittenMarker};
 use crate::request::{Answer, Context};
+use crate::view::ClusterView;
 
 /// Handles WriteTxnMarkers.
-pub(crate) fn handle(node: &mut Node, ctx: &Context, request: &WriteTxnMarkersRequest) -> Answer {
+pub(crate) fn handle(
+    view: &ClusterView<'_>,
+    replicas: &mut Replicas,
+    groups: &Coordinators<GroupShard>,
+    ctx: &Context,
+    request: &WriteTxnMarkersRequest,
+) -> Answer {
     let mut response = WriteTxnMarkersResponse::default();
     let mut written = Vec::new();
     for (marker_at, marker) in request.markers.iter().enumerate() {
@@ -38,8 +46,12 @@ pub(crate) fn handle(node: &mut Node, ctx: &Context, request: &WriteTxnMarkersRe
             let mut partitions = Vec::with_capacity(topic.partition_indexes.len());
             for (partition_at, index) in topic.partition_indexes.iter().enumerate() {
                 let place = MarkerPlace { marker: marker_at, topic: topic_at, partition: partition_at };
-                let key = node.find_partition(&TopicRef::Name(topic.name.0.clone()), (*index).into());
-                let code = match key.and_then(|key| node.write_marker(key, marker)) {
+                let key = replicas.find_partition(
+                    view.image,
+                    &TopicRef::Name(topic.name.0.clone()),
+                    (*index).into(),
+                );
+                let code = match key.and_then(|key| write_marker(view, replicas, groups, key, marker)) {
                     Ok(appended) => {
                         written.push((place, appended));
                         ErrorCode::NONE
@@ -58,12 +70,11 @@ pub(crate) fn handle(node: &mut Node, ctx: &Context, request: &WriteTxnMarkersRe
     if written.is_empty() {
         return Answer::now(ResponseKind::WriteTxnMarkers(response));
     }
-    let Some(broker) = &mut node.broker else { return Answer::HangUp("not a broker".to_owned()) };
-    broker.marker_waits.insert(ctx.token, MarkerWait { response, missing: written.len() });
+    replicas.markers.insert(ctx.token, MarkerWait { response, missing: written.len() });
     for (place, Appended { marker, epoch, end }) in written {
         let owner = Owner::Marker { token: ctx.token, place, marker };
         // There is no timeout, because the group coordinator must be notified in any case.
-        broker.replicas.appends.add(marker.key, end, epoch, owner, Mono(u64::MAX));
+        replicas.appends.add(marker.key, end, epoch, owner, Mono(u64::MAX));
     }
     Answer::Later
 }
@@ -74,60 +85,36 @@ struct Appended {
     end: Offset,
 }
 
-impl Node {
-    fn write_marker(&mut self, key: PartitionKey, marker: &WritableTxnMarker) -> Result<Appended, ErrorCode> {
-        let partition = self.broker.as_ref().and_then(|b| b.replicas.get(key));
-        let partition = partition.filter(|p| p.is_leader()).ok_or(ErrorCode::NOT_LEADER_OR_FOLLOWER)?;
-        let epoch = partition.assignment.leader_epoch;
-        let ends_offsets = partition.topic == CONSUMER_OFFSETS;
-        if ends_offsets && !self.coordinates_groups(key, epoch) {
-            return Err(ErrorCode::NOT_LEADER_OR_FOLLOWER);
-        }
-        let producer = ProducerId(marker.producer_id.0);
-        let end_marker = EndTransactionMarker { coordinator_epoch: marker.coordinator_epoch };
-        let commit = marker.transaction_result;
-        let record = match commit {
-            true => ControlRecord::Commit(end_marker),
-            false => ControlRecord::Abort(end_marker),
-        };
-        let mut batch = BatchBuilder::new(Offset::ZERO)
-            .producer(producer, marker.producer_epoch, None)
-            .transactional()
-            .control();
-        record.push_to(&mut batch, self.now.wall_ms);
-        let origin = Origin::Marker(marker.transaction_version.into());
-        let end = self.append_own(key, epoch, &batch.build(), origin)?;
-        if let Some(partition) = self.broker.as_mut().and_then(|b| b.replicas.untouched(key)) {
-            partition.verified.transaction_ended(producer);
-        }
-        self.advance(key);
-        Ok(Appended { marker: WrittenMarker { key, producer, commit, ends_offsets }, epoch, end })
+fn write_marker(
+    view: &ClusterView<'_>,
+    replicas: &mut Replicas,
+    groups: &Coordinators<GroupShard>,
+    key: PartitionKey,
+    marker: &WritableTxnMarker,
+) -> Result<Appended, ErrorCode> {
+    let partition = replicas.get(key).filter(|p| p.is_leader()).ok_or(ErrorCode::NOT_LEADER_OR_FOLLOWER)?;
+    let epoch = partition.assignment.leader_epoch;
+    let ends_offsets = partition.topic == CONSUMER_OFFSETS;
+    if ends_offsets && !groups.loaded().any(|(led, _)| led == Leadership { key, epoch }) {
+        return Err(ErrorCode::NOT_LEADER_OR_FOLLOWER);
     }
-
-    /// Handles the result of replicating a marker.
-    pub(crate) fn marker_decided(
-        &mut self,
-        token: Token,
-        place: MarkerPlace,
-        marker: WrittenMarker,
-        code: ErrorCode,
-    ) {
-        let is_there = code.is_ok() || code == ErrorCode::NOT_ENOUGH_REPLICAS_AFTER_APPEND;
-        if is_there && marker.ends_offsets {
-            self.group_transaction_ended(marker.key, marker.producer, marker.commit);
-        }
-        let Some(broker) = &mut self.broker else { return };
-        let Some(wait) = broker.marker_waits.get_mut(&token) else { return };
-        if !is_there {
-            let topic = &mut wait.response.markers[place.marker].topics[place.topic];
-            topic.partitions[place.partition].error_code = code.0;
-        }
-        wait.missing -= 1;
-        if wait.missing > 0 {
-            return;
-        }
-        if let Some(wait) = broker.marker_waits.remove(&token) {
-            self.respond(token, ResponseKind::WriteTxnMarkers(wait.response));
-        }
+    let producer = ProducerId(marker.producer_id.0);
+    let end_marker = EndTransactionMarker { coordinator_epoch: marker.coordinator_epoch };
+    let commit = marker.transaction_result;
+    let record = match commit {
+        true => ControlRecord::Commit(end_marker),
+        false => ControlRecord::Abort(end_marker),
+    };
+    let mut batch = BatchBuilder::new(Offset::ZERO)
+        .producer(producer, marker.producer_epoch, None)
+        .transactional()
+        .control();
+    record.push_to(&mut batch, view.now.wall_ms);
+    let origin = Origin::Marker(marker.transaction_version.into());
+    let end = replicas.append_own(key, epoch, &batch.build(), origin, view.now)?;
+    if let Some(partition) = replicas.untouched(key) {
+        partition.verified.transaction_ended(producer);
     }
+    replicas.advance_high_watermark(view, key);
+    Ok(Appended { marker: WrittenMarker { key, producer, commit, ends_offsets }, epoch, end })
 }

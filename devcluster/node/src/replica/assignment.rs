@@ -75,10 +75,10 @@ impl Node {
         let leader = partition.assignment.leader;
         match turn {
             // The high watermark may have waited for a replica that left the ISR.
-            Turn::Stays => self.advance(key),
+            Turn::Stays => self.advance_high_watermark(key),
             Turn::Leads => {
                 broker.replicas.fetchers.remove(key);
-                self.advance(key);
+                self.advance_high_watermark(key);
             }
             Turn::Follows => {
                 let leader = leader.expect("a follower has a leader");
@@ -208,7 +208,7 @@ impl Node {
             partition.log.set_config(settings.log);
             partition.min_isr = settings.min_isr;
             partition.flush_interval = settings.flush_interval;
-            self.advance(key);
+            self.advance_high_watermark(key);
         }
     }
 
@@ -224,9 +224,9 @@ impl Node {
         // If all replicas are in sync, none can join, and the high watermark does not depend on brokers.
         for key in broker.replicas.index.under_replicated.clone() {
             for id in changed {
-                self.try_expand(key, *id);
+                self.try_expand_isr(key, *id);
             }
-            self.advance(key);
+            self.advance_high_watermark(key);
         }
     }
 

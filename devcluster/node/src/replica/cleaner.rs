@@ -22,7 +22,7 @@ impl Node {
         if broker.replicas.cleaner.next_look.is_some_and(|at| at > now) {
             return;
         }
-        let scope = self.config_scope();
+        let scope = self.view().configs();
         let backoff = u64::try_from(scope.broker_i64("log.cleaner.backoff.ms")).unwrap_or_default();
         let threads = match scope.broker_bool("log.cleaner.enable") {
             true => usize::try_from(scope.broker_i64("log.cleaner.threads")).unwrap_or_default(),
@@ -76,7 +76,7 @@ impl Node {
     fn dirtiest(&mut self) -> Option<(PartitionKey, Dirt)> {
         let mut dirtiest: Option<(PartitionKey, Dirt)> = None;
         let mut unreadable = Vec::new();
-        let scope = self.config_scope();
+        let scope = self.view().configs();
         let replicas = &self.broker.as_ref()?.replicas;
         for partition in replicas.written().filter(|partition| replicas.cleaner.may_clean(partition)) {
             let dirt = match partition.log.dirt(partition.last_stable_offset(), self.now) {
@@ -104,7 +104,7 @@ impl Node {
 
     /// Returns the memory limits and the maximum bytes per second of one cleaner thread.
     fn cleaner_limits(&self, threads: usize) -> (CleanerLimits, f64) {
-        let scope = self.config_scope();
+        let scope = self.view().configs();
         let share = |key| usize::try_from(scope.broker_i64(key)).unwrap_or_default() / threads.max(1);
         let ratio = |key| scope.broker(key).and_then(|value| value.trim().parse::<f64>().ok());
         let default = CleanerLimits::default();
@@ -147,7 +147,7 @@ impl Node {
                     return self.storage_failed(&error, &format!("replace the segments of {label}"));
                 }
                 self.schedule_reap(key);
-                let threads = self.config_scope().broker_i64("log.cleaner.threads");
+                let threads = self.view().configs().broker_i64("log.cleaner.threads");
                 let rate = self.cleaner_limits(usize::try_from(threads).unwrap_or(1)).1;
                 self.hand_to_driver(key, cleaning, rate);
             }

@@ -9,6 +9,8 @@ use kr_wire::time::Mono;
 use super::partition::PartitionKey;
 use crate::conns::Token;
 
+mod run;
+
 /// Requests that wait for the low watermark of partitions (Kafka: `DelayedDeleteRecords`).
 #[derive(Debug, Default)]
 pub(crate) struct DeleteRecordsWaits {

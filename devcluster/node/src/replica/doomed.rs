@@ -10,7 +10,7 @@ impl Node {
     /// Schedules the deletion of a replica's directory. Its topic config may no longer exist, so the broker's default
     /// delay applies.
     pub(super) fn doom_dir(&mut self, dir: PathBuf) {
-        let delay = self.config_scope().broker_i64("log.segment.delete.delay.ms");
+        let delay = self.view().configs().broker_i64("log.segment.delete.delay.ms");
         let at = self.now.mono + Duration::from_millis(u64::try_from(delay).unwrap_or_default());
         if let Some(broker) = &mut self.broker {
             broker.replicas.doomed.dirs.insert((at, dir));

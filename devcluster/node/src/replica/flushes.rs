@@ -17,7 +17,7 @@ const LOOK: Duration = Duration::from_secs(1);
 impl Node {
     /// Returns the interval between two checks for logs whose `flush.ms` has passed.
     fn flush_interval(&self) -> Duration {
-        let interval = self.config_scope().broker_i64("log.flush.scheduler.interval.ms");
+        let interval = self.view().configs().broker_i64("log.flush.scheduler.interval.ms");
         match u64::try_from(interval) {
             Ok(ms) if interval != i64::MAX => Duration::from_millis(ms.max(1)),
             _ => LOOK,

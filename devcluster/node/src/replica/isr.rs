@@ -17,6 +17,7 @@ use super::Replicas;
 use super::partition::{PartitionKey, Role};
 use crate::links::CallTag;
 use crate::node::Node;
+use crate::view::ClusterView;
 
 /// Delay before a failed request is sent again.
 const RETRY: Duration = Duration::from_millis(20);
@@ -24,26 +25,38 @@ const RETRY: Duration = Duration::from_millis(20);
 /// Maximum number of partitions per request, which keeps the response well below the maximum frame size.
 const MAX_PARTITIONS: usize = 5_000;
 
-impl Node {
+impl Replicas {
     /// Advances the high watermark of a partition that this broker leads, if possible.
-    pub(crate) fn advance(&mut self, key: PartitionKey) {
-        let (lag, now) = (self.settings.replica_lag_max, self.now);
-        let image = self.quorum.image();
-        let Some(broker) = &mut self.broker else { return };
-        let Some(partition) = broker.replicas.partitions.get_mut(&key) else { return };
+    pub(crate) fn advance_high_watermark(&mut self, view: &ClusterView<'_>, key: PartitionKey) {
+        let (image, lag, now) = (view.image, view.settings.replica_lag_max, view.now);
+        let Some(partition) = self.partitions.get_mut(&key) else { return };
         if partition.advance_high_watermark(lag, |id, epoch| eligible(image, key, id, epoch), now) {
-            broker.replicas.touched.insert(key);
+            self.touched.insert(key);
         }
     }
 
     /// Requests to add a follower to the ISR if it has caught up.
-    pub(crate) fn try_expand(&mut self, key: PartitionKey, id: NodeId) {
-        let (lag, now) = (self.settings.replica_lag_max, self.now);
-        let image = self.quorum.image();
-        let Some(broker) = &mut self.broker else { return };
-        let Some(partition) = broker.replicas.partitions.get_mut(&key) else { return };
+    pub(crate) fn try_expand_isr(&mut self, view: &ClusterView<'_>, key: PartitionKey, id: NodeId) {
+        let (image, lag, now) = (view.image, view.settings.replica_lag_max, view.now);
+        let Some(partition) = self.partitions.get_mut(&key) else { return };
         if partition.expand_isr(id, lag, |id, epoch| eligible(image, key, id, epoch), now) {
-            broker.replicas.isr.dirty(key);
+            self.isr.dirty(key);
+        }
+    }
+}
+
+impl Node {
+    /// Calls [`Replicas::advance_high_watermark`] if this node is a broker.
+    pub(crate) fn advance_high_watermark(&mut self, key: PartitionKey) {
+        if let Some((view, broker)) = self.broker_parts() {
+            broker.replicas.advance_high_watermark(&view, key);
+        }
+    }
+
+    /// Calls [`Replicas::try_expand_isr`] if this node is a broker.
+    pub(crate) fn try_expand_isr(&mut self, key: PartitionKey, id: NodeId) {
+        if let Some((view, broker)) = self.broker_parts() {
+            broker.replicas.try_expand_isr(&view, key, id);
         }
     }
 
@@ -182,7 +195,7 @@ impl Node {
         match code {
             ErrorCode::NONE => {
                 partition.isr_changed(isr, epochs.0, epochs.1);
-                self.advance(key);
+                self.advance_high_watermark(key);
                 // Another follower may have caught up while the request was pending.
                 let followers: Vec<NodeId> = self
                     .broker
@@ -192,13 +205,13 @@ impl Node {
                     .map(|l| l.followers.keys().copied().collect())
                     .unwrap_or_default();
                 for id in followers {
-                    self.try_expand(key, id);
+                    self.try_expand_isr(key, id);
                 }
                 false
             }
             ErrorCode::OPERATION_NOT_ATTEMPTED | ErrorCode::INELIGIBLE_REPLICA => {
                 partition.isr_change_refused();
-                self.advance(key);
+                self.advance_high_watermark(key);
                 false
             }
             // The change stays pending until this broker has applied the newer metadata.

@@ -70,6 +70,14 @@ impl Node {
         Ok(())
     }
 
+    /// Handles the disk errors that occurred while the replicas were written to.
+    pub(crate) fn handle_storage_errors(&mut self) {
+        let Some(broker) = &mut self.broker else { return };
+        for (error, what) in std::mem::take(&mut broker.replicas.storage_errors) {
+            self.storage_failed(&error, &what);
+        }
+    }
+
     /// Handles an I/O error. The log directory goes offline, or the node stops if it cannot run without it.
     #[track_caller]
     pub(crate) fn storage_failed(&mut self, error: &LogError, what: &str) {

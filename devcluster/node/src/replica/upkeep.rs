@@ -71,7 +71,7 @@ impl Node {
                 self.append_decided(owner, code);
             }
             self.wake_fetches(key);
-            self.partition_moved(key);
+            self.wake_delete_records(key);
             self.partition_moved_for_shares(key);
         }
         moved |= self.run_fetchers();

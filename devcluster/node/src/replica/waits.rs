@@ -13,6 +13,8 @@ use kr_wire::time::Mono;
 use super::partition::{Partition, PartitionKey};
 use crate::conns::Token;
 
+mod run;
+
 /// Component or request that waits for an append to be replicated.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Owner {

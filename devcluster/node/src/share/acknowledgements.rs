@@ -70,11 +70,12 @@ impl Node {
     ) -> Result<bool, ErrorCode> {
         let batches = batches.filter(|batches| check_acknowledgements(batches, renews));
         let batches = batches.ok_or(ErrorCode::INVALID_REQUEST)?;
-        self.find_partition(&TopicRef::Id(partition.topic), partition.partition)?;
+        let replicas = &self.broker.as_ref().ok_or(ErrorCode::NOT_LEADER_OR_FOLLOWER)?.replicas;
+        replicas.find_partition(self.quorum.image(), &TopicRef::Id(partition.topic), partition.partition)?;
         if batches.is_empty() {
             return Ok(true);
         }
-        let config = self.share_config(&member.group);
+        let config = self.view().share_config(&member.group);
         let now = self.now.mono;
         let Some(broker) = &mut self.broker else { return Err(ErrorCode::NOT_LEADER_OR_FOLLOWER) };
         if !broker.replicas.get(partition).is_some_and(|replica| replica.is_leader()) {

@@ -7,7 +7,7 @@ use kr_metadata::ResourceType;
 use kr_metadata::configs::{GROUP_KEYS, iso_duration};
 use kr_metadata::features::{SHARE_LEVEL_WITH_DEAD_LETTERS, SHARE_VERSION};
 
-use crate::node::Node;
+use crate::view::ClusterView;
 
 /// Start position of a new share group (`share.auto.offset.reset`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -18,12 +18,11 @@ pub(super) enum OffsetReset {
     ByDuration(Duration),
 }
 
-impl Node {
+impl ClusterView<'_> {
     /// Configs that the leader of a partition applies to a share group.
     pub(crate) fn share_config(&self, group: &str) -> ShareConfig {
         let number = |key| self.share_value(group, key).parse::<i64>().unwrap_or(0);
-        let has_dead_letters =
-            self.quorum.image().feature_level(SHARE_VERSION) >= SHARE_LEVEL_WITH_DEAD_LETTERS;
+        let has_dead_letters = self.image.feature_level(SHARE_VERSION) >= SHARE_LEVEL_WITH_DEAD_LETTERS;
         let lock_millis = u64::try_from(number("share.record.lock.duration.ms")).unwrap_or(0);
         ShareConfig {
             lock_duration: Duration::from_millis(lock_millis),
@@ -63,7 +62,7 @@ impl Node {
     /// The value in force for a key of a group.
     fn share_value(&self, group: &str, key: &str) -> String {
         let of_broker = format!("group.{key}");
-        let scope = self.config_scope();
+        let scope = self.configs();
         let own = scope.configs.get(ResourceType::Group, group, key);
         let default = || GROUP_KEYS.iter().find(|known| known.name == key).and_then(|known| known.default);
         own.or_else(|| scope.broker(&of_broker)).or_else(default).unwrap_or_default().trim().to_owned()

@@ -18,11 +18,11 @@ impl Node {
     /// # Errors
     /// The reason why the group cannot use the topic.
     pub(super) fn dead_letter_topic(&self, group: &str) -> Result<Option<&Topic>, String> {
-        let name = self.dead_letter_topic_name(group);
+        let name = self.view().dead_letter_topic_name(group);
         if name.is_empty() {
             return Err("the group has no dead-letter topic any more".to_owned());
         }
-        let scope = self.config_scope();
+        let scope = self.view().configs();
         let topic = self.quorum.image().topic_by_name(&name);
         if topic.is_some() && !scope.topic_bool(&name, ALLOWS_GROUPS) {
             return Err(format!("{ALLOWS_GROUPS} of topic {name:?} is not true"));
@@ -39,7 +39,7 @@ impl Node {
 
     /// Requests the creation of the dead-letter topic of a share group. Returns the reason if the last attempt failed.
     pub(super) fn create_dead_letter_topic(&mut self, group: &str) -> Option<String> {
-        let name = self.dead_letter_topic_name(group);
+        let name = self.view().dead_letter_topic_name(group);
         let config = |key, value| {
             CreatableTopicConfig::default()
                 .with_name(StrBytes::from_static_str(key))
@@ -53,6 +53,6 @@ impl Node {
                 config(ALLOWS_GROUPS, "true"),
                 config("message.timestamp.type", "CreateTime"),
             ]);
-        self.auto_create_specified(topic)
+        self.broker.as_mut()?.auto_create.want_specified(topic, self.now.mono)
     }
 }

@@ -87,7 +87,7 @@ impl Node {
         first: Read,
         max_bytes: usize,
     ) -> Result<(Bytes, Vec<AcquiredRecords>), ErrorCode> {
-        let config = self.share_config(&key.group);
+        let config = self.view().share_config(&key.group);
         let now = self.now.mono;
         let mut read = Some(first);
         for _ in 0..MAX_SKIPPED_READS {
@@ -119,12 +119,17 @@ impl Node {
 
     /// Reads the log from the next record to deliver on; `None` if there is nothing that can be acquired now.
     fn read_for_group(&mut self, key: &ShareKey, max_bytes: usize) -> Result<Option<Read>, ErrorCode> {
-        self.find_partition(&TopicRef::Id(key.partition.topic), key.partition.partition)?;
+        let replicas = &self.broker.as_ref().ok_or(ErrorCode::NOT_LEADER_OR_FOLLOWER)?.replicas;
+        replicas.find_partition(
+            self.quorum.image(),
+            &TopicRef::Id(key.partition.topic),
+            key.partition.partition,
+        )?;
         if !self.load_share_partition(key)? {
             return Ok(None);
         }
-        let config = self.share_config(&key.group);
-        let reads_committed = self.share_reads_committed(&key.group);
+        let config = self.view().share_config(&key.group);
+        let reads_committed = self.view().share_reads_committed(&key.group);
         let Some(broker) = &mut self.broker else { return Ok(None) };
         let Some(replica) = broker.replicas.get(key.partition) else { return Ok(None) };
         let Some(partition) = broker.shares.partitions.open(key) else { return Ok(None) };

@@ -141,8 +141,8 @@ impl Node {
 
     /// Opens a share partition whose state is known, as soon as its start offset is.
     fn open_share_partition(&mut self, key: &ShareKey) {
-        let reset = self.share_offset_reset(&key.group);
-        let config = self.share_config(&key.group);
+        let reset = self.view().share_offset_reset(&key.group);
+        let config = self.view().share_config(&key.group);
         let wall_ms = self.now.wall_ms;
         let Some(broker) = &mut self.broker else { return };
         let Some(replica) = broker.replicas.get(key.partition) else { return };
@@ -175,7 +175,7 @@ impl Node {
         let due = broker.shares.partitions.partitions.iter().filter(|(_, led)| is_due(led));
         let due: Vec<ShareKey> = due.map(|(key, _)| key.clone()).collect();
         for key in due {
-            let config = self.share_config(&key.group);
+            let config = self.view().share_config(&key.group);
             let Some(broker) = &mut self.broker else { return };
             if let Some(partition) = broker.shares.partitions.open(&key) {
                 partition.tick(&config, now);
@@ -236,7 +236,7 @@ impl Node {
 
     fn share_state_written(&mut self, key: &ShareKey, number: u64, result: ShareStateResult) {
         let now = self.now.mono;
-        let config = self.share_config(&key.group);
+        let config = self.view().share_config(&key.group);
         let Some(broker) = &mut self.broker else { return };
         let Some(led) = broker.shares.partitions.current(key, number) else { return };
         let Stage::Open { partition, .. } = &mut led.stage else { return };
@@ -304,7 +304,7 @@ impl Node {
 
     /// Ends the session of a member, and releases its records.
     pub(crate) fn end_share_session(&mut self, member: &ShareMember) {
-        let config = self.share_config(&member.group);
+        let config = self.view().share_config(&member.group);
         let Some(broker) = &mut self.broker else { return };
         broker.shares.sessions.end(member);
         for key in broker.shares.partitions.of_group(&member.group) {

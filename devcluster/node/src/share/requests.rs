@@ -9,7 +9,7 @@ use kr_coordinator::AcquireRequest;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::time::Mono;
 
-use super::acknowledgements::{Outcomes, UnsavedAcknowledgements};
+use super::acknowledgements::{Asked, Outcomes, UnsavedAcknowledgements};
 use super::fetching::FetchedPartition;
 use super::sessions::ShareMember;
 use crate::conns::Token;
@@ -26,6 +26,17 @@ pub(crate) struct ShareRequest {
     pub(crate) outcomes: Outcomes,
     pub(crate) ends_session: bool,
     pub(crate) stage: Stage,
+}
+
+/// Request whose acknowledgements have not been applied yet.
+#[derive(Debug)]
+pub(crate) struct NewShareRequest {
+    pub(crate) request: ShareRequest,
+    pub(crate) acknowledgements: Vec<Asked>,
+    /// True if the request may renew locks.
+    pub(crate) renews: bool,
+    /// True if the request must not wait for records.
+    pub(crate) is_late: bool,
 }
 
 /// The part of a request besides acknowledgements.
@@ -111,13 +122,15 @@ impl ShareRequests {
 }
 
 impl Node {
+    /// Applies the acknowledgements of a request, and answers it if it does not have to wait.
+    pub(crate) fn begin_share_request(&mut self, token: Token, new: NewShareRequest) {
+        let NewShareRequest { mut request, acknowledgements, renews, is_late } = new;
+        request.outcomes = self.acknowledge_records(token, &request.member, acknowledgements, renews);
+        self.complete_share_request(token, request, is_late);
+    }
+
     /// Answers a request if everything is known that belongs to its response. Otherwise, it waits.
-    pub(crate) fn go_on_with_share_request(
-        &mut self,
-        token: Token,
-        mut request: ShareRequest,
-        is_late: bool,
-    ) {
+    fn complete_share_request(&mut self, token: Token, mut request: ShareRequest, is_late: bool) {
         if !self.conns.is_waiting(token) {
             return;
         }
@@ -141,8 +154,8 @@ impl Node {
             self.end_share_session(&request.member);
         }
         let response = match request.stage {
-            Stage::Acknowledge => share_acknowledge::response(self, &request),
-            _ => share_fetch::response(self, request),
+            Stage::Acknowledge => share_acknowledge::response(&self.view(), &request),
+            _ => share_fetch::response(&self.view(), request),
         };
         self.respond(token, response);
     }
@@ -168,7 +181,7 @@ impl Node {
 
     fn retry_share_request(&mut self, token: Token, is_late: bool) {
         if let Some(request) = self.broker.as_mut().and_then(|b| b.shares.requests.remove(token)) {
-            self.go_on_with_share_request(token, request, is_late);
+            self.complete_share_request(token, request, is_late);
         }
     }
 

@@ -71,7 +71,7 @@ impl Node {
         partitions: BTreeMap<TopicPartition, PartitionKey>,
         since: Mono,
     ) -> bool {
-        let verifies = self.config_scope().broker_bool("transaction.partition.verification.enable");
+        let verifies = self.view().configs().broker_bool("transaction.partition.verification.enable");
         let Some(broker) = &mut self.broker else { return false };
         let Some(queue) = broker.txn_writes.queues.get_mut(&id) else { return false };
         let Some(write) = queue.writes.front() else { return false };
@@ -175,12 +175,15 @@ impl Node {
         if !self.conns.is_waiting(write.ctx.token) {
             return;
         }
-        let answer = match write.work {
-            Work::Produce(request) => produce::perform(self, &write.ctx, &request, refused),
+        let Some((view, broker)) = self.broker_parts() else { return };
+        let replicas = &mut broker.replicas;
+        let action = match write.work {
+            Work::Produce(request) => produce::perform(&view, replicas, &write.ctx, &request, refused).into(),
             Work::OffsetCommit(commit) => {
-                txn_offset_commit::perform(self, &write.ctx, write.producer, commit, refused)
+                txn_offset_commit::perform(&view, replicas, &write.ctx, write.producer, commit, refused)
             }
         };
+        let answer = self.perform_action(&write.ctx, action);
         self.answer(write.ctx.token, answer);
     }
 }

@@ -3,6 +3,7 @@
 use kr_wire::topic_ref::TopicRef;
 
 use crate::conns::Token;
+use crate::handlers::fetch::complete_fetch;
 use crate::node::Node;
 use crate::replica::partition::PartitionKey;
 
@@ -12,8 +13,8 @@ impl Node {
         let Some(broker) = &mut self.broker else { return };
         let topic = TopicRef::Id(key.topic);
         for due in broker.fetch_sessions.partition_changed(&topic, key.partition) {
-            let target = self.target(topic.clone(), due.asked);
             let Some(broker) = &mut self.broker else { return };
+            let target = broker.replicas.fetch_target(self.quorum.image(), topic.clone(), due.asked);
             if let Some(partition) = broker.replicas.untouched(key) {
                 partition.follower_had_all(due.follower, due.fetched_at);
             }
@@ -58,10 +59,9 @@ impl Node {
         if !self.conns.is_waiting(token) {
             return;
         }
-        if let Some(wait) = self.complete_fetch(token, wait, give_up)
-            && let Some(broker) = &mut self.broker
-        {
-            broker.replicas.fetches.add(token, wait);
-        }
+        let Some((view, broker)) = self.broker_parts() else { return };
+        let answer =
+            complete_fetch(&view, &mut broker.replicas, &mut broker.fetch_sessions, token, wait, give_up);
+        self.answer(token, answer);
     }
 }

@@ -72,11 +72,11 @@ impl Node {
         let index = PartitionId(key.partition.partition.0 % count);
         let leader = topic.partitions.get(&index).and_then(|partition| partition.leader);
         let leader = leader.ok_or_else(|| NotSent::Yet(format!("partition {index} has no leader")))?;
-        let max_bytes = self.config_scope().topic_i64(&topic.name, "max.message.bytes");
+        let max_bytes = self.view().configs().topic_i64(&topic.name, "max.message.bytes");
         let max_bytes = usize::try_from(max_bytes).unwrap_or(0);
 
         let replica = self.broker.as_ref().and_then(|broker| broker.replicas.get(key.partition));
-        let originals = match replica.filter(|_| self.copies_whole_records(&key.group)) {
+        let originals = match replica.filter(|_| self.view().copies_whole_records(&key.group)) {
             Some(replica) => Originals::read(&replica.log, *next, letters.end, max_bytes),
             None => Originals::none(letters.end),
         };

@@ -7,18 +7,15 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use kr_metadata::Delta;
-use kr_metadata::topic_name::{CONSUMER_OFFSETS, SHARE_GROUP_STATE, TRANSACTION_STATE};
-use kr_wire::error_code::ErrorCode;
-use kr_wire::message::{RequestKind, ResponseKind, StrBytes};
+use kr_metadata::topic_name::{CLUSTER_METADATA, CONSUMER_OFFSETS, SHARE_GROUP_STATE, TRANSACTION_STATE};
+use kr_wire::message::StrBytes;
+use kr_wire::messages::TopicName;
 use kr_wire::messages::create_topics_request::{CreatableTopic, CreatableTopicConfig};
-use kr_wire::messages::{CreateTopicsRequest, TopicName};
 use kr_wire::time::Mono;
 
 use crate::config::Settings;
-use crate::links::CallTag;
-use crate::node::Node;
-use crate::output::Level;
+
+mod run;
 
 /// Maximum number of waiting topics. Clients retry if their topic was not added.
 const MAX_WANTED: usize = 1000;
@@ -51,7 +48,11 @@ impl AutoCreate {
         Some(self.retry_at.unwrap_or_default())
     }
 
-    fn want(&mut self, name: &str, now: Mono) {
+    /// Schedules the creation of a topic with default settings.
+    pub(crate) fn want(&mut self, name: &str, now: Mono) {
+        if name == CLUSTER_METADATA {
+            return;
+        }
         if let Some(until) = self.wanted.get_mut(name) {
             *until = now + PATIENCE;
         } else if self.wanted.len() < MAX_WANTED {
@@ -70,7 +71,7 @@ impl AutoCreate {
     }
 
     /// Adds a topic with its own settings. Returns the reason if its last creation failed.
-    fn want_specified(&mut self, topic: CreatableTopic, now: Mono) -> Option<String> {
+    pub(crate) fn want_specified(&mut self, topic: CreatableTopic, now: Mono) -> Option<String> {
         let name = topic.name.as_str().to_owned();
         self.want(&name, now);
         if self.wanted.contains_key(&name) {
@@ -148,89 +149,6 @@ fn offsets_configs(settings: &Settings) -> Vec<(&'static str, String)> {
         ("compression.type", "producer".to_owned()),
         ("segment.bytes", settings.offsets_topic_segment_bytes.to_string()),
     ]
-}
-
-impl Node {
-    /// Schedules the creation of a topic.
-    pub(crate) fn auto_create(&mut self, name: &str) {
-        let now = self.now.mono;
-        if name == kr_metadata::topic_name::CLUSTER_METADATA {
-            return;
-        }
-        if let Some(broker) = &mut self.broker {
-            broker.auto_create.want(name, now);
-        }
-    }
-
-    /// Schedules the creation of a topic with its own settings. Returns the reason if its last creation failed.
-    pub(crate) fn auto_create_specified(&mut self, topic: CreatableTopic) -> Option<String> {
-        let now = self.now.mono;
-        self.broker.as_mut()?.auto_create.want_specified(topic, now)
-    }
-
-    /// Sends a CreateTopics request if it is due.
-    pub(crate) fn tick_auto_create(&mut self) {
-        let now = self.now.mono;
-        let Some(broker) = &mut self.broker else { return };
-        let names = broker.auto_create.due(now);
-        if names.is_empty() {
-            return;
-        }
-        broker.auto_create.in_flight = true;
-        let specified = &broker.auto_create.specified;
-        let topic =
-            |name: &String| specified.get(name).cloned().unwrap_or_else(|| creatable(name, &self.settings));
-        let topics = names.iter().map(topic).collect();
-        let request = CreateTopicsRequest::default().with_topics(topics).with_timeout_ms(TIMEOUT_MS);
-        if !self.call_controller(CallTag::AutoCreate, RequestKind::CreateTopics(request)) {
-            self.auto_create_answered(None);
-        }
-    }
-
-    /// Handles the response of the controller. Without a response, the topics are requested again later.
-    pub(crate) fn auto_create_answered(&mut self, response: Option<ResponseKind>) {
-        let now = self.now.mono;
-        let Some(broker) = &mut self.broker else { return };
-        let state = &mut broker.auto_create;
-        state.in_flight = false;
-        state.retry_at = None;
-        let Some(ResponseKind::CreateTopics(response)) = response else { return state.failed(now) };
-        let mut refused = Vec::new();
-        for topic in &response.topics {
-            match ErrorCode(topic.error_code) {
-                ErrorCode::NOT_CONTROLLER | ErrorCode::REQUEST_TIMED_OUT => state.failed(now),
-                ErrorCode::NONE | ErrorCode::TOPIC_ALREADY_EXISTS => {
-                    state.remove(topic.name.as_str());
-                }
-                // A retry would fail again. The client will request the topic again if it still needs it.
-                code => {
-                    let name = topic.name.as_str();
-                    let why = topic.error_message.as_deref().unwrap_or_default();
-                    state.remove(name);
-                    state.failed(now);
-                    if state.specified.contains_key(name) && state.failures.len() < MAX_WANTED {
-                        state.failures.insert(name.to_owned(), format!("{code} {why}"));
-                    }
-                    refused.push(format!(
-                        "cannot create topic {:?} on demand: {code} {why}",
-                        topic.name.as_str()
-                    ));
-                }
-            }
-        }
-        for line in refused {
-            self.log(Level::Warn, line);
-        }
-    }
-
-    /// Removes topics that exist now.
-    pub(crate) fn publish_to_auto_create(&mut self, delta: &Delta) {
-        let image = self.quorum.image();
-        let Some(broker) = &mut self.broker else { return };
-        for topic in delta.created.iter().filter_map(|id| image.topic(*id)) {
-            broker.auto_create.remove(&topic.name);
-        }
-    }
 }
 
 #[cfg(test)]

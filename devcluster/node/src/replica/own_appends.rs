@@ -4,11 +4,12 @@ use bytes::Bytes;
 use kr_log::{AppendError, Origin};
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::{LeaderEpoch, Offset};
+use kr_wire::time::Now;
 
-use crate::node::Node;
+use crate::replica::Replicas;
 use crate::replica::partition::{NotWritable, PartitionKey};
 
-impl Node {
+impl Replicas {
     /// Appends a batch to a partition that this broker leads in `epoch`. Returns the end offset of the batch.
     pub(crate) fn append_own(
         &mut self,
@@ -16,12 +17,10 @@ impl Node {
         epoch: LeaderEpoch,
         batch: &Bytes,
         origin: Origin,
+        now: Now,
     ) -> Result<Offset, ErrorCode> {
-        let now = self.now;
         let partition = self
-            .broker
-            .as_mut()
-            .and_then(|b| b.replicas.touch(key))
+            .touch(key)
             .filter(|p| p.assignment.leader_epoch == epoch)
             .ok_or(ErrorCode::NOT_LEADER_OR_FOLLOWER)?;
         partition.writable(true).map_err(|why| match why {
@@ -32,7 +31,7 @@ impl Node {
             Ok(appended) => Ok(appended.last_offset + 1),
             Err(AppendError::Storage(error)) => {
                 let label = format!("{}-{}", partition.topic, key.partition);
-                self.storage_failed(&error, &format!("write the log of {label}"));
+                self.storage_errors.push((error, format!("write the log of {label}")));
                 Err(ErrorCode::KAFKA_STORAGE_ERROR)
             }
             Err(error) => Err(error.code()),

@@ -1,0 +1,38 @@
+//! Read-only state of a node that most handlers need: the metadata, the configuration and the time.
+
+use std::collections::BTreeMap;
+
+use kr_metadata::configs::Scope;
+use kr_metadata::image::Image;
+use kr_metadata::topic_name::CONSUMER_OFFSETS;
+use kr_wire::ids::{NodeId, PartitionId};
+use kr_wire::time::Now;
+
+use crate::config::{NodeConfig, Settings};
+
+/// The cluster as one node sees it during one event.
+pub(crate) struct ClusterView<'a> {
+    /// Committed metadata that the node has applied.
+    pub(crate) image: &'a Image,
+    /// Active controller, if known.
+    pub(crate) controller: Option<NodeId>,
+    pub(crate) config: &'a NodeConfig,
+    pub(crate) settings: &'a Settings,
+    /// Effective Kafka properties from the profile and the user.
+    pub(crate) properties: &'a BTreeMap<String, String>,
+    pub(crate) now: Now,
+}
+
+impl<'a> ClusterView<'a> {
+    /// Returns the dynamic and static configs of this node.
+    pub(crate) fn configs(&self) -> Scope<'a> {
+        Scope { configs: self.image.configs(), node: self.config.node_id, static_config: self.properties }
+    }
+
+    /// Returns the partition of `__consumer_offsets` that stores a group. The topic does not have to exist yet.
+    pub(crate) fn offsets_partition(&self, group: &str) -> PartitionId {
+        let topic = self.image.topic_by_name(CONSUMER_OFFSETS);
+        let count = topic.and_then(|topic| i32::try_from(topic.partitions.len()).ok());
+        kr_coordinator::partition_for(group, count.unwrap_or(self.settings.offsets_topic_partitions))
+    }
+}
