@@ -7,10 +7,10 @@ use std::path::Path;
 use std::sync::Arc;
 
 use kr_log::{DirLock, RealDisk};
-use kr_node::{Event, Listener, Node, NodeConfig, NodeStatus, Output, Seed, Voter};
-use kr_server::{Core, Exit, FlushPool, Limits, NodeHandle, NodeServer, ServerConfig};
+use kr_node::{Listener, Node, NodeConfig, NodeStatus, Seed, Voter};
+use kr_server::{Exit, FlushPool, Limits, LockedNode, NodeHandle, ServerConfig};
 use kr_wire::ids::{DirectoryId, NodeId, Uuid};
-use kr_wire::time::{Mono, Now};
+use kr_wire::time::Now;
 
 use crate::logs;
 use crate::open_files::Shares;
@@ -159,7 +159,7 @@ impl Host {
             log: logs::sink(&site.place.logs(), &logs::node_log(self.node.id)),
         };
         let disk = site.disk.clone();
-        let handle = NodeServer::spawn(server, move |now| LockedNode::start(config, disk, now))?;
+        let handle = LockedNode::spawn(server, Box::new(move |now| start_node(config, disk, now)))?;
         let handle = Arc::new(handle);
         self.run += 1;
         self.state = HostState::Running(handle.clone());
@@ -190,25 +190,18 @@ impl fmt::Debug for Host {
     }
 }
 
-/// A node and Kafka's locks of its directories, which keep other processes away from them.
-struct LockedNode {
-    node: Node,
-    _locks: Vec<DirLock>,
-}
-
-impl LockedNode {
-    fn start(config: NodeConfig, disk: RealDisk, now: Now) -> Result<Self, String> {
-        let mut locks = vec![lock(&disk, &config.log_dir)?];
-        // The node starts without a further directory that does not work.
-        for dir in config.more_log_dirs.iter().filter(|dir| std::fs::create_dir_all(dir).is_ok()) {
-            locks.push(lock(&disk, dir)?);
-        }
-        let text = |error: kr_node::StartError| error.to_string();
-        kr_node::format(&config, &disk, DirectoryId(random_id())).map_err(text)?;
-        let seed = random_id().as_u128() as u64;
-        let node = Node::start(config, Arc::new(disk), seed, now).map_err(text)?;
-        Ok(Self { node, _locks: locks })
+/// Locks and formats the directories of a node, and starts it.
+fn start_node(config: NodeConfig, disk: RealDisk, now: Now) -> Result<LockedNode, String> {
+    let mut locks = vec![lock(&disk, &config.log_dir)?];
+    // The node starts without a further directory that does not work.
+    for dir in config.more_log_dirs.iter().filter(|dir| std::fs::create_dir_all(dir).is_ok()) {
+        locks.push(lock(&disk, dir)?);
     }
+    let text = |error: kr_node::StartError| error.to_string();
+    kr_node::format(&config, &disk, DirectoryId(random_id())).map_err(text)?;
+    let seed = random_id().as_u128() as u64;
+    let node = Node::start(config, Arc::new(disk), seed, now).map_err(text)?;
+    Ok(LockedNode { node, locks })
 }
 
 /// Makes a directory and takes Kafka's lock of it.
@@ -221,26 +214,6 @@ fn lock(disk: &RealDisk, dir: &Path) -> Result<DirLock, String> {
         }
         _ => at(error),
     })
-}
-
-impl Core for LockedNode {
-    type Status = NodeStatus;
-
-    fn handle(&mut self, event: Event, now: Now) {
-        self.node.handle(event, now);
-    }
-
-    fn poll_output(&mut self) -> Option<Output> {
-        self.node.poll_output()
-    }
-
-    fn next_deadline(&self) -> Option<Mono> {
-        self.node.next_deadline()
-    }
-
-    fn status(&self) -> NodeStatus {
-        self.node.status()
-    }
 }
 
 /// Returns a random id that does not begin with a dash, so that it can be an argument of any tool. Kafka does the same.

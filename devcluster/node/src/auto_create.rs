@@ -62,7 +62,7 @@ impl AutoCreate {
 
     /// Returns the topics to create now. Returns none while a request is pending or has just failed.
     fn due(&mut self, now: Mono) -> Vec<String> {
-        if self.in_flight || self.retry_at.is_some_and(|at| at > now) {
+        if self.next_deadline().is_none_or(|at| at > now) {
             return Vec::new();
         }
         self.wanted.retain(|_, until| *until > now);
@@ -84,6 +84,7 @@ impl AutoCreate {
     fn remove(&mut self, name: &str) {
         self.wanted.remove(name);
         self.failures.remove(name);
+        self.specified.remove(name);
     }
 
     fn failed(&mut self, now: Mono) {

@@ -244,7 +244,9 @@ impl Node {
 
     fn heartbeat(&mut self) {
         let (applied, committed) = (self.quorum.applied(), self.quorum.committed());
-        let Some(broker) = &mut self.broker else { return };
+        let Some(broker) = self.broker.as_mut().filter(|broker| broker.lifecycle.is_due(self.now)) else {
+            return;
+        };
         let registered = broker.lifecycle.epoch().is_some_and(|epoch| {
             self.quorum.image().broker(self.config.node_id).is_some_and(|b| b.epoch == epoch)
         });
@@ -312,9 +314,9 @@ impl Node {
     /// leaderships of earlier runs. Returns `true` if the broker starts now. (Kafka installs its publishers after the
     /// initial catch-up.)
     fn take_part(&mut self) -> bool {
-        let Some(broker) = &mut self.broker else { return false };
+        let Some(broker) = self.broker.as_mut().filter(|broker| !broker.takes_part) else { return false };
         let registered = self.quorum.image().broker(self.config.node_id).map(|b| b.epoch);
-        if broker.takes_part || registered.is_none() || broker.lifecycle.epoch() != registered {
+        if registered.is_none() || broker.lifecycle.epoch() != registered {
             return false;
         }
         if broker.replicas.preload.is_pending() {

@@ -62,7 +62,7 @@ impl Node {
             version,
             correlation_id: header.correlation_id,
             listener,
-            client_id: header.client_id.as_deref().unwrap_or_default().to_owned(),
+            client_id: header.client_id.unwrap_or_default(),
             client,
             local,
         };

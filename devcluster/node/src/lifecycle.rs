@@ -107,6 +107,11 @@ impl Lifecycle {
         if self.stage == Stage::Released { None } else { self.next_at }
     }
 
+    /// Returns true if the next request must be sent.
+    pub(crate) fn is_due(&self, now: Now) -> bool {
+        self.next_at.is_some_and(|at| at <= now.mono)
+    }
+
     /// Sends the next request as soon as possible, because metadata or the active controller has changed.
     pub(crate) fn hurry(&mut self, now: Now) {
         match self.next_at {
@@ -139,7 +144,7 @@ impl Lifecycle {
         ready: bool,
         now: Now,
     ) -> Option<RequestKind> {
-        if self.next_at.is_none_or(|at| at > now.mono) {
+        if !self.is_due(now) {
             return None;
         }
         let request = match self.stage {

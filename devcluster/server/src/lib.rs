@@ -16,6 +16,7 @@ mod control;
 mod flush;
 mod handle;
 mod limits;
+mod locked_node;
 mod net;
 mod panics;
 mod server;
@@ -26,9 +27,10 @@ pub use crate::clock::Clock;
 pub use crate::flush::FlushPool;
 pub use crate::handle::{Exit, NodeHandle};
 pub use crate::limits::Limits;
+pub use crate::locked_node::LockedNode;
 pub use crate::server::{LogSink, NodeServer, ServerConfig};
 
-/// State machine that the server runs: [`kr_node::Node`], or a small one in tests.
+/// State machine that the server runs: [`LockedNode`], or a small one in tests.
 pub trait Core: 'static {
     /// Result of [`NodeHandle::status`].
     type Status: Send + 'static;

@@ -4,16 +4,15 @@ use std::fmt;
 use std::io;
 use std::net::TcpListener;
 use std::panic::{AssertUnwindSafe, catch_unwind};
-use std::pin::Pin;
 use std::rc::Rc;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use kr_node::{Event, Level, Listener, Output};
 use kr_wire::time::{Mono, Now};
+use tokio::runtime::{Builder, LocalOptions};
 use tokio::sync::{mpsc, watch};
-use tokio::task::{LocalSet, spawn_local};
-use tokio::time::Sleep;
+use tokio::task::spawn_local;
 
 use crate::Core;
 use crate::cleaner::CleanerThreads;
@@ -102,12 +101,12 @@ fn run<C: Core>(
         Ok(core) => core,
         Err(reason) => return Exit::NotStarted(reason),
     };
-    let runtime = tokio::runtime::Builder::new_current_thread().enable_io().enable_time().build();
+    let runtime =
+        Builder::new_current_thread().enable_io().enable_time().build_local(LocalOptions::default());
     let runtime = match runtime {
         Ok(runtime) => runtime,
         Err(error) => return Exit::NotStarted(format!("cannot start its event loop: {error}")),
     };
-    let tasks = LocalSet::new();
     let hub = Rc::new(Hub::new(config.limits));
     let node = NodeLoop {
         cleaners: CleanerThreads::new(post.control.clone(), post.letters.clone()),
@@ -122,7 +121,7 @@ fn run<C: Core>(
     };
     let listeners = config.listeners;
     // The loop is a task like those of the connections. After a wake-up, the connections run first, then the loop.
-    let ended = tasks.block_on(&runtime, async move {
+    let ended = runtime.block_on(async move {
         for (kind, socket) in listeners {
             let socket =
                 socket.set_nonblocking(true).and_then(|()| tokio::net::TcpListener::from_std(socket));
@@ -160,17 +159,22 @@ impl<C: Core> NodeLoop<C> {
             if self.post.control.checkpoint() == Passed::Killed {
                 return Exit::Killed;
             }
-            let handled = self.turn();
+            let deadline = self.turn();
             if let Some(exit) = self.ended.take() {
                 return exit;
             }
-            if handled == TURN_EVENTS || !self.hub.events.borrow().is_empty() || self.is_due() {
+            let now = Instant::now();
+            let deadline = deadline.map_or(now + LONGEST_SLEEP, |deadline| self.clock.instant(deadline));
+            if !self.hub.events.borrow().is_empty() || deadline <= now {
                 // Let the connections run in between. Waiting for the alarm would not do that, because it is already
                 // due.
                 tokio::task::yield_now().await;
                 continue;
             }
-            self.set_alarm(&mut alarm);
+            let deadline = deadline.min(now + LONGEST_SLEEP).into();
+            if alarm.deadline() != deadline {
+                alarm.as_mut().reset(deadline);
+            }
             tokio::select! {
                 biased;
                 () = self.hub.wake.notified() => {}
@@ -180,21 +184,20 @@ impl<C: Core> NodeLoop<C> {
         }
     }
 
-    /// Handles the events that are ready, then performs the outputs. Returns the number of events handled.
-    fn turn(&mut self) -> usize {
+    /// Handles the events that are ready, then performs the outputs. Returns the next deadline of the core.
+    fn turn(&mut self) -> Option<Mono> {
         while let Ok(letter) = self.post.inbox.try_recv() {
             self.open(letter);
         }
-        let mut now = self.clock.now();
-        let mut handled = 0;
-        while handled < TURN_EVENTS {
+        let now = self.clock.now();
+        for _ in 0..TURN_EVENTS {
             let Some(event) = self.hub.events.borrow_mut().pop_front() else { break };
             self.core.handle(event, now);
-            handled += 1;
         }
-        if self.core.next_deadline().is_some_and(|deadline| deadline <= now.mono) {
-            now = self.clock.now();
-            self.core.handle(Event::Tick, now);
+        let mut deadline = self.core.next_deadline();
+        if deadline.is_some_and(|deadline| deadline <= now.mono) {
+            self.core.handle(Event::Tick, self.clock.now());
+            deadline = self.core.next_deadline();
         }
         while let Some(output) = self.core.poll_output() {
             self.carry_out(output);
@@ -202,12 +205,7 @@ impl<C: Core> NodeLoop<C> {
         for channel in self.dirty.drain(..) {
             channel.write_turn(&self.hub);
         }
-        handled
-    }
-
-    /// Returns true if the core has a deadline that has passed.
-    fn is_due(&self) -> bool {
-        self.core.next_deadline().is_some_and(|deadline| deadline <= self.clock.now().mono)
+        deadline
     }
 
     fn open(&mut self, letter: NodeMessage<C::Status>) {
@@ -268,16 +266,6 @@ impl<C: Core> NodeLoop<C> {
                 (self.log)(Level::Error, &format!("the node cannot go on: {reason}"));
                 self.ended = Some(Exit::Fatal(reason));
             }
-        }
-    }
-
-    fn set_alarm(&self, alarm: &mut Pin<Box<Sleep>>) {
-        let longest = Instant::now() + LONGEST_SLEEP;
-        let deadline =
-            self.core.next_deadline().map_or(longest, |deadline: Mono| self.clock.instant(deadline));
-        let deadline = tokio::time::Instant::from_std(deadline.min(longest));
-        if alarm.deadline() != deadline {
-            alarm.as_mut().reset(deadline);
         }
     }
 }

@@ -49,9 +49,10 @@ impl Node {
                 code => {
                     let name = topic.name.as_str();
                     let why = topic.error_message.as_deref().unwrap_or_default();
+                    let is_specified = state.specified.contains_key(name);
                     state.remove(name);
                     state.failed(now);
-                    if state.specified.contains_key(name) && state.failures.len() < MAX_WANTED {
+                    if is_specified && state.failures.len() < MAX_WANTED {
                         state.failures.insert(name.to_owned(), format!("{code} {why}"));
                     }
                     refused.push(format!(

@@ -214,11 +214,10 @@ impl Node {
         let mut moved = false;
         let leads = self.quorum.led_epoch().is_some();
         let call = self.controller_call(0);
-        let image = self.quorum.replayed_image().clone();
         let Some(drive) = self.controller.as_mut() else { return false };
         if leads && !drive.active {
             drive.active = true;
-            drive.machine.install(image);
+            drive.machine.install(self.quorum.replayed_image().clone());
             let bootstrap = drive.bootstrap.clone();
             let outcome = drive.machine.activate(&bootstrap, call);
             self.append_outcome(outcome.records, outcome.atomic);
