@@ -81,6 +81,9 @@ pub fn span(span: Duration) -> String {
 /// Formats a number with thousands separators.
 pub fn count(number: i64) -> String {
     let digits = number.unsigned_abs().to_string();
+    if (0..1_000).contains(&number) {
+        return digits;
+    }
     let mut text = String::with_capacity(digits.len() + digits.len() / 3 + 1);
     if number < 0 {
         text.push('-');

@@ -5,6 +5,7 @@
 //! the cursor moves to the next row. On the first row it stays at the top again.
 
 use std::collections::BTreeSet;
+use std::ops::Range;
 use std::sync::Arc;
 
 use super::clock;
@@ -138,7 +139,8 @@ impl List {
 fn sort(rows: &mut Vec<RowId>, world: &ClusterState, column: &Column, largest_first: bool) {
     /// Sort key of unknown values, larger than all others.
     const MISSING: u64 = u64::MAX;
-    let known = |key: u64| key.min(MISSING - 1);
+    let known =
+        |key: u64| if largest_first { (MISSING - 1).saturating_sub(key) } else { key.min(MISSING - 1) };
     let filled = column.filled.map(|filled| filled(world));
     let number = |row: RowId| {
         if let Some(order) = column.order {
@@ -152,26 +154,35 @@ fn sort(rows: &mut Vec<RowId>, world: &ClusterState, column: &Column, largest_fi
             value => value.number().map(|number| known(in_order(number))),
         }
     };
-    let numbers: Option<Vec<(u64, RowId)>> = match column.numbers.filter(|_| world.is_counted) {
+    let runs = match column.numbers.filter(|_| world.is_counted) {
         Some(all) => {
             let mut numbers = Vec::with_capacity(rows.len());
             all(world, rows, &mut numbers);
-            let key = |number: f64| if number.is_nan() { MISSING } else { known(in_order(number)) };
-            Some(numbers.into_iter().map(key).zip(rows.iter().copied()).collect())
+            let key = |number: f64| Some(if number.is_nan() { MISSING } else { known(in_order(number)) });
+            equal_runs(numbers.into_iter().map(key))
         }
-        None => rows.iter().map(|row| Some((number(*row)?, *row))).collect(),
+        None => equal_runs(rows.iter().copied().map(number)),
     };
-    let Some(mut numbers) = numbers else { return sort_texts(rows, world, column, largest_first) };
-    // A stable sort is fast here, because the rows are often almost in ascending order.
-    numbers.sort_by_key(|(key, _)| *key);
-    if largest_first {
-        let missing = numbers.partition_point(|(key, _)| *key < MISSING);
-        let known = &mut numbers[..missing];
-        known.reverse();
-        known.chunk_by_mut(|(one, _), (next, _)| one == next).for_each(<[_]>::reverse);
+    let Some(mut runs) = runs else { return sort_texts(rows, world, column, largest_first) };
+    runs.sort_by_key(|(key, _)| *key);
+    let mut sorted = Vec::with_capacity(rows.len());
+    for (_, run) in runs {
+        sorted.extend_from_slice(&rows[run.start as usize..run.end as usize]);
     }
-    rows.clear();
-    rows.extend(numbers.into_iter().map(|(_, row)| row));
+    *rows = sorted;
+}
+
+/// Groups adjacent rows with the same sort key, which often leaves far fewer items to sort. Returns `None` if a row has
+/// no numeric key.
+fn equal_runs(keys: impl Iterator<Item = Option<u64>>) -> Option<Vec<(u64, Range<u32>)>> {
+    let mut runs: Vec<(u64, Range<u32>)> = Vec::new();
+    for (index, key) in (0..).zip(keys) {
+        match (runs.last_mut(), key?) {
+            (Some((last, run)), key) if *last == key => run.end = index + 1,
+            (_, key) => runs.push((key, index..index + 1)),
+        }
+    }
+    Some(runs)
 }
 
 /// Maps a number to an unsigned integer with the same order.

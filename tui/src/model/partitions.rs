@@ -144,7 +144,9 @@ fn number(row: RowId) -> PartitionId {
 }
 
 fn rows(world: &ClusterState) -> Vec<RowId> {
-    world.topics_in_order().flat_map(|index| rows_of_topic(world, index)).collect()
+    let mut rows = Vec::with_capacity(world.counts.partitions);
+    world.topics_in_order().for_each(|index| rows.extend(rows_of_topic(world, index)));
+    rows
 }
 
 fn rows_of_topic(world: &ClusterState, index: usize) -> impl Iterator<Item = RowId> {
