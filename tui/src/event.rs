@@ -9,11 +9,14 @@ use std::time::Duration;
 
 use kr_client::admin::TopicPartition;
 use kr_wire::ids::{BrokerEpoch, LeaderEpoch, NodeId, Offset};
+use serde::{Deserialize, Serialize};
+use serde_with::As;
 
 use crate::snapshot::{Source, Time};
+use crate::stored_as::Micros;
 
 /// Change of the cluster.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Event {
     /// Time of the change.
     pub when: EventTime,
@@ -28,7 +31,7 @@ pub struct Event {
 }
 
 /// Time of an event.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum EventTime {
     /// Exact time by the controller's clock.
     At(Time),
@@ -46,7 +49,7 @@ impl EventTime {
 }
 
 /// Kind of change with its details.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Change {
     /// A partition has a new leader, no leader, or the same leader in a new epoch.
     Leader {
@@ -97,6 +100,7 @@ pub enum Change {
         /// New epoch.
         to_epoch: Option<LeaderEpoch>,
         /// Time without an active controller, as far as observed.
+        #[serde(with = "As::<Option<Micros>>")]
         without: Option<Duration>,
     },
     /// The voters of the quorum changed.
@@ -169,7 +173,7 @@ pub enum Change {
 }
 
 /// Change of an ISR.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct IsrChange {
     /// Partition.
     pub place: TopicPartition,
@@ -182,7 +186,7 @@ pub struct IsrChange {
 }
 
 /// Change of a broker's registration.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct BrokerChange {
     /// Id of the broker.
     pub broker: NodeId,

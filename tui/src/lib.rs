@@ -29,6 +29,7 @@ pub mod recording;
 pub mod requests;
 pub mod scan_counter;
 pub mod snapshot;
+mod stored_as;
 pub mod terminal;
 pub mod text_input;
 pub mod theme;

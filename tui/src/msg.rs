@@ -14,6 +14,8 @@ use std::sync::Arc;
 pub use crossterm::event::KeyCode;
 use kr_client::admin::TopicPartition;
 use kr_wire::ids::{NodeId, Offset};
+use serde::{Deserialize, Serialize};
+use serde_with::As;
 
 use crate::act::{ChangeRequest, Command, CommandResult};
 use crate::displayed::DisplayedContent;
@@ -26,6 +28,8 @@ use crate::model::world::ClusterState;
 use crate::probe::report::Report;
 use crate::requests::{Failure, TrafficSummary};
 use crate::snapshot::{Observation, Time};
+pub use crate::stored_as::KEYS;
+use crate::stored_as::KeyNumber;
 
 /// Event that the core processes.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -74,9 +78,10 @@ pub enum Msg {
 }
 
 /// Pressed key with its modifiers.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Key {
     /// Key without modifiers, except that characters include shift.
+    #[serde(with = "As::<KeyNumber>")]
     pub code: KeyCode,
     /// True if the control key was pressed.
     pub ctrl: bool,
@@ -84,14 +89,8 @@ pub struct Key {
     pub alt: bool,
 }
 
-/// Keys that the program uses, besides characters. Recordings contain their positions, so new ones belong at the end.
-pub const KEYS: [KeyCode; 14] = {
-    use KeyCode::*;
-    [Enter, Esc, Tab, BackTab, Backspace, Delete, Up, Down, Left, Right, Home, End, PageUp, PageDown]
-};
-
 /// Mouse event. Positions are columns and rows from 0 and may be outside the screen.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Mouse {
     /// Kind of mouse event.
     pub what: MouseAction,
@@ -102,7 +101,7 @@ pub struct Mouse {
 }
 
 /// Presses and wheel movements. The terminal handles moves and drags.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum MouseAction {
     /// Press of the left button.
     Press,
@@ -113,7 +112,7 @@ pub enum MouseAction {
 }
 
 /// State of the cluster at a time before the start, from the metadata log.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PastState {
     /// Time.
     pub at: Time,

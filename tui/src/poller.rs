@@ -38,7 +38,7 @@ use crate::event_detector::{EventDetector, time_of};
 use crate::model::records::Records;
 use crate::msg::{DataRequest, Msg, PollerCommand};
 use crate::poll_schedule::{Budget, IdleLogRate, PollInstruction, PollSchedule, PollTask};
-use crate::requests::{CallLine, Failure, TrafficSummary, about};
+use crate::requests::{CallLine, Failure, Purpose, TrafficSummary};
 use crate::snapshot::{
     Cluster, Known, Mode, Observation, ObservedValue, PartitionEnds, Source, Time, TopicConfig, UnknownReason,
 };
@@ -151,7 +151,7 @@ async fn connect(
         };
         let failed = Failure {
             at: system_time(),
-            what: "the cluster".into(),
+            purpose: Purpose::Connect,
             node: None,
             error: convert::chain(&error),
             is_total: true,
@@ -190,22 +190,22 @@ enum PollResult {
     Minimums(Vec<TopicConfig>),
 }
 
-/// Describes a poll for messages.
-fn subject(poll_task: PollTask) -> (Arc<str>, Option<NodeId>) {
+/// Returns the purpose of a poll, and its node if there is only one.
+fn subject(poll_task: PollTask) -> (Purpose, Option<NodeId>) {
     match poll_task {
-        PollTask::Quorum => (about::QUORUM.into(), None),
-        PollTask::Once(_) => ("an answer".into(), None),
-        PollTask::Pulse(id) => (format!("broker {id}").into(), Some(id)),
-        PollTask::Shape => (about::BROKERS.into(), None),
-        PollTask::Full => (about::TOPICS.into(), None),
-        PollTask::FocusTopics => (about::SHOWN_TOPICS.into(), None),
-        PollTask::Ends => (about::ENDS.into(), None),
-        PollTask::Elr => (about::ELR.into(), None),
-        PollTask::Moves => (about::MOVES.into(), None),
-        PollTask::Configs => (about::CONFIGS.into(), None),
-        PollTask::GroupDetails => (about::SHOWN_GROUPS.into(), None),
-        PollTask::GroupList => (about::GROUPS.into(), None),
-        PollTask::Disks(id) => (format!("log directories of broker {id}").into(), Some(id)),
+        PollTask::Quorum => (Purpose::Quorum, None),
+        PollTask::Once(_) => (Purpose::Other, None),
+        PollTask::Pulse(id) => (Purpose::Broker(id), Some(id)),
+        PollTask::Shape => (Purpose::Brokers, None),
+        PollTask::Full => (Purpose::AllTopics, None),
+        PollTask::FocusTopics => (Purpose::ShownTopics, None),
+        PollTask::Ends => (Purpose::EndOffsets, None),
+        PollTask::Elr => (Purpose::Elr, None),
+        PollTask::Moves => (Purpose::Reassignments, None),
+        PollTask::Configs => (Purpose::Configs, None),
+        PollTask::GroupDetails => (Purpose::ShownGroups, None),
+        PollTask::GroupList => (Purpose::AllGroups, None),
+        PollTask::Disks(id) => (Purpose::LogDirs(id), Some(id)),
     }
 }
 
@@ -595,14 +595,14 @@ impl Poller {
     }
 
     async fn failed(&mut self, poll_task: PollTask, error: &Error) -> bool {
-        let (what, node) = subject(poll_task);
+        let (purpose, node) = subject(poll_task);
         let text = convert::chain(error);
         let is_total = matches!(error, Error::NoBroker { .. });
         if is_total {
             self.infer.lost(&text);
         }
         // Repeated failures are reported each time, because the screen shows their age.
-        let failure = Failure { at: system_time(), what, node, error: text, is_total };
+        let failure = Failure { at: system_time(), purpose, node, error: text, is_total };
         self.tell.send(Msg::Failed(failure)).await.is_ok()
     }
 

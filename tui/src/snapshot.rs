@@ -13,6 +13,12 @@ use std::time::Duration;
 
 use kr_client::admin::{LogRange, TopicPartition};
 use kr_wire::ids::{BrokerEpoch, LeaderEpoch, NodeId, Offset};
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
+use serde_with::de::DeserializeAsWrap;
+use serde_with::ser::SerializeAsWrap;
+use serde_with::{As, DeserializeAs, Same, SerializeAs};
+
+use crate::stored_as::{ErrFirst, ListOf, Micros};
 
 mod columns;
 mod configs;
@@ -21,7 +27,7 @@ pub use columns::{Partition, TopicChange, TopicColumns, TopicList};
 pub use configs::{MIN_ISR, min_isr};
 
 /// Time of the system clock in milliseconds since 1970-01-01 UTC.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Time(pub i64);
 
 impl Time {
@@ -33,7 +39,7 @@ impl Time {
 
 kr_client::named_enum! {
     /// Source of a value: a request, the metadata log, or this program.
-    #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+    #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
     pub enum Source {
         /// `DescribeQuorum`, forwarded to the active controller by any broker.
         Quorum = "DescribeQuorum",
@@ -70,14 +76,29 @@ kr_client::named_enum! {
 }
 
 /// Value with its time and source.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ObservedValue<T> {
-    /// Value.
-    pub value: T,
     /// Time at which the response was received.
     pub as_of: Time,
     /// Source of the value.
     pub source: Source,
+    /// Value.
+    pub value: T,
+}
+
+/// Applies an adapter of [`crate::stored_as`] to the value.
+impl<T, A: SerializeAs<T>> SerializeAs<ObservedValue<T>> for ObservedValue<A> {
+    fn serialize_as<S: Serializer>(seen: &ObservedValue<T>, serializer: S) -> Result<S::Ok, S::Error> {
+        ObservedValue::new(SerializeAsWrap::<T, A>::new(&seen.value), seen.as_of, seen.source)
+            .serialize(serializer)
+    }
+}
+
+impl<'de, T, A: DeserializeAs<'de, T>> DeserializeAs<'de, ObservedValue<T>> for ObservedValue<A> {
+    fn deserialize_as<D: Deserializer<'de>>(deserializer: D) -> Result<ObservedValue<T>, D::Error> {
+        let seen = ObservedValue::<DeserializeAsWrap<T, A>>::deserialize(deserializer)?;
+        Ok(ObservedValue::new(seen.value.into_inner(), seen.as_of, seen.source))
+    }
 }
 
 impl<T> ObservedValue<T> {
@@ -88,7 +109,7 @@ impl<T> ObservedValue<T> {
 }
 
 /// Reason why a value is unknown.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum UnknownReason {
     /// It has not been requested yet.
     NotAsked,
@@ -118,7 +139,7 @@ impl fmt::Display for UnknownReason {
 pub type Known<T> = Result<T, UnknownReason>;
 
 /// Storage of the cluster metadata: KRaft or ZooKeeper.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Mode {
     /// Quorum of KRaft controllers.
     KRaft,
@@ -127,7 +148,7 @@ pub enum Mode {
 }
 
 /// Members of the cluster. Brokers are ordered by id.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Cluster {
     /// Cluster id.
     pub id: Option<Arc<str>>,
@@ -144,7 +165,7 @@ pub struct Cluster {
 }
 
 /// Registration of a broker.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Broker {
     /// Broker id.
     pub id: NodeId,
@@ -159,33 +180,38 @@ pub struct Broker {
 }
 
 /// Response of a broker about itself.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct BrokerPulse {
     /// Broker id.
     pub id: NodeId,
     /// Last applied metadata offset (`FinalizedFeaturesEpoch`); KRaft only.
+    #[serde(with = "As::<ErrFirst>")]
     pub applied: Known<Offset>,
     /// Round trip of the request.
+    #[serde(with = "As::<ErrFirst<Micros>>")]
     pub round_trip: Known<Duration>,
 }
 
 /// Result of a connection attempt.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Reachability {
     /// The broker responded after this time.
+    #[serde(with = "As::<Micros>")]
     Answers(Duration),
     /// The connection was refused: the host is up, but no process listens on the port.
     Refused,
     /// There was no response from the host or network within this time.
+    #[serde(with = "As::<Micros>")]
     Silent(Duration),
     /// The connection was accepted, but there was no response within this time. The process is frozen.
+    #[serde(with = "As::<Micros>")]
     Stuck(Duration),
     /// Another error, such as DNS, TLS or authentication.
     Failed(Arc<str>),
 }
 
 /// State of the metadata quorum.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Quorum {
     /// Leader, which is the active controller.
     pub leader: Option<NodeId>,
@@ -200,7 +226,7 @@ pub struct Quorum {
 }
 
 /// Replica of `__cluster_metadata`.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct QuorumReplica {
     /// Node id.
     pub id: NodeId,
@@ -217,7 +243,7 @@ pub struct QuorumReplica {
 }
 
 /// List of topics.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Topics {
     /// True if the list contains all topics, so that missing ones were deleted. Otherwise it only updates some.
     pub is_complete: bool,
@@ -228,15 +254,18 @@ pub struct Topics {
 }
 
 /// Log end offsets of a partition's replicas.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PartitionEnds {
     /// Partition.
     pub place: TopicPartition,
     /// High watermark of the leader.
+    #[serde(with = "As::<ErrFirst>")]
     pub high_watermark: Known<Offset>,
     /// Log start offset of the leader.
+    #[serde(with = "As::<ErrFirst>")]
     pub start: Known<Offset>,
     /// Log end offset of each requested replica, including the leader.
+    #[serde(with = "As::<ListOf<(Same, ErrFirst)>>")]
     pub ends: Vec<(NodeId, Known<Offset>)>,
 }
 
@@ -249,33 +278,37 @@ impl PartitionEnds {
 }
 
 /// ELR and last-known ELR of a partition (KIP-966).
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PartitionElr {
     /// Partition.
     pub place: TopicPartition,
     /// Eligible leader replicas.
+    #[serde(with = "As::<ErrFirst>")]
     pub eligible: Known<Vec<NodeId>>,
     /// Last-known eligible leader replicas.
+    #[serde(with = "As::<ErrFirst>")]
     pub last_known: Known<Vec<NodeId>>,
 }
 
 /// Topic configs that the screen shows.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TopicConfig {
     /// Topic name.
     pub topic: Arc<str>,
     /// `min.insync.replicas` in effect.
+    #[serde(with = "As::<ErrFirst>")]
     pub min_isr: Known<i32>,
     /// Configs with values other than the defaults, by name. Secret values are omitted.
     pub overrides: Vec<(Arc<str>, Option<Arc<str>>)>,
 }
 
 /// Leader epoch of a partition.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct EpochStart {
     /// Leader epoch.
     pub epoch: LeaderEpoch,
     /// Offset of the first record.
+    #[serde(with = "As::<ErrFirst>")]
     pub start: Known<Offset>,
     /// Leader, from the metadata log or from observation.
     pub leader: Option<NodeId>,
@@ -286,16 +319,17 @@ pub struct EpochStart {
 }
 
 /// Leader epochs of a partition, newest first. Epochs without records may be missing.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct EpochHistory {
     /// Partition.
     pub place: TopicPartition,
     /// Known epochs.
+    #[serde(with = "As::<ErrFirst>")]
     pub epochs: Known<Vec<EpochStart>>,
 }
 
 /// Partition that is being reassigned.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct OngoingReassignment {
     /// Partition.
     pub place: TopicPartition,
@@ -306,16 +340,17 @@ pub struct OngoingReassignment {
 }
 
 /// Log directories of a broker.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct BrokerDisks {
     /// Broker id.
     pub broker: NodeId,
     /// Log directories, or the reason why they are unknown.
+    #[serde(with = "As::<ErrFirst>")]
     pub directories: Known<Vec<Directory>>,
 }
 
 /// Log directory.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Directory {
     /// Path on the broker.
     pub path: Arc<str>,
@@ -330,7 +365,7 @@ pub struct Directory {
 }
 
 /// Group in the list of groups.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Group {
     /// Group id, not escaped.
     pub id: Arc<str>,
@@ -343,7 +378,7 @@ pub struct Group {
 }
 
 /// Details of a group.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct GroupDetail {
     /// Group id.
     pub id: Arc<str>,
@@ -358,11 +393,12 @@ pub struct GroupDetail {
     /// Members.
     pub members: Vec<GroupMember>,
     /// Committed offsets and end offsets, in the order of partitions.
+    #[serde(with = "As::<ErrFirst>")]
     pub offsets: Known<Vec<GroupOffset>>,
 }
 
 /// Member of a group.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct GroupMember {
     /// Member id.
     pub id: Arc<str>,
@@ -381,13 +417,14 @@ pub struct GroupMember {
 }
 
 /// Position of a group in a partition.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct GroupOffset {
     /// Partition.
     pub place: TopicPartition,
     /// Committed offset, or the log start offset if that is higher; absent if nothing is committed.
     pub committed: Option<Offset>,
     /// High watermark of the partition.
+    #[serde(with = "As::<ErrFirst>")]
     pub end: Known<Offset>,
 }
 
@@ -400,11 +437,12 @@ impl GroupOffset {
 }
 
 /// Observation that updates the model.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Observation {
     /// Brokers and properties of the cluster.
     Cluster(ObservedValue<Cluster>),
     /// State of the quorum, or the reason why it is unknown, such as ZooKeeper mode or missing permission.
+    #[serde(with = "As::<ObservedValue<ErrFirst>>")]
     Quorum(ObservedValue<Known<Quorum>>),
     /// Responses of brokers about themselves; other brokers keep their previous one.
     Pulses(ObservedValue<Vec<BrokerPulse>>),
@@ -421,13 +459,14 @@ pub enum Observation {
     /// Leader epochs of a partition.
     Epochs(ObservedValue<EpochHistory>),
     /// All partitions that are being reassigned.
+    #[serde(with = "As::<ObservedValue<ErrFirst>>")]
     OngoingReassignment(ObservedValue<Known<Vec<OngoingReassignment>>>),
     /// Log directories of some brokers; others keep their previous ones.
     Disks(ObservedValue<Vec<BrokerDisks>>),
-    /// Leader of the quorum in an epoch, since the time of this observation.
-    LeaderTerm(ObservedValue<(NodeId, LeaderEpoch)>),
     /// All groups, and the reasons why some may be missing.
     Groups(ObservedValue<(Vec<Group>, Vec<UnknownReason>)>),
     /// Details of some groups; others keep their previous ones.
     GroupDetails(ObservedValue<Vec<GroupDetail>>),
+    /// Leader of the quorum in an epoch, since the time of this observation.
+    LeaderTerm(ObservedValue<(NodeId, LeaderEpoch)>),
 }

@@ -12,7 +12,7 @@ use kr_tui::model::world::ClusterState;
 use kr_tui::model::{brokers, partitions};
 use kr_tui::msg::{Msg, PollerCommand};
 use kr_tui::poller::{self, PollOptions};
-use kr_tui::requests::about;
+use kr_tui::requests::Purpose;
 use kr_tui::snapshot::{Observation, ObservedValue, Source, Time, UnknownReason};
 use kr_tui::{line, why};
 use kr_wire::ids::NodeId;
@@ -146,7 +146,7 @@ async fn poll_until_complete(options: PollOptions, patience: Duration) -> Result
             Ok(Some(Msg::Events(events))) => world.happen(events),
             Ok(Some(Msg::Failed(failed))) => {
                 let error = failed.error.to_string();
-                if &*failed.what == about::QUORUM {
+                if failed.purpose == Purpose::Quorum {
                     quorum_failure = Some(error.clone());
                 }
                 failure = Some(error);

@@ -17,6 +17,7 @@ use std::sync::Arc;
 use kr_client::admin::TopicPartition;
 use kr_text::shell::quoted;
 use kr_wire::ids::NodeId;
+use serde::{Deserialize, Serialize};
 
 use crate::model::words::{count_more, ids};
 
@@ -40,7 +41,7 @@ kr_client::named_enum! {
 
 kr_client::named_enum! {
     /// Fault to inject into a node of the development cluster, or to undo.
-    #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+    #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
     pub enum Fault {
         /// Kills the node.
         Kill = "kill",

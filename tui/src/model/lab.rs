@@ -4,6 +4,7 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 
 use kr_wire::ids::NodeId;
+use serde::{Deserialize, Serialize};
 
 use crate::act::Fault;
 use crate::probe::report::Report;
@@ -13,7 +14,7 @@ use crate::snapshot::Time;
 const FAULTS_MAX: usize = 100;
 
 /// Node as reported by the supervisor.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Node {
     /// `node.id`.
     pub id: NodeId,
@@ -32,7 +33,7 @@ pub struct Node {
 }
 
 /// Fault that was injected or undone by the user.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct InjectedFault {
     /// Start time.
     pub at: Time,
@@ -51,7 +52,7 @@ impl InjectedFault {
 }
 
 /// State of the Lab.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Lab {
     /// Nodes in the order of their ids.
     pub nodes: Vec<Node>,

@@ -43,6 +43,7 @@ use crate::theme::Theme;
 
 use list::List;
 use playback::Playback;
+use serde::{Deserialize, Serialize};
 use table::{Entity, RowId, Table};
 use world::ClusterState;
 
@@ -212,7 +213,7 @@ pub enum Overlay {
 }
 
 /// Settings that do not change while the program runs.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Settings {
     /// Displayed name of the cluster: its context or address.
     pub cluster: String,
@@ -221,10 +222,13 @@ pub struct Settings {
     /// True if changes are not allowed.
     pub is_read_only: bool,
     /// True if topics and groups may be deleted.
+    #[serde(skip)]
     pub may_delete: bool,
     /// True if faults can be injected.
+    #[serde(skip)]
     pub has_lab: bool,
     /// Name of the development cluster for `kr dev`.
+    #[serde(skip)]
     pub dev_name: String,
     /// Options that select the same cluster in `kr` commands, such as `-b 127.0.0.1:9092`. May be empty.
     pub cli_options: String,

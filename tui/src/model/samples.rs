@@ -2,6 +2,8 @@
 
 use std::collections::VecDeque;
 
+use serde::{Deserialize, Serialize};
+
 use crate::snapshot::Time;
 
 /// Number of samples to keep per series.
@@ -10,7 +12,7 @@ const KEPT: usize = 60;
 const RATE_OVER: usize = 10;
 
 /// Samples of a number with increasing times, oldest first.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Samples {
     pub(crate) points: VecDeque<(Time, i64)>,
 }

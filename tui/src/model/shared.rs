@@ -4,8 +4,10 @@
 use std::ops::{Deref, DerefMut};
 use std::sync::Arc;
 
+use serde::{Deserialize, Serialize};
+
 /// Copy-on-write value: a change copies it if it is shared.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct Shared<T>(Arc<T>);
 
 impl<T> From<T> for Shared<T> {

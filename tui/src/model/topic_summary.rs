@@ -10,6 +10,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use kr_wire::ids::{NodeId, PartitionId};
+use serde::{Deserialize, Serialize};
 
 use crate::snapshot::{OngoingReassignment, Partition, Source, Time, TopicColumns};
 
@@ -209,7 +210,7 @@ impl BrokerLoad {
 }
 
 /// Topic with the time at which it was observed.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TopicEntry {
     /// Partitions.
     pub columns: Arc<TopicColumns>,

@@ -9,15 +9,18 @@ use std::time::Duration;
 
 use kr_client::admin::{TopicPartition, TotalLag};
 use kr_wire::ids::{LeaderEpoch, NodeId, PartitionId};
+use serde::{Deserialize, Serialize};
+use serde_with::As;
 
 use crate::act::ChangeRequest;
 use crate::event::{BrokerChange, Change, Event, EventTime};
-use crate::requests::{CallLine, Failure, TrafficSummary, about};
+use crate::requests::{CallLine, Failure, Purpose, TrafficSummary};
 use crate::snapshot::{
     Broker, BrokerDisks, BrokerPulse, Cluster, EpochHistory, Group, GroupDetail, GroupOffset, Known, Mode,
     Observation, ObservedValue, OngoingReassignment, Partition, PartitionElr, PartitionEnds, Quorum,
     Reachability, Source, Time, TopicColumns, TopicConfig, Topics, UnknownReason,
 };
+use crate::stored_as::ErrFirst;
 
 use super::clock::Zone;
 use super::event_groups::{self, EventGroup};
@@ -46,7 +49,7 @@ const REIGNS_MAX: usize = 100;
 const QUORUM_LATE: Duration = Duration::from_secs(3);
 
 /// Log end offsets of a partition's replicas over time.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct EndsTrack {
     /// Latest response.
     pub latest: ObservedValue<PartitionEnds>,
@@ -55,7 +58,7 @@ pub struct EndsTrack {
 }
 
 /// Details of a group with its lag over time.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct GroupTrack {
     /// Latest response.
     pub latest: ObservedValue<GroupDetail>,
@@ -66,7 +69,7 @@ pub struct GroupTrack {
 }
 
 /// Term of a quorum leader.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LeaderTerm {
     /// Leader; absent if there was none.
     pub leader: Option<NodeId>,
@@ -77,25 +80,32 @@ pub struct LeaderTerm {
 }
 
 /// Snapshot of the cluster with its recent history.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ClusterState {
     /// Time of the last tick.
     pub now: Time,
     /// Time zone of displayed times.
+    #[serde(skip)]
     pub zone: Zone,
     /// Leaders and replicas per broker; updated by [`ClusterState::settle`].
+    #[serde(skip)]
     pub loads: BTreeMap<NodeId, BrokerLoad>,
     /// Number of partitions in each state; updated by [`ClusterState::settle`].
+    #[serde(skip)]
     pub counts: Counts,
     /// Summary of each topic, in the order of topics.
+    #[serde(skip)]
     pub summaries: Shared<Vec<TopicSummary>>,
     /// Columns for filters and sorting over all topics and partitions, in the same order.
+    #[serde(skip)]
     pub partition_columns: Shared<PartitionColumns>,
     /// True if the totals above match the topics and configs below.
+    #[serde(skip)]
     pub is_counted: bool,
     /// Brokers and properties of the cluster.
     pub cluster: Option<ObservedValue<Cluster>>,
     /// Quorum, or the reason why it is unknown.
+    #[serde(with = "As::<Option<ObservedValue<ErrFirst>>>")]
     pub quorum: Option<ObservedValue<Known<Quorum>>>,
     /// High watermark of the quorum over time.
     pub quorum_marks: Samples,
@@ -118,6 +128,7 @@ pub struct ClusterState {
     /// Leader epochs of partitions whose history was opened.
     pub epochs: Shared<BTreeMap<TopicPartition, ObservedValue<EpochHistory>>>,
     /// Partitions that are being reassigned.
+    #[serde(with = "As::<Option<ObservedValue<ErrFirst>>>")]
     pub moving: Option<ObservedValue<Known<Vec<OngoingReassignment>>>>,
     /// Log directories.
     pub disks: Shared<BTreeMap<NodeId, ObservedValue<BrokerDisks>>>,
@@ -128,22 +139,27 @@ pub struct ClusterState {
     /// Events, oldest first.
     pub events: Shared<VecDeque<Arc<Event>>>,
     /// Index of the events by object.
+    #[serde(skip)]
     pub event_index: Shared<EventIndex>,
     /// Groups of related events, oldest first.
+    #[serde(skip)]
     pub event_groups: Shared<VecDeque<EventGroup>>,
     /// Number of events since the start, which is also the number of the next event.
     pub events_seen: u64,
     /// Time at which the leader or the ISR of each partition last changed.
     pub changed: Shared<BTreeMap<TopicPartition, EventTime>>,
     /// Current failures.
-    pub failures: BTreeMap<Arc<str>, Failure>,
+    pub failures: BTreeMap<Purpose, Failure>,
     /// Requests and their cost.
     pub traffic: TrafficSummary,
     /// Log of requests, oldest first.
+    #[serde(skip)]
     pub calls: Shared<VecDeque<CallLine>>,
     /// State of the Lab.
+    #[serde(skip)]
     pub lab: Lab,
     /// Records that were read last.
+    #[serde(skip)]
     pub records: Option<Records>,
 }
 
@@ -156,7 +172,7 @@ impl ClusterState {
 
     /// Updates the snapshot with an observation.
     pub fn observe(&mut self, observation: Observation) {
-        self.failures.retain(|_, failure| !failure.is_over_with(&observation));
+        self.failures.retain(|purpose, _| !purpose.is_fulfilled_by(&observation));
         match observation {
             Observation::Cluster(seen) => self.observe_cluster(seen),
             Observation::Quorum(seen) => self.observe_quorum(seen),
@@ -217,15 +233,7 @@ impl ClusterState {
 
     fn observe_cluster(&mut self, mut seen: ObservedValue<Cluster>) {
         seen.value.brokers.sort_by_key(|broker| broker.id);
-        let failed: Vec<Arc<str>> = self
-            .failures
-            .iter()
-            .filter(|(_, failure)| failure.is_total)
-            .map(|(what, _)| what.clone())
-            .collect();
-        for what in failed {
-            self.failures.remove(&what);
-        }
+        self.failures.retain(|_, failure| !failure.is_total);
         let was_capped = self.caps_min_isr();
         self.cluster = Some(seen);
         if was_capped != self.caps_min_isr() {
@@ -415,10 +423,10 @@ impl ClusterState {
 
     /// Records a failed request.
     pub fn fail(&mut self, failure: Failure) {
-        if self.failures.len() >= FAILURES_MAX && !self.failures.contains_key(&failure.what) {
+        if self.failures.len() >= FAILURES_MAX && !self.failures.contains_key(&failure.purpose) {
             return;
         }
-        self.failures.insert(failure.what.clone(), failure);
+        self.failures.insert(failure.purpose, failure);
     }
 
     /// Removes failures that have not occurred again for a minute.
@@ -451,7 +459,7 @@ impl ClusterState {
     /// Returns true if the quorum does not respond.
     pub fn is_quorum_lost(&self) -> bool {
         let is_late = |seen: &ObservedValue<_>| self.now.since(seen.as_of) >= QUORUM_LATE;
-        self.failures.contains_key(about::QUORUM) && self.quorum.as_ref().is_none_or(is_late)
+        self.failures.contains_key(&Purpose::Quorum) && self.quorum.as_ref().is_none_or(is_late)
     }
 
     /// Returns the time of the last response of a lost quorum, or `None` if the quorum responds or never did.

@@ -13,7 +13,7 @@ use super::{Poller, system_time};
 use crate::event::{Change, Event};
 use crate::msg::Msg;
 use crate::poll_schedule::PollTask;
-use crate::requests::{Failure, about};
+use crate::requests::{Failure, Purpose};
 use crate::snapshot::{
     Broker, Cluster, Mode, Observation, ObservedValue, PartitionElr, Source, Topics, UnknownReason,
 };
@@ -49,7 +49,7 @@ impl Poller {
                 self.set_exact(false);
                 let failure = Failure {
                     at: system_time(),
-                    what: about::LOG.into(),
+                    purpose: Purpose::MetadataLog,
                     node: None,
                     error: gap.to_string().into(),
                     is_total: false,

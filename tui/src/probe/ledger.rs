@@ -7,13 +7,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use kr_wire::ids::Offset;
+use serde::{Deserialize, Serialize};
 
 /// Number of read records per partition that are stored individually, highest first. Older ones count as duplicates if
 /// they are read again.
 const REMEMBERED: usize = 50_000;
 
 /// Number of records in each state.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Counts {
     /// Records passed to the producer.
     pub sent: u64,

@@ -3,7 +3,11 @@
 use std::collections::VecDeque;
 use std::time::Duration;
 
+use serde::{Deserialize, Serialize};
+use serde_with::As;
+
 use crate::snapshot::Time;
+use crate::stored_as::Micros;
 
 /// Minimum length of a reported pause. The probe sends records much more often.
 const WORTH_TELLING: Duration = Duration::from_millis(300);
@@ -13,11 +17,12 @@ const KEPT: usize = 50;
 const SECONDS: usize = 60;
 
 /// Time without the expected events.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Pause {
     /// Start of the pause.
     pub since: Time,
     /// Length, up to now if the pause has not ended.
+    #[serde(with = "As::<Micros>")]
     pub span: Duration,
     /// True if the pause has not ended.
     pub is_open: bool,

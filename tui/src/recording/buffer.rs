@@ -12,8 +12,8 @@ use std::sync::Arc;
 use zstd::stream::write::Encoder;
 
 use super::reader::RecordingReader;
-use super::stored::Storable;
-use super::{RecordedEntry, RecordingError, ScreenState, put_base};
+use super::stored;
+use super::{RecordedEntry, RecordingError, ScreenState};
 use crate::model::lab::Lab;
 use crate::model::playback::PlaybackPosition;
 use crate::msg::{Msg, PlaybackState};
@@ -210,8 +210,7 @@ impl RecordingBuffer {
             self.begin(at);
         }
         self.scratch.clear();
-        (at.0 - self.clock.0).put(&mut self.scratch);
-        entry.put(&mut self.scratch);
+        stored::write(&(at.0 - self.clock.0, entry), &mut self.scratch);
         self.clock = at;
         self.write();
         self.screen_state.fold(msg.clone());
@@ -230,11 +229,11 @@ impl RecordingBuffer {
         self.packer = Some(packer());
         self.clock = at;
         self.scratch.clear();
-        0_i64.put(&mut self.scratch);
-        put_base(&self.screen_state, &mut self.scratch);
+        let base = RecordedEntry::Base(Box::new(self.screen_state.clone()));
+        stored::write(&(0_i64, base), &mut self.scratch);
         if self.screen_state.world.lab != Lab::default() {
-            0_i64.put(&mut self.scratch);
-            RecordedEntry::Lab(self.screen_state.world.lab.clone()).put(&mut self.scratch);
+            let lab = RecordedEntry::Lab(Box::new(self.screen_state.world.lab.clone()));
+            stored::write(&(0_i64, lab), &mut self.scratch);
         }
         self.write();
         self.flush();

@@ -25,14 +25,17 @@ pub mod stored;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use crate::act::ChangeRequest;
+use crate::act::{ChangeRequest, Fault};
+use crate::event::Event;
 use crate::model::Settings;
-use crate::model::lab::Lab;
+use crate::model::lab::{Lab, Node};
 use crate::model::topic_summary::TopicEntry;
 use crate::model::world::ClusterState;
-use crate::msg::Msg;
-use crate::requests::TrafficSummary;
+use crate::msg::{Key, Mouse, Msg, PastState};
+use crate::probe::report::Report;
+use crate::requests::{Failure, TrafficSummary};
 use crate::snapshot::{Observation, ObservedValue, Time, TopicColumns, Topics};
+use crate::stored_as::ErrFirst;
 
 pub use buffer::{Frame, FrameKind, RecordingBuffer};
 pub use file::read;
@@ -41,10 +44,12 @@ pub use reader::RecordingReader;
 pub use recorder::Recorder;
 pub use stored::RecordingError;
 
-use stored::{Storable, StoredBytes};
+use kr_wire::ids::NodeId;
+use serde::{Deserialize, Serialize};
+use serde_with::As;
 
 /// State of the screen at a moment, without the user's actions.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ScreenState {
     /// Settings from the start of the screen.
     pub settings: Settings,
@@ -55,6 +60,12 @@ pub struct ScreenState {
 }
 
 impl ScreenState {
+    /// Derives the values that a recording does not store.
+    fn restore(&mut self) {
+        self.settings.has_lab = self.settings.is_dev;
+        self.world.rebuild_event_groups();
+    }
+
     /// Applies a message.
     pub fn fold(&mut self, msg: Msg) {
         match msg {
@@ -74,117 +85,87 @@ impl ScreenState {
     }
 }
 
-/// Entry of a recording.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum RecordedEntry {
+/// Entry of a recording. Variants without a comment store the [`Msg`] of the same name.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+enum RecordedEntry {
     /// Complete state; the first entry after an interruption.
     Base(Box<ScreenState>),
-    /// State of the Lab; follows a base frame if it is not empty.
-    Lab(Lab),
+    Observed(Observation),
     /// Observation of all topics. Only the changed ones are stored.
     AllTopics(ObservedValue<Topics>),
-    /// Any other message.
-    Msg(Msg),
-}
-
-/// Serializes entries with a number for each type. The values are read in the given order.
-macro_rules! entries {
-    ($($number:literal [$($value:ident)*] ($($entry:tt)*);)*) => {
-        impl Storable for RecordedEntry {
-            fn put(&self, out: &mut Vec<u8>) {
-                match self {
-                    $($($entry)* => {
-                        out.push($number);
-                        $($value.put(out);)*
-                    })*
-                    Self::Msg(_) => unreachable!("`RecordedEntry::of` leaves out all other messages"),
-                }
-            }
-
-            fn read(input: &mut StoredBytes<'_>) -> Result<Self, RecordingError> {
-                match input.byte()? {
-                    $($number => {
-                        $(let $value = Storable::read(input)?;)*
-                        Ok($($entry)*)
-                    })*
-                    _ => Err(RecordingError::Bytes),
-                }
-            }
-        }
-    };
-}
-
-entries! {
-    0 [screen_state] (Self::Base(screen_state));
-    1 [seen] (Self::Msg(Msg::Observed(seen)));
-    2 [seen] (Self::AllTopics(seen));
-    3 [events] (Self::Msg(Msg::Events(events)));
-    4 [failure] (Self::Msg(Msg::Failed(failure)));
-    5 [key] (Self::Msg(Msg::Key(key)));
-    6 [columns rows] (Self::Msg(Msg::Resize { columns, rows }));
-    7 [time] (Self::Msg(Msg::Tick(time)));
-    8 [traffic] (Self::Msg(Msg::Traffic(traffic)));
-    9 [mouse] (Self::Msg(Msg::Mouse(mouse)));
-    10 [text] (Self::Msg(Msg::Paste(text)));
-    11 [past] (Self::Msg(Msg::Past(past)));
-    12 [lab] (Self::Lab(lab));
-    13 [time fault node] (Self::Msg(Msg::FaultInjected(time, ChangeRequest::Lab(fault, node))));
-    14 [time nodes] (Self::Msg(Msg::Nodes(time, nodes)));
-    15 [report] (Self::Msg(Msg::Probe(report)));
-}
-
-impl Storable for ScreenState {
-    fn put(&self, out: &mut Vec<u8>) {
-        self.settings.put(out);
-        self.size.put(out);
-        self.world.put(out);
-    }
-
-    fn read(input: &mut StoredBytes<'_>) -> Result<Self, RecordingError> {
-        let (settings, size) = (Storable::read(input)?, Storable::read(input)?);
-        let mut world = ClusterState::read(input)?;
-        world.rebuild_event_groups();
-        Ok(Self { settings, size, world })
-    }
-}
-
-/// Serializes a base without copying the whole state.
-fn put_base(screen_state: &ScreenState, out: &mut Vec<u8>) {
-    out.push(0);
-    screen_state.put(out);
+    Events(Vec<Event>),
+    Failed(Failure),
+    Key(Key),
+    Resize {
+        columns: u16,
+        rows: u16,
+    },
+    Tick(Time),
+    Traffic(TrafficSummary),
+    Mouse(Mouse),
+    Paste(String),
+    Past(Vec<PastState>),
+    /// State of the Lab; follows a base frame if it is not empty.
+    Lab(Box<Lab>),
+    FaultInjected(Time, Fault, Option<NodeId>),
+    Nodes(Time, #[serde(with = "As::<ErrFirst>")] Result<Vec<Node>, Arc<str>>),
+    Probe(Box<Report>),
 }
 
 impl RecordedEntry {
     /// Converts a message to its recorded form; `None` if it is not recorded.
-    pub fn of(msg: &Msg, world: &ClusterState) -> Option<Self> {
+    fn of(msg: &Msg, world: &ClusterState) -> Option<Self> {
         Some(match msg {
             Msg::Observed(Observation::Topics(seen)) if seen.value.is_complete => {
                 let topics = changed(&world.topics, &seen.value);
                 Self::AllTopics(ObservedValue::new(topics, seen.as_of, seen.source))
             }
-            Msg::Traffic(traffic) => {
-                Self::Msg(Msg::Traffic(TrafficSummary { calls: Vec::new(), ..traffic.clone() }))
+            Msg::Observed(seen) => Self::Observed(seen.clone()),
+            Msg::Events(events) => Self::Events(events.clone()),
+            Msg::Failed(failure) => Self::Failed(failure.clone()),
+            Msg::Key(key) => Self::Key(*key),
+            Msg::Resize { columns, rows } => Self::Resize { columns: *columns, rows: *rows },
+            Msg::Tick(time) => Self::Tick(*time),
+            Msg::Traffic(traffic) => Self::Traffic(traffic.clone()),
+            Msg::Mouse(mouse) => Self::Mouse(*mouse),
+            Msg::Paste(text) => Self::Paste(text.clone()),
+            Msg::Past(past) => Self::Past(past.clone()),
+            Msg::FaultInjected(time, ChangeRequest::Lab(fault, node)) => {
+                Self::FaultInjected(*time, *fault, *node)
             }
-            Msg::FaultInjected(_, ChangeRequest::Lab(..)) => Self::Msg(msg.clone()),
+            Msg::Nodes(time, nodes) => Self::Nodes(*time, nodes.clone()),
+            Msg::Probe(report) => Self::Probe(report.clone()),
             // The effects of commands are recorded as events. The content of topics must not be stored.
             Msg::CommandEnded(..) | Msg::FaultInjected(..) | Msg::Records(_) => return None,
             Msg::Stop | Msg::Shown(_) | Msg::Recording(_) => return None,
-            _ => Self::Msg(msg.clone()),
         })
     }
 
     /// Converts the entry back to a message, given the state before it. `None` for a base and its additions, which are
     /// not messages.
-    pub fn into_msg(self, world: &ClusterState) -> Option<Msg> {
-        match self {
-            Self::Base(_) | Self::Lab(_) => None,
+    fn into_msg(self, world: &ClusterState) -> Option<Msg> {
+        Some(match self {
+            Self::Base(_) | Self::Lab(_) => return None,
             Self::AllTopics(seen) => {
                 let topics = all_topics(&world.topics, seen.value);
-                let seen = ObservedValue::new(topics, seen.as_of, seen.source);
-                Some(Msg::Observed(Observation::Topics(seen)))
+                Msg::Observed(Observation::Topics(ObservedValue::new(topics, seen.as_of, seen.source)))
             }
-            Self::Msg(msg) => Some(msg),
-        }
+            Self::Observed(seen) => Msg::Observed(seen),
+            Self::Events(events) => Msg::Events(events),
+            Self::Failed(failure) => Msg::Failed(failure),
+            Self::Key(key) => Msg::Key(key),
+            Self::Resize { columns, rows } => Msg::Resize { columns, rows },
+            Self::Tick(time) => Msg::Tick(time),
+            Self::Traffic(traffic) => Msg::Traffic(traffic),
+            Self::Mouse(mouse) => Msg::Mouse(mouse),
+            Self::Paste(text) => Msg::Paste(text),
+            Self::Past(past) => Msg::Past(past),
+            Self::FaultInjected(time, fault, node) => {
+                Msg::FaultInjected(time, ChangeRequest::Lab(fault, node))
+            }
+            Self::Nodes(time, nodes) => Msg::Nodes(time, nodes),
+            Self::Probe(report) => Msg::Probe(report),
+        })
     }
 }
 
@@ -229,4 +210,4 @@ fn all_topics(known: &[TopicEntry], changed: Topics) -> Topics {
 }
 
 /// Entry with its time.
-pub type TimedEntry = (Time, RecordedEntry);
+type TimedEntry = (Time, RecordedEntry);

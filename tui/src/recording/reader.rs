@@ -6,7 +6,7 @@ use std::io::{self, Write};
 
 use zstd::stream::write::Decoder;
 
-use super::stored::{Storable, StoredBytes};
+use super::stored;
 use super::{FrameKind, RecordedEntry, RecordingBuffer, RecordingError, ScreenState, TimedEntry};
 use crate::model::playback::PlaybackPosition;
 use crate::msg::Msg;
@@ -108,7 +108,7 @@ impl RecordingReader {
                     }
                 }
                 // This equals the state after the previous messages.
-                Some((_, RecordedEntry::Lab(lab))) => self.screen_state.world.lab = lab,
+                Some((_, RecordedEntry::Lab(lab))) => self.screen_state.world.lab = *lab,
                 Some(entry) => {
                     let at = entry.0;
                     self.ahead.push_front(entry);
@@ -145,11 +145,14 @@ impl RecordingReader {
             .and_then(|()| unpacker.flush())
             .map_err(|_| RecordingError::Bytes)?;
         let bytes = std::mem::take(&mut unpacker.get_mut().0);
-        let mut input = StoredBytes(&bytes);
+        let mut input = bytes.as_slice();
         let mut at = frame.first;
         let mut is_first = true;
         while !input.is_empty() {
-            let pause = i64::read(&mut input)?;
+            let (pause, mut entry): (i64, RecordedEntry) = stored::read(&mut input)?;
+            if let RecordedEntry::Base(screen_state) = &mut entry {
+                screen_state.restore();
+            }
             // The first entry's time difference refers to the previous frame, so use the time of the frame instead.
             at = if is_first {
                 frame.first
@@ -157,7 +160,7 @@ impl RecordingReader {
                 Time(at.0.checked_add(pause).ok_or(RecordingError::Bytes)?)
             };
             is_first = false;
-            self.ahead.push_back((at, RecordedEntry::read(&mut input)?));
+            self.ahead.push_back((at, entry));
         }
         Ok(true)
     }

@@ -288,7 +288,7 @@ pub fn cli_equivalent(painter: &mut Painter<'_>, model: &Model, area: Rect) {
         let more = failures.len() - 1;
         let more = if more > 0 { format!("  ({more} more, @ shows calls)") } else { String::new() };
         let at = failure.node.map_or(String::new(), |id| format!(" of node {id}"));
-        let text = format!(" ! {}{at}: {}{more}", failure.what, failure.error);
+        let text = format!(" ! {}{at}: {}{more}", failure.purpose, failure.error);
         painter.text(area, 0, &text, painter.theme.tone(Tone::Warn));
         return;
     }

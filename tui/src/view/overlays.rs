@@ -186,7 +186,7 @@ fn calls(painter: &mut Painter<'_>, model: &Model, screen: Rect, back: usize) {
     let failures = world.failures.values().map(|failure| {
         let node = failure.node.map_or(String::new(), |id| format!(" of node {id}"));
         let text =
-            format!("{} failed: {}{node}: {}", world.zone.clock(failure.at), failure.what, failure.error);
+            format!("{} failed: {}{node}: {}", world.zone.clock(failure.at), failure.purpose, failure.error);
         Line::default().and(text, Tone::Warn)
     });
     let mut lines: Vec<Line> = failures.flat_map(|line| line.wrapped(area.width, 2)).collect();

@@ -12,7 +12,7 @@ use kr_tui::theme::Palette;
 use kr_tui::update::update;
 
 use crate::fixture::{NOW, Robot};
-use kr_tui::requests::Failure;
+use kr_tui::requests::{Failure, Purpose};
 
 /// Pages with the keys that open them.
 const PAGES: [(&str, &str); 12] = [
@@ -139,8 +139,8 @@ fn recordings_the_past_read_only_screens_and_lost_clusters_allow_no_changes() {
         ("past", |robot| _ = robot.press("[")),
         ("read-only", |robot| robot.model.settings.is_read_only = true),
         ("no broker", |robot| {
-            let (at, what, error) = (Time(NOW.0 + 1), "the cluster".into(), "refused".into());
-            robot.tell(Msg::Failed(Failure { at, what, node: None, error, is_total: true }));
+            let (at, purpose, error) = (Time(NOW.0 + 1), Purpose::Connect, "refused".into());
+            robot.tell(Msg::Failed(Failure { at, purpose, node: None, error, is_total: true }));
         }),
     ];
     for (restriction, restrict) in restrict {

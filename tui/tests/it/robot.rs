@@ -12,7 +12,7 @@ use kr_tui::theme::Palette;
 use kr_wire::ids::NodeId;
 
 use crate::fixture::{NOW, Robot, events, place};
-use kr_tui::requests::{Failure, about};
+use kr_tui::requests::{Failure, Purpose};
 
 /// Command, keys that run it, and a text that is on the screen afterwards.
 const ROADS: &[(&str, &str, &str)] = &[
@@ -292,8 +292,8 @@ fn lost_quorum_is_shown_with_the_age_of_other_data() {
     let pulses = ObservedValue::new(vec![pulse], NOW, Source::ApiVersions);
     robot.tell(Msg::Observed(Observation::Pulses(pulses)));
     robot.tell(Msg::Tick(Time(NOW.0 + 50_000)));
-    let (at, what, error) = (Time(NOW.0 + 49_000), about::QUORUM.into(), "no answer".into());
-    robot.tell(Msg::Failed(Failure { at, what, node: None, error, is_total: false }));
+    let (at, purpose, error) = (Time(NOW.0 + 49_000), Purpose::Quorum, "no answer".into());
+    robot.tell(Msg::Failed(Failure { at, purpose, node: None, error, is_total: false }));
     robot.expect("NO QUORUM for 51.").expect("Health 51.").expect("ago: the quorum does not answer");
     robot
         .expect("1 of 3 in sync: NO MAJORITY !!!  lost: 2,3")

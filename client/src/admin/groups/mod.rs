@@ -34,7 +34,7 @@ pub use members::{MemberName, RemovedMember};
 pub use positions::{ConsumedPartitions, Subscription};
 
 /// Partition by topic name.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, serde::Serialize, serde::Deserialize)]
 pub struct TopicPartition {
     /// Name of the topic.
     pub topic: Arc<str>,

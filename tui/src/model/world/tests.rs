@@ -64,8 +64,8 @@ fn unresponsive_quorum_with_silent_brokers_has_no_majority() {
     )));
     world.tick(Time(9_001));
     assert_eq!(why::margin(&world).unwrap().can_fail(), Some(1), "the quorum responds");
-    let (what, error) = (about::QUORUM.into(), "no answer".into());
-    world.fail(Failure { at: Time(9_000), what, node: None, error, is_total: false });
+    let (purpose, error) = (Purpose::Quorum, "no answer".into());
+    world.fail(Failure { at: Time(9_000), purpose, node: None, error, is_total: false });
     assert_eq!(world.quorum_lost_since(), Some(Time(1)));
     assert_eq!(why::margin(&world).unwrap().can_fail(), None);
     assert_eq!(why::margin(&world).unwrap().lost, [NodeId(2), NodeId(3)]);
@@ -126,15 +126,10 @@ fn minimum_above_the_replica_count_is_an_alarm_only_before_kafka_3_7() {
 
 #[test]
 fn failure_is_cleared_by_the_next_response() {
-    let failure = |what: &str| Failure {
-        at: Time(1),
-        what: what.into(),
-        node: None,
-        error: "no answer".into(),
-        is_total: false,
-    };
+    let failure =
+        |purpose| Failure { at: Time(1), purpose, node: None, error: "no answer".into(), is_total: false };
     let mut world = ClusterState::default();
-    [about::QUORUM, about::MOVES].into_iter().for_each(|what| world.fail(failure(what)));
+    [Purpose::Quorum, Purpose::Reassignments].into_iter().for_each(|purpose| world.fail(failure(purpose)));
     world.observe(Observation::Quorum(ObservedValue::new(
         Err(UnknownReason::NotAsked),
         Time(2),
@@ -144,7 +139,7 @@ fn failure_is_cleared_by_the_next_response() {
     let quorum =
         Quorum { leader: None, epoch: None, high_watermark: None, voters: Vec::new(), observers: Vec::new() };
     world.observe(Observation::Quorum(ObservedValue::new(Ok(quorum), Time(3), Source::Quorum)));
-    assert_eq!(world.failures.keys().map(|what| &**what).collect::<Vec<_>>(), [about::MOVES]);
+    assert_eq!(world.failures.keys().copied().collect::<Vec<_>>(), [Purpose::Reassignments]);
 }
 
 /// Creates a topic with one partition on brokers 1, 2 and 3, of which 1 and 2 are in sync.
