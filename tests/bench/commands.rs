@@ -1,8 +1,7 @@
-//! `kr` from the outside: whole processes, from exec to exit, beside kcat and Apache Kafka's own tool on the same
-//! cluster.
+//! Run times of `kr` commands, compared with kcat and `kafka-topics` on the same cluster.
 //!
-//! The programs take turns, so that what else the machine does hits all alike. The time of a short command is the
-//! median of many runs; that of the long read the fastest of a few, as nothing makes it faster than it can be.
+//! The programs take turns, so that other load on the machine affects all of them alike. Short commands report the
+//! median of many runs, long ones the fastest of a few.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -35,15 +34,15 @@ const LONG_RUNS: usize = 3;
 /// Memory limit of `kr`, in megabytes.
 const MEMORY: f64 = 30.0;
 
-/// One program on its way to a figure.
-struct Racer {
+/// Command line with its measured run times.
+struct Program {
     name: &'static str,
     line: Vec<String>,
     took: Vec<Duration>,
 }
 
-impl Racer {
-    /// A program with its arguments, blanks between.
+impl Program {
+    /// Creates a program from arguments that are separated by spaces.
     fn new(name: &'static str, program: &str, args: &str) -> Self {
         let line = program.split(' ').chain(args.split(' ')).filter(|word| !word.is_empty());
         Self { name, line: line.map(str::to_owned).collect(), took: Vec::new() }
@@ -72,15 +71,15 @@ impl Racer {
     }
 }
 
-/// Runs all in turns.
-fn race(racers: &mut [Racer], runs: usize) -> Result<(), String> {
+/// Runs each program once per round.
+fn run_in_turns(programs: &mut [Program], runs: usize) -> Result<(), String> {
     for _ in 0..runs {
-        racers.iter_mut().try_for_each(Racer::run)?;
+        programs.iter_mut().try_for_each(Program::run)?;
     }
     Ok(())
 }
 
-/// Measures the commands on a cluster; a column for each program that there is.
+/// Measures the commands on a cluster. Each program gets a column.
 pub async fn measure(
     running: &Running,
     client: &Client,
@@ -120,72 +119,72 @@ struct Bench<'a> {
 }
 
 impl Bench<'_> {
-    fn racers(&self, kr: &str, kcat: Option<&str>, topics: Option<&str>) -> Vec<Racer> {
+    fn programs(&self, kr: &str, kcat: Option<&str>, topics: Option<&str>) -> Vec<Program> {
         let servers = self.servers;
-        let mut racers = vec![Racer::new(self.name, &self.kr, &kr.replace("{servers}", servers))];
+        let mut programs = vec![Program::new(self.name, &self.kr, &kr.replace("{servers}", servers))];
         if let (Some(program), Some(args)) = (&self.kcat, kcat) {
-            racers.push(Racer::new("kcat", program, &args.replace("{servers}", servers)));
+            programs.push(Program::new("kcat", program, &args.replace("{servers}", servers)));
         }
         if let (Some(program), Some(args)) = (&self.topics, topics) {
-            racers.push(Racer::new("kafka-topics", program, &args.replace("{servers}", servers)));
+            programs.push(Program::new("kafka-topics", program, &args.replace("{servers}", servers)));
         }
-        racers
+        programs
     }
 
     fn version(&self, note: &mut impl FnMut(&str, Figure)) -> Result<(), String> {
-        let mut racers = self.racers("--version", Some("-V"), None);
-        race(&mut racers, SHORT_RUNS)?;
-        for racer in &mut racers {
-            note(racer.name, Figure::millis("tell the version", racer.median()).at_most(5.0));
+        let mut programs = self.programs("--version", Some("-V"), None);
+        run_in_turns(&mut programs, SHORT_RUNS)?;
+        for program in &mut programs {
+            note(program.name, Figure::millis("print the version", program.median()).at_most(5.0));
         }
         Ok(())
     }
 
     fn list(&self, note: &mut impl FnMut(&str, Figure)) -> Result<(), String> {
-        let mut racers = self.racers(
+        let mut programs = self.programs(
             "topic list -b {servers}",
             Some("-L -b {servers}"),
             Some("--bootstrap-server {servers} --list"),
         );
-        // A JVM takes its seconds each time.
-        let (quick, slow) = racers.split_at_mut(if self.kcat.is_some() { 2 } else { 1 });
-        race(quick, SHORT_RUNS)?;
-        race(slow, LONG_RUNS)?;
-        for racer in &mut racers {
-            note(racer.name, Figure::millis(format!("list {MANY} topics"), racer.median()));
+        // `kafka-topics` needs seconds to start, so it runs less often.
+        let (quick, slow) = programs.split_at_mut(if self.kcat.is_some() { 2 } else { 1 });
+        run_in_turns(quick, SHORT_RUNS)?;
+        run_in_turns(slow, LONG_RUNS)?;
+        for program in &mut programs {
+            note(program.name, Figure::millis(format!("list {MANY} topics"), program.median()));
         }
-        let memory = peak(&mut racers[0].command())?;
-        note(self.name, Figure::megabytes("memory for it", memory).at_most(MEMORY));
+        let memory = peak(&mut programs[0].command())?;
+        note(self.name, Figure::megabytes("memory to list them", memory).at_most(MEMORY));
         Ok(())
     }
 
     fn lag(&self, note: &mut impl FnMut(&str, Figure)) -> Result<(), String> {
-        let mut racers = self.racers("group lag -b {servers}", None, None);
-        race(&mut racers, SHORT_RUNS)?;
+        let mut programs = self.programs("group lag -b {servers}", None, None);
+        run_in_turns(&mut programs, SHORT_RUNS)?;
         let name = format!("lag of {MANY} groups in {PARTITIONS} partitions each");
-        note(self.name, Figure::millis(name, racers[0].median()));
-        let questions = most_questions(racers[0].command())?;
-        note(self.name, Figure::count("questions to one broker for it", questions).at_most(2.0));
-        let memory = peak(&mut racers[0].command())?;
-        note(self.name, Figure::megabytes("memory for that", memory).at_most(MEMORY));
+        note(self.name, Figure::millis(name, programs[0].median()));
+        let questions = max_requests(programs[0].command())?;
+        note(self.name, Figure::count("requests per broker for the lag", questions).at_most(2.0));
+        let memory = peak(&mut programs[0].command())?;
+        note(self.name, Figure::megabytes("memory for the lag", memory).at_most(MEMORY));
         Ok(())
     }
 
     fn read(&self, count: u64, note: &mut impl FnMut(&str, Figure)) -> Result<(), String> {
         // With a short queue kcat waits most of the time.
         let kcat = "-C -e -q -X queued.min.messages=10000000 -t records -b {servers}";
-        let mut racers = self.racers("consume records -b {servers}", Some(kcat), None);
-        race(&mut racers, LONG_RUNS)?;
+        let mut programs = self.programs("consume records -b {servers}", Some(kcat), None);
+        run_in_turns(&mut programs, LONG_RUNS)?;
         let name = format!("read {count} records of {VALUE_BYTES} bytes");
         // Three times as fast as kcat.
-        let limit = racers.get(1).map(|kcat| kcat.fastest().as_secs_f64() * 1e3 / 3.0);
-        for racer in &racers {
-            let figure = Figure::millis(&name, racer.fastest());
-            note(racer.name, limit.into_iter().fold(figure, |figure, limit| figure.at_most(limit.round())));
+        let limit = programs.get(1).map(|kcat| kcat.fastest().as_secs_f64() * 1e3 / 3.0);
+        for program in &programs {
+            let figure = Figure::millis(&name, program.fastest());
+            note(program.name, limit.into_iter().fold(figure, |figure, limit| figure.at_most(limit.round())));
         }
-        for racer in &racers {
-            let memory = peak(&mut racer.command())?;
-            note(racer.name, Figure::megabytes("memory to read them", memory).at_most(MEMORY));
+        for program in &programs {
+            let memory = peak(&mut program.command())?;
+            note(program.name, Figure::megabytes("memory to read them", memory).at_most(MEMORY));
         }
         Ok(())
     }
@@ -195,30 +194,30 @@ impl Bench<'_> {
         let lines = format!("{:0VALUE_BYTES$}\n", 0).repeat(count as usize);
         std::fs::write(&file, lines).map_err(|error| error.to_string())?;
         let kcat = "-P -X enable.idempotence=true -t records -b {servers} -l";
-        let mut racers = self.racers("produce records -b {servers}", Some(kcat), None);
-        racers.iter_mut().for_each(|racer| racer.line.push(file.path().display().to_string()));
-        race(&mut racers, LONG_RUNS)?;
+        let mut programs = self.programs("produce records -b {servers}", Some(kcat), None);
+        programs.iter_mut().for_each(|program| program.line.push(file.path().display().to_string()));
+        run_in_turns(&mut programs, LONG_RUNS)?;
         let name = format!("write {count} records of {VALUE_BYTES} bytes");
-        for racer in &racers {
-            note(racer.name, Figure::millis(&name, racer.fastest()));
+        for program in &programs {
+            note(program.name, Figure::millis(&name, program.fastest()));
         }
         Ok(())
     }
 }
 
 /// Number of requests for the lag itself (committed offsets, log end offsets) that the busiest broker receives.
-fn most_questions(mut command: Command) -> Result<u64, String> {
+fn max_requests(mut command: Command) -> Result<u64, String> {
     let output = command.arg("-v").stderr(Stdio::piped()).output().map_err(|error| error.to_string())?;
-    let said = String::from_utf8_lossy(&output.stderr);
+    let log = String::from_utf8_lossy(&output.stderr);
     let mut by_broker: BTreeMap<&str, u64> = BTreeMap::new();
-    for line in said.lines().filter(|line| line.contains("send broker=")) {
+    for line in log.lines().filter(|line| line.contains("send broker=")) {
         let word = |name: &str| line.split(' ').find_map(|word| word.strip_prefix(name));
         let api = word("api=").unwrap_or_default().trim_matches('"');
         if !matches!(api, "ApiVersions" | "DescribeCluster" | "ListGroups" | "Metadata") {
             *by_broker.entry(word("broker=").unwrap_or_default()).or_default() += 1;
         }
     }
-    by_broker.into_values().max().ok_or_else(|| format!("nothing was asked:\n{said}"))
+    by_broker.into_values().max().ok_or_else(|| format!("nothing was asked:\n{log}"))
 }
 
 async fn create_topics(client: &Client) -> Result<(), String> {
@@ -256,7 +255,7 @@ async fn write_records(client: &Client, count: u64) -> Result<(), String> {
     for number in 0..count {
         let value = format!("{number:0VALUE_BYTES$}");
         let record = NewRecord { topic: "records".into(), value: Some(value.into()), ..NewRecord::default() };
-        // Who fails shows below; a receiver for each record is not kept.
+        // The end offsets are checked below, so the result of each record is not needed.
         drop(producer.send(record).await.map_err(|error| error.to_string())?);
     }
     producer.flush().await.map_err(|error| error.to_string())?;

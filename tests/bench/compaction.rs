@@ -9,7 +9,7 @@ use kr_client::admin::{ConfigEdit, ConfigTarget, NewTopic};
 use kr_client::{Client, NewRecord, Producer, ProducerOptions};
 use kr_wire::ids::{NodeId, PartitionId};
 
-use crate::PATIENCE;
+use crate::TIMEOUT;
 use crate::latency;
 use crate::options::Options;
 use crate::table::Figure;
@@ -17,7 +17,7 @@ use crate::table::Figure;
 const TOPIC: &str = "compaction";
 const KEYS: u64 = 100_000;
 const VALUE_BYTES: usize = 50;
-/// Records on their way at a time.
+/// Maximum number of pending records.
 const WINDOW: usize = 20_000;
 /// Time between two requests for the size of the log, which delay the measured records.
 const SIZE_INTERVAL: Duration = Duration::from_millis(100);
@@ -26,7 +26,7 @@ const SIZE_INTERVAL: Duration = Duration::from_millis(100);
 pub async fn measure(client: &Client, options: &Options) -> Result<Vec<Figure>, String> {
     let configs = [
         ("cleanup.policy", "compact"),
-        // No log is dirtier than this.
+        // The dirty ratio never exceeds this value, so the cleaner does not start yet.
         ("min.cleanable.dirty.ratio", "1.0"),
         ("segment.bytes", "67108864"),
     ];
@@ -104,8 +104,8 @@ async fn shrinks(client: &Client, began: Instant, whole: i64) -> Result<(Duratio
         if last < whole / 5 && since.elapsed() > Duration::from_secs(1) {
             return Ok((since - began, last));
         }
-        if began.elapsed() > PATIENCE {
-            return Err(format!("after {PATIENCE:?} the log still has {now} of {whole} bytes"));
+        if began.elapsed() > TIMEOUT {
+            return Err(format!("after {TIMEOUT:?} the log still has {now} of {whole} bytes"));
         }
         tokio::time::sleep(SIZE_INTERVAL).await;
     }

@@ -1,4 +1,4 @@
-//! How long an acks=all record takes when there is only one at a time.
+//! Latency of single records with acks=all.
 
 use std::time::{Duration, Instant};
 
@@ -7,11 +7,11 @@ use kr_client::{Client, NewRecord, Producer, ProducerOptions};
 use kr_tests::traffic;
 use kr_wire::ids::PartitionId;
 
-use crate::PATIENCE;
+use crate::TIMEOUT;
 use crate::options::Options;
 use crate::table::Figure;
 
-/// Records that warm both sides up, before those that count.
+/// Number of records that are sent before the measurement starts.
 const WARM_UP: usize = 500;
 
 /// Bytes of a record's value.
@@ -30,7 +30,7 @@ pub async fn measure(client: &Client, options: &Options) -> Result<Vec<Figure>, 
 
 /// Sends records one by one to a new topic; returns the time that each took, the shortest first.
 pub async fn times(client: &Client, topic: &str, options: &Options) -> Result<Vec<Duration>, String> {
-    traffic::create_topic(client, topic, 1, PATIENCE).await?;
+    traffic::create_topic(client, topic, 1, TIMEOUT).await?;
     let producer = Producer::new(client, ProducerOptions::default());
     let value = Bytes::from(vec![b'x'; VALUE_BYTES]);
     let count = options.scaled(10_000, 2_000);

@@ -34,10 +34,10 @@ use crate::system::Running;
 use crate::table::{Figure, Table};
 
 /// Time after which an operation counts as stuck.
-const PATIENCE: Duration = Duration::from_secs(120);
+const TIMEOUT: Duration = Duration::from_secs(120);
 
 /// Idle time before the memory of a cluster is measured.
-const REST: Duration = Duration::from_secs(3);
+const IDLE_TIME: Duration = Duration::from_secs(3);
 
 #[tokio::main]
 async fn main() -> ExitCode {
@@ -65,7 +65,7 @@ async fn main() -> ExitCode {
     if options.gate && !misses.is_empty() { ExitCode::FAILURE } else { ExitCode::SUCCESS }
 }
 
-/// Measures one system, all parts that are wanted.
+/// Measures the selected parts on one system.
 async fn measure(
     system: &System,
     options: &Options,
@@ -94,7 +94,7 @@ async fn measure_running(
     commands: &mut Table,
 ) -> Result<(), String> {
     if options.wants(Part::Memory) {
-        tokio::time::sleep(REST).await;
+        tokio::time::sleep(IDLE_TIME).await;
         note(vec![Figure::megabytes("memory, idle", running.memory()?).at_most(60.0)]);
     }
     let client = connect(&running.bootstrap, Duration::from_secs(10)).await?;
@@ -128,11 +128,11 @@ async fn measure_running(
     Ok(())
 }
 
-/// A client that comes back soon after a failure; the same for both systems.
+/// Connects with short retry delays. All systems get the same options.
 async fn connect(bootstrap: &str, request_timeout: Duration) -> Result<Client, String> {
     let mut options = kr_client::Options {
         client_id: "kr-bench".to_owned(),
-        timeout: PATIENCE,
+        timeout: TIMEOUT,
         request_timeout,
         connect_timeout: Duration::from_secs(1),
         retry_backoff: Duration::from_millis(5),

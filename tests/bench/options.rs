@@ -1,4 +1,4 @@
-//! What is typed after `kr-bench`. Parses and checks; measures nothing.
+//! Command line of `kr-bench`.
 
 use std::num::NonZeroUsize;
 use std::path::PathBuf;
@@ -30,7 +30,7 @@ pub enum Part {
     Partitions,
     /// Compaction of a large log.
     Compaction,
-    /// The command line, beside others.
+    /// The command line, compared with other programs.
     Commands,
 }
 
@@ -65,13 +65,13 @@ pub enum System {
     Apache {
         /// The script.
         script: PathBuf,
-        /// The version it is to run.
+        /// Version of Apache Kafka.
         version: String,
     },
 }
 
 impl System {
-    /// The head of its column.
+    /// Returns the heading of its column.
     pub fn name(&self) -> &'static str {
         match self {
             Self::Kr { name, .. } => name,
@@ -85,17 +85,17 @@ impl System {
 pub struct Options {
     /// Systems, in the order of the columns.
     pub systems: Vec<System>,
-    /// Directory for data; removed piece by piece.
+    /// Directory for temporary data.
     pub dir: PathBuf,
-    /// Less of everything.
+    /// True for shorter measurements.
     pub quick: bool,
-    /// Misses are a failure.
+    /// True if a missed limit fails the run.
     pub gate: bool,
-    /// Cold starts of kr.
+    /// Number of cold starts of `kr dev`.
     pub rounds: usize,
     /// Number of times that each system is measured. The table shows the medians.
     pub runs: NonZeroUsize,
-    /// The program `kcat`, to compare commands with; none when it is not there.
+    /// Path of `kcat`, if it is installed.
     pub kcat: Option<String>,
     /// Command that starts Apache Kafka's `kafka-topics`, words separated by blanks.
     pub kafka_topics: Option<String>,
@@ -103,7 +103,7 @@ pub struct Options {
 }
 
 impl Options {
-    /// Reads a command line. Errors in words.
+    /// Parses a command line.
     pub fn parse(mut words: impl Iterator<Item = String>) -> Result<Self, String> {
         let mut options = Self {
             systems: Vec::new(),
@@ -112,7 +112,7 @@ impl Options {
             gate: false,
             rounds: 5,
             runs: NonZeroUsize::MIN,
-            kcat: is_there("kcat").then(|| "kcat".to_owned()),
+            kcat: is_on_path("kcat").then(|| "kcat".to_owned()),
             kafka_topics: None,
             only: Part::ALL
                 .map(|(_, part)| part)
@@ -120,7 +120,7 @@ impl Options {
                 .filter(|part| !matches!(part, Part::Commands | Part::Compaction))
                 .collect(),
         };
-        let (mut kr, mut profile, mut without_kr) = (beside_this("kr"), "fast".to_owned(), false);
+        let (mut kr, mut profile, mut without_kr) = (sibling_program("kr"), "fast".to_owned(), false);
         let (mut baseline, mut script, mut version) = (None, None, None);
         while let Some(word) = words.next() {
             let mut value = || words.next().ok_or(format!("{word} needs a value"));
@@ -161,7 +161,7 @@ impl Options {
         self.only.contains(&part)
     }
 
-    /// The one or, with `--quick`, the other.
+    /// Returns `full`, or `quick` with `--quick`.
     pub fn scaled<T>(&self, full: T, quick: T) -> T {
         if self.quick { quick } else { full }
     }
@@ -176,12 +176,12 @@ fn parts(text: &str) -> Result<Vec<Part>, String> {
 }
 
 /// Returns true if a program is on the path.
-fn is_there(name: &str) -> bool {
+fn is_on_path(name: &str) -> bool {
     let path = std::env::var_os("PATH").unwrap_or_default();
     std::env::split_paths(&path).any(|dir| dir.join(name).is_file())
 }
 
-/// A program in the directory of this one.
-fn beside_this(name: &str) -> PathBuf {
+/// Returns the path of a program in the directory of `kr-bench`.
+fn sibling_program(name: &str) -> PathBuf {
     std::env::current_exe().map_or_else(|_| name.into(), |path| path.with_file_name(name))
 }

@@ -1,4 +1,4 @@
-//! How long it takes to create many partitions, until every broker shows them with all replicas in sync.
+//! Time to create many partitions, until every broker shows them with all replicas in sync.
 
 use std::time::{Duration, Instant};
 
@@ -7,15 +7,15 @@ use kr_client::{Client, Route};
 use kr_wire::ids::NodeId;
 use kr_wire::messages::MetadataRequest;
 
-use crate::PATIENCE;
+use crate::TIMEOUT;
 use crate::options::Options;
 use crate::table::Figure;
 
 /// Topics in all requests of either round.
 const TOPICS: usize = 1_000;
 
-/// Pause between two looks at a broker.
-const LOOK: Duration = Duration::from_millis(10);
+/// Interval between requests to a broker.
+const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
 /// Creates 1,000 topics of one partition in one request, then of ten partitions, 1,000 partitions a request.
 pub async fn measure(client: &Client, options: &Options) -> Result<Vec<Figure>, String> {
@@ -52,7 +52,7 @@ async fn create(client: &Client, prefix: &str, partitions: i32, per_request: usi
     Ok(())
 }
 
-/// Waits until each broker, asked by itself, shows all partitions with three replicas in sync.
+/// Waits until every broker reports all partitions with three replicas in sync.
 async fn everywhere(client: &Client, prefix: &str, partitions: i32) -> Result<(), String> {
     let cluster = client.describe_cluster().await.map_err(|error| error.to_string())?;
     let wanted = TOPICS * usize::try_from(partitions).unwrap_or_default();
@@ -63,10 +63,10 @@ async fn everywhere(client: &Client, prefix: &str, partitions: i32) -> Result<()
             if whole == wanted {
                 break;
             }
-            if began.elapsed() >= PATIENCE {
+            if began.elapsed() >= TIMEOUT {
                 return Err(format!("broker {} shows {whole} of {wanted} partitions in sync", broker.id));
             }
-            tokio::time::sleep(LOOK).await;
+            tokio::time::sleep(POLL_INTERVAL).await;
         }
     }
     Ok(())

@@ -15,15 +15,15 @@ use kr_wire::messages::consumer_group_heartbeat_request::TopicPartitions;
 use kr_wire::messages::{ConsumerGroupHeartbeatRequest, ConsumerGroupHeartbeatResponse, GroupId, TopicName};
 use tokio::task::JoinSet;
 
-use crate::PATIENCE;
+use crate::TIMEOUT;
 use crate::options::Options;
 use crate::table::Figure;
 
 const TOPIC: &str = "bench-rebalance";
 const GROUP: &str = "bench-rebalance";
 const PARTITIONS: usize = 1_000;
-/// Pause between two looks at the assignments.
-const LOOK: Duration = Duration::from_millis(2);
+/// Interval between checks of the assignments.
+const POLL_INTERVAL: Duration = Duration::from_millis(2);
 
 /// Number of partitions of each member.
 type Shares = Arc<Vec<AtomicUsize>>;
@@ -82,17 +82,17 @@ async fn shared(
         if let Some(Ok(Err(what))) = running.try_join_next() {
             return Err(what);
         }
-        if began.elapsed() >= PATIENCE {
+        if began.elapsed() >= TIMEOUT {
             return Err(format!(
                 "{} of {members} members share {PARTITIONS} partitions: {sizes:?}",
                 sizes.len()
             ));
         }
-        tokio::time::sleep(LOOK).await;
+        tokio::time::sleep(POLL_INTERVAL).await;
     }
 }
 
-/// A member that consumes nothing. Ends with an error only.
+/// Runs a member that consumes nothing. Returns only on an error.
 async fn consume(client: Client, number: usize, shares: Shares) -> Result<(), String> {
     let mut member = Member::new(number);
     loop {

@@ -1,33 +1,33 @@
-//! How long partitions are silent while nodes are killed and paused under full load, and whether a record is
-//! lost, duplicated, reordered or moved by it.
+//! Failover: the time without acknowledgements while nodes are killed and paused under full load. Also checks that no
+//! record is lost, duplicated, reordered or moved.
 
 use std::time::Duration;
 
 use kr_tests::traffic::faults::{self, FaultAction, Pace, Round, Victim};
 use kr_tests::traffic::{self, Shape, Traffic, readback};
 
-use crate::PATIENCE;
+use crate::TIMEOUT;
 use crate::options::{Options, System};
 use crate::system::Running;
 use crate::table::Figure;
 
-/// The partitions whose leaders are hurt in turn.
+/// Number of partitions whose leaders get a fault, one after the other.
 const LEADERS: i32 = 3;
 
-/// A client that waits longer for a frozen broker is silent for longer.
+/// Request timeout. It is short, because the time that a client waits for a paused broker adds to the failover.
 const REQUEST_TIMEOUT: Duration = Duration::from_millis(500);
 
-/// Hurts the controller, then each leader, while everything is written to.
+/// Injects faults into the controller, then into each leader, while all partitions are written to.
 pub async fn measure(running: &Running, options: &Options) -> Result<Vec<Figure>, String> {
     let client = crate::connect(&running.bootstrap, REQUEST_TIMEOUT).await?;
     let topic = "silence".to_owned();
     let shape = Shape { topic, partitions: 6, producers: 2, window: 200, value_bytes: 100 };
-    traffic::create_topic(&client, &shape.topic, shape.partitions, PATIENCE).await?;
+    traffic::create_topic(&client, &shape.topic, shape.partitions, TIMEOUT).await?;
     let traffic = Traffic::start(&client, shape.clone());
     let pace = Pace {
         hold: options.scaled(Duration::from_secs(2), Duration::from_secs(1)),
         settle: options.scaled(Duration::from_secs(2), Duration::from_secs(1)),
-        patience: PATIENCE,
+        patience: TIMEOUT,
     };
     tokio::time::sleep(pace.settle).await;
     let mut rounds = Vec::new();
@@ -57,22 +57,22 @@ fn figures(rounds: &[Round], found: &readback::Findings, is_fast: bool) -> Vec<F
     };
     let heals = rounds.iter().map(|round| round.silence_of_heal).max().unwrap_or_default();
     vec![
-        killed("silence, controller killed", true),
-        killed("silence, leaders killed", false),
-        Figure::millis("silence, controller paused", longest(FaultAction::Pause, true)),
-        Figure::millis("silence, leaders paused", longest(FaultAction::Pause, false)),
-        Figure::millis("silence, nodes coming back", heals),
+        killed("failover, controller killed", true),
+        killed("failover, leaders killed", false),
+        Figure::millis("failover, controller paused", longest(FaultAction::Pause, true)),
+        Figure::millis("failover, leaders paused", longest(FaultAction::Pause, false)),
+        Figure::millis("failover, nodes coming back", heals),
         Figure::count("records acknowledged meanwhile", found.acknowledged),
         Figure::count("records that failed", found.failed),
-        Figure::wrongs("records lost", found.lost),
-        Figure::wrongs("records duplicated", found.duplicated),
-        Figure::wrongs("records reordered", found.reordered),
-        Figure::wrongs("records moved", found.moved + found.foreign),
+        Figure::errors("records lost", found.lost),
+        Figure::errors("records duplicated", found.duplicated),
+        Figure::errors("records reordered", found.reordered),
+        Figure::errors("records moved", found.moved + found.foreign),
     ]
 }
 
 impl Running {
-    /// Returns true if it runs with the timers that the limits are about.
+    /// Returns true for the profile `fast`, to which the limits apply.
     fn is_fast(&self) -> bool {
         matches!(self.system(), System::Kr { profile, .. } if profile == "fast")
     }

@@ -1,22 +1,22 @@
-//! From exec in an empty directory to a ready cluster, and to the first acknowledged record of a new topic.
+//! Time from the start in an empty directory to a ready cluster, and to the first acknowledged record of a new topic.
 //!
-//! The two are measured in starts of their own for kr, since the client that spins for the first record takes
-//! time from the start; Apache Kafka, which takes seconds, is started once for both.
+//! `kr dev` is started separately for each figure, because the retries of the client slow its start down. Apache Kafka
+//! needs seconds, and is started once for both.
 
 use std::time::{Duration, Instant};
 
 use kr_client::admin::NewTopic;
 use kr_client::{Client, NewRecord, Producer, ProducerOptions};
 
-use crate::PATIENCE;
+use crate::TIMEOUT;
 use crate::options::{Options, Part, System};
 use crate::system::Running;
 use crate::table::Figure;
 
-/// Pause between two tries of the spinning client.
-const SPIN: Duration = Duration::from_millis(1);
+/// Delay between the attempts of the client.
+const RETRY_DELAY: Duration = Duration::from_millis(1);
 
-/// Starts the system, several times if it is quick; the last cluster stays.
+/// Starts `kr dev` several times, or Apache Kafka once. Returns the last cluster, which still runs.
 pub async fn measure(system: &System, options: &Options) -> Result<(Running, Vec<Figure>), String> {
     let is_kr = matches!(system, System::Kr { .. });
     let rounds = if is_kr && options.wants(Part::Start) { options.rounds.max(1) } else { 1 };
@@ -41,7 +41,7 @@ pub async fn measure(system: &System, options: &Options) -> Result<(Running, Vec
     Ok((running, figures))
 }
 
-/// Spins until a record of a new topic with three replicas is acknowledged; returns how long after the start.
+/// Retries until a record of a new topic with three replicas is acknowledged. Returns the time since the start.
 async fn first_record(running: &Running) -> Result<Duration, String> {
     let trying = async {
         let client = connect(&running.bootstrap).await?;
@@ -56,26 +56,26 @@ async fn first_record(running: &Running) -> Result<Duration, String> {
         delivery.await.map_err(|error| error.to_string())?;
         Ok(running.began.elapsed())
     };
-    tokio::time::timeout(PATIENCE, trying).await.unwrap_or_else(|_| Err("no record gets through".to_owned()))
+    tokio::time::timeout(TIMEOUT, trying).await.unwrap_or_else(|_| Err("no record gets through".to_owned()))
 }
 
 async fn connect(bootstrap: &str) -> Result<Client, String> {
     let mut options = kr_client::Options {
         client_id: "kr-bench".to_owned(),
-        retry_backoff: SPIN,
-        retry_backoff_max: 5 * SPIN,
+        retry_backoff: RETRY_DELAY,
+        retry_backoff_max: 5 * RETRY_DELAY,
         ..kr_client::Options::default()
     };
     options.set_bootstrap(&[bootstrap]).map_err(|error| error.to_string())?;
     loop {
         match Client::connect(options.clone()).await {
             Ok(client) => return Ok(client),
-            Err(_) => tokio::time::sleep(SPIN).await,
+            Err(_) => tokio::time::sleep(RETRY_DELAY).await,
         }
     }
 }
 
-/// Tries until there is a topic; refused until three brokers are in service.
+/// Creates a topic. Retries until three brokers are available.
 async fn create(client: &Client, topic: &str) {
     let new = NewTopic {
         name: topic.to_owned(),
@@ -84,16 +84,16 @@ async fn create(client: &Client, topic: &str) {
         ..NewTopic::default()
     };
     let began = Instant::now();
-    while began.elapsed() < PATIENCE {
+    while began.elapsed() < TIMEOUT {
         let created = client.create_topics(std::slice::from_ref(&new), false).await;
-        let is_there = |result: &Result<_, kr_client::Error>| match result {
+        let exists = |result: &Result<_, kr_client::Error>| match result {
             Ok(_) => true,
             Err(error) => error.code() == Some(kr_client::ErrorCode::TOPIC_ALREADY_EXISTS),
         };
-        if created.is_ok_and(|results| results.iter().all(|(_, result)| is_there(result))) {
+        if created.is_ok_and(|results| results.iter().all(|(_, result)| exists(result))) {
             return;
         }
-        tokio::time::sleep(SPIN).await;
+        tokio::time::sleep(RETRY_DELAY).await;
     }
 }
 

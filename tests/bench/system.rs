@@ -1,4 +1,4 @@
-//! A cluster under test: how it is started, hurt and brought down, and what memory it takes.
+//! Starts and stops the cluster under test, injects faults, and measures its memory.
 //!
 //! Both systems are driven by commands, as a user would: `kr dev VERB NODE` and `SCRIPT VERB NAME NODE`.
 
@@ -19,17 +19,17 @@ use crate::options::System;
 /// The name both systems give the cluster.
 const NAME: &str = "bench";
 
-/// Brokers of the cluster, on ports that follow each other.
+/// Number of brokers. They use consecutive ports.
 const NODES: u16 = 3;
 
 /// Interval between checks for an expected file.
-const LOOK: Duration = Duration::from_millis(2);
+const POLL_INTERVAL: Duration = Duration::from_millis(2);
 
 /// A cluster that has been started, ready or not.
 pub struct Running {
     /// Addresses for clients.
     pub bootstrap: String,
-    /// When its processes were started.
+    /// Start time of its processes.
     pub began: Instant,
     system: System,
     child: Child,
@@ -40,7 +40,7 @@ pub struct Running {
 impl Running {
     /// Starts a cluster in an empty directory and returns as soon as its processes run.
     ///
-    /// Making ids and formatting directories, which Apache Kafka wants done beforehand, is not counted.
+    /// The time that Apache Kafka needs to format its directories is not counted.
     pub async fn start(system: &System, dir: &std::path::Path) -> Result<Self, String> {
         let home = TempDir::with_prefix_in("kr-bench-", dir).map_err(|error| error.to_string())?;
         let port = free_ports()?;
@@ -69,7 +69,7 @@ impl Running {
                 if let Ok(Some(status)) = child.try_wait() {
                     return Err(format!("{command:?} ended: {status}"));
                 }
-                tokio::time::sleep(LOOK).await;
+                tokio::time::sleep(POLL_INTERVAL).await;
             }
             began = Instant::now();
         }
@@ -79,7 +79,7 @@ impl Running {
         Ok(Self { bootstrap: addresses.join(","), began, system: system.clone(), child, stdout, home })
     }
 
-    /// Waits until it says that it is ready; returns how long that took from the start.
+    /// Waits until the cluster reports that it is ready. Returns the time since its start.
     pub async fn ready(&mut self) -> Result<Duration, String> {
         match self.stdout.next_line().await {
             Ok(Some(_)) => Ok(self.began.elapsed()),
@@ -108,7 +108,7 @@ impl Running {
         pids.iter().map(|pid| resident(pid)).sum()
     }
 
-    /// Ends it and removes its data.
+    /// Stops the cluster and removes its data.
     pub async fn down(mut self) {
         let words = match &self.system {
             System::Kr { .. } => vec!["dev", "down", "--name", NAME],
@@ -161,13 +161,13 @@ fn resident(pid: &str) -> Result<f64, String> {
         .ok_or(format!("process {pid} has no memory"))
 }
 
-/// Runs a command and tells the most memory that was resident for it, in megabytes.
+/// Runs a command and returns its peak resident memory in megabytes.
 pub fn peak(command: &mut std::process::Command) -> Result<f64, String> {
     let mut child = command.spawn().map_err(|error| error.to_string())?;
     let file = format!("/proc/{}/status", child.id());
     let mut most = 0.0;
     while child.try_wait().map_err(|error| error.to_string())?.is_none() {
-        // It is gone from there a moment before it has ended.
+        // The value disappears from the file shortly before the process ends.
         let status = fs::read_to_string(&file).unwrap_or_default();
         most = kilobytes(&status, "VmHWM:").map_or(most, |kilobytes| kilobytes * 1024.0 / 1e6);
     }
@@ -179,7 +179,7 @@ fn kilobytes(status: &str, name: &str) -> Option<f64> {
     line.split_whitespace().next()?.parse().ok()
 }
 
-/// The first of some ports in a row that nobody listens on.
+/// Returns the first of several consecutive free ports.
 fn free_ports() -> Result<u16, String> {
     let is_free = |port: u16| TcpListener::bind(("127.0.0.1", port)).is_ok();
     let mut bases = (23092..30000).step_by(100);

@@ -1,4 +1,4 @@
-//! The figures, one row each and one column per system, and which of them miss their limit. Pure.
+//! Table of results with one row per figure and one column per system. Also checks the limits.
 
 use std::fmt;
 use std::time::Duration;
@@ -12,16 +12,16 @@ enum Unit {
     Count,
 }
 
-/// Which figures are good.
+/// Direction in which a figure improves.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Better {
     Lower,
     Higher,
-    /// Says how large the load was, no more.
+    /// The figure only describes the load.
     Neither,
 }
 
-/// One thing measured of one system.
+/// Measured value of one system.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Figure {
     name: String,
@@ -51,17 +51,17 @@ impl Figure {
         Self::new(name, megabytes_per_second, Unit::MegabytesPerSecond, Better::Higher)
     }
 
-    /// A number that is only told.
+    /// A count that is not compared.
     pub fn count(name: impl Into<String>, count: u64) -> Self {
         Self::new(name, count as f64, Unit::Count, Better::Neither)
     }
 
-    /// A number that is to be 0.
-    pub fn wrongs(name: impl Into<String>, count: u64) -> Self {
+    /// A count that must be 0.
+    pub fn errors(name: impl Into<String>, count: u64) -> Self {
         Self::new(name, count as f64, Unit::Count, Better::Lower).at_most(0.0)
     }
 
-    /// Sets what kr must not exceed, in the unit of the figure.
+    /// Sets the limit for `kr`, in the unit of the figure.
     pub fn at_most(mut self, limit: f64) -> Self {
         self.limit = Some(limit);
         self
@@ -100,7 +100,7 @@ pub struct Table {
 }
 
 impl Table {
-    /// Adds a figure to the column of a system; rows are told apart by the figure's name.
+    /// Adds a figure to the column of a system. Figures with the same name share a row.
     pub fn add(&mut self, system: &str, figure: Figure) {
         match self.columns.iter_mut().find(|(name, _)| name == system) {
             Some((_, figures)) => figures.push(figure),
@@ -213,14 +213,14 @@ mod tests {
         let millis = |name: &str, millis| Figure::millis(name, Duration::from_millis(millis));
         table.add("kr", millis("ready", 310).at_most(300.0));
         table.add("kr", Figure::rate("produce", 100.0));
-        table.add("kr", Figure::wrongs("lost", 0));
+        table.add("kr", Figure::errors("lost", 0));
         table.add("Kafka", millis("ready", 3100).at_most(300.0));
         table.add("Kafka", Figure::rate("produce", 125.0));
         table
     }
 
     #[test]
-    fn misses_are_of_kr_and_name_the_limit_or_the_other() {
+    fn missed_figures_name_the_limit_or_the_better_result() {
         assert_eq!(
             table().misses(),
             ["ready: 310.0 ms, the limit is 300", "produce: 100.0 MB/s, behind 125.0 MB/s"]
@@ -232,13 +232,13 @@ mod tests {
         let mut table = Table::default();
         for (millis, lost) in [(900, 0), (400, 0), (100, 2)] {
             table.add("kr", Figure::millis("ready", Duration::from_millis(millis)).at_most(300.0));
-            table.add("kr", Figure::wrongs("lost", lost));
+            table.add("kr", Figure::errors("lost", lost));
         }
         assert_eq!(table.misses(), ["ready: 400.0 ms, the limit is 300", "lost: 2, the limit is 0"]);
     }
 
     #[test]
-    fn ratio_says_how_many_times_better_kr_is() {
+    fn ratio_is_above_one_if_kr_is_better() {
         let shown = table().to_string();
         let cells: Vec<Vec<&str>> = shown.lines().map(|line| line.split_whitespace().collect()).collect();
         assert_eq!(cells[1], ["ready", "310.0", "ms", "3100", "ms", "10.00x", "300"]);

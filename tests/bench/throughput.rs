@@ -1,11 +1,11 @@
-//! How much idempotent producers write with acks=all, and how fast a consumer reads it back.
+//! Throughput of idempotent producers with acks=all, and of a consumer.
 
 use std::time::{Duration, Instant};
 
 use kr_client::Client;
 use kr_tests::traffic::{self, Shape, Traffic, readback};
 
-use crate::PATIENCE;
+use crate::TIMEOUT;
 use crate::options::Options;
 use crate::table::Figure;
 
@@ -22,7 +22,7 @@ pub async fn measure(client: &Client, options: &Options) -> Result<Vec<Figure>, 
     for value_bytes in [200, 1000] {
         let topic = format!("throughput-{value_bytes}");
         let shape = Shape { topic, partitions: 6, producers: 2, window: 10_000, value_bytes };
-        traffic::create_topic(client, &shape.topic, shape.partitions, PATIENCE).await?;
+        traffic::create_topic(client, &shape.topic, shape.partitions, TIMEOUT).await?;
         let traffic = Traffic::start(client, shape.clone());
         tokio::time::sleep(WARM_UP).await;
         let (began, before) = (Instant::now(), traffic.acknowledged());
@@ -44,7 +44,7 @@ pub async fn measure(client: &Client, options: &Options) -> Result<Vec<Figure>, 
         }
         let fastest = rates.into_iter().fold(0.0, f64::max);
         figures.push(Figure::rate(format!("consume {value_bytes}-byte records"), fastest));
-        figures.push(Figure::wrongs(format!("wrong of {value_bytes}-byte records"), wrong));
+        figures.push(Figure::errors(format!("errors in {value_bytes}-byte records"), wrong));
     }
     Ok(figures)
 }

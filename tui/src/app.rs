@@ -202,7 +202,7 @@ impl Core {
                 _ = signals.hang_up.recv() => vec![Cmd::Quit],
                 _ = signals.interrupt.recv() => vec![Cmd::Quit],
                 _ = signals.stop.recv() => vec![Cmd::Suspend],
-                _ = signals.go_on.recv() => self.come_back(),
+                _ = signals.go_on.recv() => self.resume_after_suspend(),
             });
             for cmd in wanted {
                 if cmd == Cmd::Quit {
@@ -276,7 +276,7 @@ impl Core {
         let _ = rustix::process::kill_current_process_group(rustix::process::Signal::STOP);
     }
 
-    fn come_back(&mut self) -> Vec<Cmd> {
+    fn resume_after_suspend(&mut self) -> Vec<Cmd> {
         self.renderer.order(RendererMessage::Enter);
         let (columns, rows) = crossterm::terminal::size().unwrap_or(self.model.size);
         self.take(Msg::Resize { columns, rows })

@@ -71,7 +71,7 @@ pub async fn run<P, F>(
                     let _ = pass_on.send(intent);
                 }
             },
-            _ = look.tick(), if sees_lab => acts.look(),
+            _ = look.tick(), if sees_lab => acts.request_nodes(),
             Some(_) = acts.errands.join_next() => {}
         }
     }
@@ -108,7 +108,7 @@ impl ChangeExecutor {
     }
 
     /// Requests the state of the nodes unless the last request is still running.
-    fn look(&mut self) {
+    fn request_nodes(&mut self) {
         if self.looks.as_ref().is_some_and(|look| !look.is_finished()) {
             return;
         }

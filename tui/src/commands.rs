@@ -200,7 +200,7 @@ const MOVE: &str = "Move";
 const OPEN: &str = "Pages";
 const TIME: &str = "Time travel";
 const LIST: &str = "Lists";
-const LOOK: &str = "View";
+const VIEW: &str = "View";
 const CHANGE: &str = "Actions";
 const LAB: &str = "Lab (development clusters)";
 const PROGRAM: &str = "Program";
@@ -320,30 +320,30 @@ pub static COMMANDS: &[Command] = &[
         CommandAction::Explain,
         "explain",
         &["e"],
-        LOOK,
+        VIEW,
         "explain the state of the partition, with evidence",
     )
     .hint("explain")
     .when(|model| is_elsewhere(model) && model.subject_partition().is_some()),
-    command(CommandAction::History, "history", &["h"], LOOK, "refresh the leader epochs of the partition")
+    command(CommandAction::History, "history", &["h"], VIEW, "refresh the leader epochs of the partition")
         .hint("epochs")
         .when(|model| model.subject_partition().is_some()),
-    command(CommandAction::EventsOf, "events-of", &["E"], LOOK, "events of the selected row")
+    command(CommandAction::EventsOf, "events-of", &["E"], VIEW, "events of the selected row")
         .when(|model| model.screen() != Screen::Events && scope_of(model).is_some()),
-    command(CommandAction::Records, "records", &["r"], LOOK, "newest records of the partition")
+    command(CommandAction::Records, "records", &["r"], VIEW, "newest records of the partition")
         .hint("records")
         .when(|model| model.subject_partition().is_some()),
-    command(CommandAction::OlderRecords, "older", &["o"], LOOK, "older records")
+    command(CommandAction::OlderRecords, "older", &["o"], VIEW, "older records")
         .hint("older")
         .when(|model| matches!(model.page(), Page::Detail(Entity::Records(_)))),
-    command(CommandAction::Pause, "pause", &["space"], LOOK, "pause the display; again to go live")
+    command(CommandAction::Pause, "pause", &["space"], VIEW, "pause the display; again to go live")
         .hint("pause"),
-    command(CommandAction::Refresh, "refresh", &["ctrl-r"], LOOK, "refresh everything"),
+    command(CommandAction::Refresh, "refresh", &["ctrl-r"], VIEW, "refresh everything"),
     command(
         CommandAction::Calls,
         "calls",
         &["@"],
-        LOOK,
+        VIEW,
         "requests sent by this screen, with size and duration",
     ),
     command(
@@ -372,7 +372,7 @@ pub static COMMANDS: &[Command] = &[
     command(CommandAction::Mark, "mark", &["m"], LIST, "mark or unmark the row").when(has_partitions),
     command(CommandAction::MarkAll, "mark-all", &["M"], LIST, "mark or unmark all listed rows")
         .when(has_partitions),
-    command(CommandAction::Export, "export", &["x"], LOOK, "export the page as SVG, HTML, text, CSV or JSON"),
+    command(CommandAction::Export, "export", &["x"], VIEW, "export the page as SVG, HTML, text, CSV or JSON"),
     Command {
         danger: CommandRisk::Reversible,
         ..command(

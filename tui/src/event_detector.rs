@@ -61,7 +61,7 @@ impl EventDetector {
     }
 
     /// Returns the topics that changed according to the last poll of topics.
-    pub fn turns(&self) -> &[TopicChange] {
+    pub fn changed_topics(&self) -> &[TopicChange] {
         &self.turns
     }
 
@@ -81,7 +81,7 @@ impl EventDetector {
     }
 
     /// Processes an observation and returns the changes since the previous one.
-    pub fn look(&mut self, seen: &Observation) -> Vec<Event> {
+    pub fn observe(&mut self, seen: &Observation) -> Vec<Event> {
         self.looks += 1;
         let mut events = Events { number: self.looks, events: Vec::new() };
         match seen {
@@ -115,12 +115,12 @@ impl EventDetector {
             self.held.extend(all.iter().filter(|event| is_quorum(event)).cloned());
             events.events = all.into_iter().filter(|event| event.change.kind() == EventKind::Group).collect();
         }
-        self.note_blindness(seen, &mut events);
+        self.note_gap(seen, &mut events);
         events.events
     }
 
     /// Adds an event for a time without observations to the first observation after it.
-    fn note_blindness(&mut self, seen: &Observation, events: &mut Events) {
+    fn note_gap(&mut self, seen: &Observation, events: &mut Events) {
         let now = time_of(seen);
         if let (Some(reason), Some(before)) = (self.blind.take(), self.latest) {
             let change = Change::Blind { reason };
@@ -135,31 +135,31 @@ impl EventDetector {
         let since = self.cluster_at.replace(at);
         let (Some(before), Some(since)) = (&self.known_state.cluster, since) else { return };
         let when = EventTime::Between(since, at);
-        let mut say = |change| events.say(when, Source::Cluster, change);
+        let mut add = |change| events.add(when, Source::Cluster, change);
         let change = |broker| BrokerChange { broker, epoch: None };
         for broker in &now.brokers {
             match before.brokers.iter().find(|known| known.id == broker.id) {
-                None => say(Change::Registered(change(broker.id))),
-                Some(known) if !known.is_fenced && broker.is_fenced => say(Change::Fence(change(broker.id))),
+                None => add(Change::Registered(change(broker.id))),
+                Some(known) if !known.is_fenced && broker.is_fenced => add(Change::Fence(change(broker.id))),
                 Some(known) if known.is_fenced && !broker.is_fenced => {
-                    say(Change::Unfence(change(broker.id)))
+                    add(Change::Unfence(change(broker.id)))
                 }
                 Some(_) => {}
             }
         }
         for known in &before.brokers {
             if !now.brokers.iter().any(|broker| broker.id == known.id) {
-                say(Change::Unregistered(change(known.id)));
+                add(Change::Unregistered(change(known.id)));
             }
         }
         // In ZooKeeper mode, epochs are unknown and there is no quorum to ask.
         let (from, to) = (before.zookeeper_controller, now.zookeeper_controller);
         if now.mode == Some(Mode::ZooKeeper) && before.mode == now.mode && from != to {
-            say(Change::Controller { from, to, from_epoch: None, to_epoch: None, without: None });
+            add(Change::Controller { from, to, from_epoch: None, to_epoch: None, without: None });
         }
         if before.metadata_version != now.metadata_version && before.metadata_version.is_some() {
             let (from, to) = (before.metadata_version, now.metadata_version);
-            say(Change::Feature { name: "metadata.version".into(), from, to });
+            add(Change::Feature { name: "metadata.version".into(), from, to });
         }
     }
 
@@ -186,12 +186,12 @@ impl EventDetector {
                 to_epoch: now.epoch,
                 without: without.filter(|span| *span > Duration::ZERO),
             };
-            events.say(when, Source::Quorum, change);
+            events.add(when, Source::Quorum, change);
         }
         let ids = |quorum: &Quorum| quorum.voters.iter().map(|voter| voter.id).collect::<Vec<_>>();
         let (from, to) = (ids(before), ids(now));
         if from != to {
-            events.say(when, Source::Quorum, Change::Voters { from, to });
+            events.add(when, Source::Quorum, Change::Voters { from, to });
         }
     }
 
@@ -219,13 +219,13 @@ impl EventDetector {
         for turn in &self.turns {
             let since = turn.name().and_then(|name| self.topic_at(name)).unwrap_or(at);
             let when = EventTime::Between(since, at);
-            let mut say = |change| events.say(when, Source::Metadata, change);
+            let mut add = |change| events.add(when, Source::Metadata, change);
             let deleted = |topic: &TopicColumns| Change::TopicDeleted { topic: Arc::clone(&topic.name) };
             match (&turn.before, &turn.now) {
                 (Some(before), Some(now)) if before.id == now.id => compare_topic(before, now, when, events),
                 (before, now) => {
-                    before.iter().for_each(|topic| say(deleted(topic)));
-                    now.iter().for_each(|topic| say(created(topic)));
+                    before.iter().for_each(|topic| add(deleted(topic)));
+                    now.iter().for_each(|topic| add(created(topic)));
                 }
             }
         }
@@ -241,15 +241,15 @@ impl EventDetector {
             return;
         };
         let when = EventTime::Between(since, at);
-        let mut say = |id: &Arc<str>, from: Option<Arc<str>>, to: Option<Arc<str>>| {
+        let mut add = |id: &Arc<str>, from: Option<Arc<str>>, to: Option<Arc<str>>| {
             let change = Change::Group { id: Arc::clone(id), from, to };
-            events.say(when, Source::Groups, change);
+            events.add(when, Source::Groups, change);
         };
         for (id, state) in &before {
             match now.get(id) {
-                Some(to) if to != state => say(id, state.clone(), to.clone()),
+                Some(to) if to != state => add(id, state.clone(), to.clone()),
                 Some(_) => {}
-                None if is_complete => say(id, state.clone(), None),
+                None if is_complete => add(id, state.clone(), None),
                 // The group's coordinator did not respond, so keep its last known state.
                 None => {
                     now.insert(Arc::clone(id), state.clone());
@@ -258,7 +258,7 @@ impl EventDetector {
         }
         for (id, state) in &now {
             if was_complete && !before.contains_key(id) {
-                say(id, None, state.clone());
+                add(id, None, state.clone());
             }
         }
         self.groups = Some(SeenGroups { at, states: now, is_complete });
@@ -272,7 +272,7 @@ struct Events {
 }
 
 impl Events {
-    fn say(&mut self, when: EventTime, source: Source, change: Change) {
+    fn add(&mut self, when: EventTime, source: Source, change: Change) {
         self.events.push(Event { when, source, offset: None, batch: self.number, change });
     }
 }
@@ -294,7 +294,7 @@ fn compare_topic(before: &TopicColumns, now: &TopicColumns, when: EventTime, eve
         let count = |topic: &TopicColumns| u32::try_from(topic.len()).unwrap_or(u32::MAX);
         let change =
             Change::PartitionsAdded { topic: Arc::clone(&now.name), from: count(before), to: count(now) };
-        events.say(when, Source::Metadata, change);
+        events.add(when, Source::Metadata, change);
     }
 }
 
@@ -307,14 +307,14 @@ fn compare_partition(
     events: &mut Events,
 ) {
     let place = TopicPartition::new(Arc::clone(topic), id);
-    let mut say = |change| events.say(when, Source::Metadata, change);
+    let mut add = |change| events.add(when, Source::Metadata, change);
     if before.replicas != now.replicas {
         let (from, to) = (before.replicas.to_vec(), now.replicas.to_vec());
-        say(Change::Replicas { place: place.clone(), from, to });
+        add(Change::Replicas { place: place.clone(), from, to });
     }
     if (before.leader, before.epoch) != (now.leader, now.epoch) {
         let is_unclean = is_unclean(before, now);
-        say(Change::Leader {
+        add(Change::Leader {
             place: place.clone(),
             from: before.leader,
             to: now.leader,
@@ -325,7 +325,7 @@ fn compare_partition(
     }
     let is_reassigned = before.replicas != now.replicas;
     for change in isr_changes(&place, before.isr, now.isr, now.epoch, is_reassigned) {
-        say(change);
+        add(change);
     }
 }
 

@@ -10,7 +10,7 @@ use crate::event::{BrokerChange, Change, Event, EventTime, IsrChange};
 use crate::model::words::{ids, text_or};
 
 /// Minimum number of events of one kind in a batch that are combined into one line.
-const ALIKE: usize = 5;
+const COMBINED_EVENTS_MIN: usize = 5;
 
 /// Describes a change, without its time.
 pub fn describe_change(change: &Change) -> String {
@@ -103,7 +103,7 @@ pub fn fold(events: &[Event]) -> Vec<EventLine<'_>> {
     }
     for event in events {
         let Some((first, count)) = firsts.get_mut(&key(event)) else { continue };
-        if *count < ALIKE {
+        if *count < COMBINED_EVENTS_MIN {
             told.push(EventLine { event, alike: 0 });
         } else if *first == usize::MAX {
             *first = told.len();

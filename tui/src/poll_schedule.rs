@@ -415,29 +415,29 @@ pub struct IdleLogRate {
 }
 
 /// Number of observations that determine the rate of an idle log.
-const BEAT_LOOKS: usize = 6;
+const IDLE_RATE_SAMPLES: usize = 6;
 
 /// Maximum rate of an idle log, in records per second.
-const QUICKEST_BEAT: f64 = 10.0;
+const IDLE_RATE_MAX: f64 = 10.0;
 
 impl IdleLogRate {
     /// Adds an observation of the high watermark. Returns true if there are more new records than in an idle log.
-    pub fn look(&mut self, high_watermark: i64, at: Mono) -> bool {
+    pub fn observe(&mut self, high_watermark: i64, at: Mono) -> bool {
         let before = self.looks.last().copied();
         if before.is_some_and(|(_, known)| high_watermark < known) {
             // The log is a different one, or this response is outdated.
             *self = Self::default();
         }
         self.looks.push((at, high_watermark));
-        if self.looks.len() > BEAT_LOOKS {
+        if self.looks.len() > IDLE_RATE_SAMPLES {
             self.looks.remove(0);
         }
         if let [(first, low), .., (last, high)] = self.looks.as_slice()
-            && self.looks.len() == BEAT_LOOKS
+            && self.looks.len() == IDLE_RATE_SAMPLES
         {
             let slope = rate(*low, *high, *last - *first);
             let slowest = self.floor.map_or(slope, |floor| floor.min(slope));
-            self.floor = Some(slowest).filter(|floor| *floor <= QUICKEST_BEAT);
+            self.floor = Some(slowest).filter(|floor| *floor <= IDLE_RATE_MAX);
         }
         let Some((then, known)) = before else { return true };
         if high_watermark == known {

@@ -56,7 +56,7 @@ const ANSWERS: usize = 256;
 const REQUEST_WAIT: Duration = Duration::from_secs(3);
 
 /// Maximum time for one poll with all its requests.
-const QUESTION_WAIT: Duration = Duration::from_secs(6);
+const POLL_TIMEOUT: Duration = Duration::from_secs(6);
 
 /// Pauses between attempts to find the cluster.
 const CONNECT_PAUSES: [Duration; 3] =
@@ -70,7 +70,7 @@ const STARTS_FRESH: Duration = Duration::from_secs(15);
 const LOG_LATE: Duration = Duration::from_secs(1);
 
 /// Maximum number of leader changes that are stored for the history of epochs.
-const LED_KEPT: usize = 200_000;
+const LEADER_CHANGES_MAX: usize = 200_000;
 
 /// Options of the poller.
 #[derive(Clone, Debug)]
@@ -99,7 +99,7 @@ pub async fn run(
     let meter = RequestMeter::default();
     let mut client_options = options.client.clone();
     client_options.tap = Some(meter.tap());
-    client_options.timeout = client_options.timeout.min(QUESTION_WAIT);
+    client_options.timeout = client_options.timeout.min(POLL_TIMEOUT);
     client_options.request_timeout = client_options.request_timeout.min(REQUEST_WAIT);
     client_options.connect_timeout = client_options.connect_timeout.min(REQUEST_WAIT);
     let Some((client, focus)) = connect(&client_options, &mut intents, &tell).await else { return };
@@ -122,8 +122,8 @@ pub async fn run(
                 None => false,
             },
             Some(answer) = answers.recv() => poller.answered(answer).await,
-            Some(news) = log.recv(), if observer.is_some() => poller.heard(news).await,
-            _ = second.tick() => poller.tell_traffic().await,
+            Some(news) = log.recv(), if observer.is_some() => poller.handle_log_message(news).await,
+            _ = second.tick() => poller.report_traffic().await,
             () = sleep_until(deadline) => true,
         };
         if !goes_on {
@@ -407,7 +407,8 @@ impl Poller {
             _ => 0,
         };
         // Keep polling a lost quorum at full rate, because each request has a sufficient timeout.
-        let is_ok = learned.as_ref().map_or(poll_task == PollTask::Quorum, |learned| !is_unwell(learned));
+        let is_ok =
+            learned.as_ref().map_or(poll_task == PollTask::Quorum, |learned| !contains_failure(learned));
         self.polls.ended(poll_task, is_ok, self.requests_of(poll_task), bytes, self.now());
         match learned {
             Ok(learned) => self.learned(learned).await,
@@ -431,7 +432,7 @@ impl Poller {
         match learned {
             PollResult::Observations(seen) => {
                 for observation in seen {
-                    if !self.saw(observation).await {
+                    if !self.report_observation(observation).await {
                         return false;
                     }
                 }
@@ -441,20 +442,29 @@ impl Poller {
                 let quorum = status.map(|status| convert::quorum(&status));
                 if let Ok(known) = &quorum
                     && let Some(high_watermark) = known.high_watermark
-                    && self.beat.look(high_watermark.0, self.now())
+                    && self.beat.observe(high_watermark.0, self.now())
                 {
                     self.polls.log_moved();
                 }
-                self.saw(Observation::Quorum(ObservedValue::new(quorum, system_time(), Source::Quorum))).await
+                self.report_observation(Observation::Quorum(ObservedValue::new(
+                    quorum,
+                    system_time(),
+                    Source::Quorum,
+                )))
+                .await
             }
             PollResult::Topics(topics, _) => {
                 // The log is newer than the response of any broker.
                 if self.is_exact {
                     return true;
                 }
-                self.heed_controller();
-                self.saw(Observation::Topics(ObservedValue::new(topics, system_time(), Source::Metadata)))
-                    .await
+                self.check_controller();
+                self.report_observation(Observation::Topics(ObservedValue::new(
+                    topics,
+                    system_time(),
+                    Source::Metadata,
+                )))
+                .await
             }
             PollResult::Records(records) => self.tell.send(Msg::Records(records)).await.is_ok(),
             PollResult::Minimums(mut configs) => {
@@ -468,7 +478,7 @@ impl Poller {
 
     /// In ZooKeeper mode, every Metadata response contains the controller. If it changed, the brokers are polled at
     /// once.
-    fn heed_controller(&mut self) {
+    fn check_controller(&mut self) {
         let with_zookeeper = self.cluster.as_ref().filter(|known| known.mode == Some(Mode::ZooKeeper));
         if with_zookeeper.is_some_and(|known| known.zookeeper_controller != self.client.view().controller) {
             self.polls.ask_now(PollTask::Shape);
@@ -476,7 +486,7 @@ impl Poller {
     }
 
     /// Reports an observation and the changes that follow from it.
-    async fn saw(&mut self, mut seen: Observation) -> bool {
+    async fn report_observation(&mut self, mut seen: Observation) -> bool {
         match &mut seen {
             Observation::Cluster(seen) => {
                 if let Some(rest) = self.from_log.as_ref().filter(|_| self.is_exact) {
@@ -499,13 +509,13 @@ impl Poller {
             }
             _ => {}
         }
-        let mut events = self.infer.look(&seen);
+        let mut events = self.infer.observe(&seen);
         self.remove_reported(&mut events);
         let due = self.now() + LOG_LATE;
         self.unsaid.extend(self.infer.take_held().into_iter().map(|event| (due, event)));
         let is_shape = matches!(seen, Observation::Cluster(_) | Observation::Topics(_));
         if let Observation::Topics(seen) = &mut seen {
-            self.configs.look(self.infer.turns());
+            self.configs.observe(self.infer.changed_topics());
             // Replace the parts of an outdated response by the known state.
             self.infer.known_state().correct(&mut seen.value);
         }
@@ -564,7 +574,7 @@ impl Poller {
     fn update_from_events(&mut self, events: &[Event]) {
         let now = self.now();
         for event in events {
-            if self.configs.hear(event, now) && self.is_shown(&event.change) {
+            if self.configs.apply_event(event, now) && self.is_shown(&event.change) {
                 self.polls.ask_now(PollTask::Configs);
             }
             match &event.change {
@@ -578,7 +588,7 @@ impl Poller {
             let Change::Leader { place, to, to_epoch: Some(epoch), .. } = &event.change else { continue };
             // Only exact events are stored: an interval has no exact time, and a gap in the epochs hides leaders.
             let EventTime::At(_) = event.when else { continue };
-            if self.led_count >= LED_KEPT
+            if self.led_count >= LEADER_CHANGES_MAX
                 && let Some((_, forgotten)) = self.led.pop_first()
             {
                 self.led_count -= forgotten.len();
@@ -694,7 +704,7 @@ impl Poller {
         }
     }
 
-    async fn tell_traffic(&mut self) -> bool {
+    async fn report_traffic(&mut self) -> bool {
         self.account();
         let sum = std::mem::take(&mut self.sum);
         let traffic = TrafficSummary {
@@ -712,7 +722,7 @@ impl Poller {
 }
 
 /// Returns true if a successful poll should slow down as after a failure, because its response contains one.
-fn is_unwell(learned: &PollResult) -> bool {
+fn contains_failure(learned: &PollResult) -> bool {
     match learned {
         PollResult::Quorum(status) => {
             matches!(**status, Err(UnknownReason::Denied(_) | UnknownReason::Unsupported(_)))

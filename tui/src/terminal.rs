@@ -162,7 +162,7 @@ fn render(mut screen: Screen, inbox: &mpsc::Receiver<RendererMessage>, gap: Dura
         for order in std::iter::once(first).chain(inbox.try_iter()) {
             match order {
                 RendererMessage::Draw(model) => newest = Some(model),
-                other => screen.obey(other),
+                other => screen.handle(other),
             }
         }
         let Some(model) = newest.filter(|_| screen.is_ours) else { continue };
@@ -185,7 +185,7 @@ impl Screen {
         self.canvas.draw(model, size)
     }
 
-    fn obey(&mut self, order: RendererMessage) {
+    fn handle(&mut self, order: RendererMessage) {
         // Ignore errors here, because drawing the next frame fails as well and reports them.
         match order {
             RendererMessage::Draw(_) => {}

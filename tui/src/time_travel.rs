@@ -160,7 +160,7 @@ pub fn show_state(model: &mut Model, shown: PlaybackState) {
             model.playback.is_playing = false;
             model.playback.moment =
                 Some(if moment.event.is_some() { moment } else { PlaybackPosition::at(world.now) });
-            say_what_is_not_known(model, &world, moment);
+            notify_of_missing_data(model, &world, moment);
         }
         None if model.playback.is_playing => model.playback.moment = Some(PlaybackPosition::at(world.now)),
         // The user has moved on since the request.
@@ -176,7 +176,7 @@ fn is_exact(world: &ClusterState) -> bool {
     world.topics.first().is_some_and(|topic| topic.source == Source::MetadataLog)
 }
 
-fn say_what_is_not_known(model: &mut Model, world: &ClusterState, wanted: PlaybackPosition) {
+fn notify_of_missing_data(model: &mut Model, world: &ClusterState, wanted: PlaybackPosition) {
     let zone = &model.live.zone;
     let clock = zone.moment(world.now, model.live.now);
     if wanted.event.is_none() && world.now > wanted.at {

@@ -50,7 +50,7 @@ pub fn fold(model: &mut Model, msg: Msg) -> Vec<Cmd> {
             model.is_stale = true;
             let suspects = suspects(&events).into_iter().map(DataRequest::Reach);
             let asks = suspects.chain(elected(model, &events).map(DataRequest::Epochs)).collect::<Vec<_>>();
-            live_state(model).happen(events);
+            live_state(model).apply_events(events);
             return asks.into_iter().map(|ask| Cmd::Poll(PollerCommand::Ask(ask))).collect();
         }
         Msg::Failed(failure) => live_state(model).fail(failure),
@@ -70,7 +70,7 @@ pub fn fold(model: &mut Model, msg: Msg) -> Vec<Cmd> {
             live_state(model).inject_fault(at, &change);
         }
         Msg::Nodes(at, nodes) => {
-            live_state(model).lab.look(at, nodes);
+            live_state(model).lab.observe(at, nodes);
             if model.screen() == Screen::Lab {
                 model.rebuild();
             }
@@ -163,7 +163,7 @@ fn tick(model: &mut Model, now: Time) {
 
 fn key_pressed(model: &mut Model, key: Key) -> Vec<Cmd> {
     if Layout::of(model).is_none() {
-        return key_unseen(model, key);
+        return key_on_small_screen(model, key);
     }
     if model.overlay.is_some() {
         return overlay::key(model, key);
@@ -176,7 +176,7 @@ fn key_pressed(model: &mut Model, key: Key) -> Vec<Cmd> {
 
 /// Handles a key while the screen is too small for a page. Commands with invisible effects are not allowed, so the user
 /// can only quit or suspend.
-fn key_unseen(model: &mut Model, key: Key) -> Vec<Cmd> {
+fn key_on_small_screen(model: &mut Model, key: Key) -> Vec<Cmd> {
     match commands::of_key(model, key).map(|command| command.what) {
         // While an input is open, letters are text.
         Some(CommandAction::Quit) if key.ctrl || model.overlay.is_none() => run(model, CommandAction::Quit),
@@ -220,7 +220,7 @@ pub fn run(model: &mut Model, what: CommandAction) -> Vec<Cmd> {
         | CommandAction::NextEvent
         | CommandAction::EventBefore
         | CommandAction::Moment
-        | CommandAction::Bookmark => return through_time(model, what),
+        | CommandAction::Bookmark => return run_time_travel(model, what),
         CommandAction::Mark => mark_selected(model),
         CommandAction::MarkAll => mark_all(model),
         CommandAction::Explain => return open_partition(model),
@@ -281,7 +281,7 @@ fn overlay_of(model: &Model, what: CommandAction) -> Option<Overlay> {
 }
 
 /// Runs a command that moves in time or sets a bookmark.
-fn through_time(model: &mut Model, what: CommandAction) -> Vec<Cmd> {
+fn run_time_travel(model: &mut Model, what: CommandAction) -> Vec<Cmd> {
     match what {
         CommandAction::Pause => time_travel::toggle(model),
         CommandAction::Live => time_travel::live(model),
@@ -368,7 +368,7 @@ fn open_selected(model: &mut Model) -> Vec<Cmd> {
 /// Opens a subpage, and requests the data that only this page shows.
 fn open_subpage(model: &mut Model, page: Page) -> Vec<Cmd> {
     let asks = match &page {
-        Page::Detail(Entity::Partition(place)) => questions(model, place),
+        Page::Detail(Entity::Partition(place)) => partition_requests(model, place),
         _ => Vec::new(),
     };
     let mut path = model.path.clone();
@@ -379,7 +379,7 @@ fn open_subpage(model: &mut Model, page: Page) -> Vec<Cmd> {
 
 /// Returns the requests to make when a partition is opened: its epochs, and whether its missing replicas can be
 /// reached.
-fn questions(model: &Model, place: &kr_client::admin::TopicPartition) -> Vec<Cmd> {
+fn partition_requests(model: &Model, place: &kr_client::admin::TopicPartition) -> Vec<Cmd> {
     let mut asks = vec![DataRequest::Epochs(place.clone()), DataRequest::Config(place.topic.clone())];
     if let Some(partition) = model.world().partition(place) {
         let lost = partition.replicas.iter().filter(|id| !partition.isr.contains(id));

@@ -143,7 +143,7 @@ async fn poll_until_complete(options: PollOptions, patience: Duration) -> Result
                 world.observe(seen);
                 world.settle();
             }
-            Ok(Some(Msg::Events(events))) => world.happen(events),
+            Ok(Some(Msg::Events(events))) => world.apply_events(events),
             Ok(Some(Msg::Failed(failed))) => {
                 let error = failed.error.to_string();
                 if failed.purpose == Purpose::Quorum {
@@ -250,7 +250,7 @@ fn worst_partitions(world: &ClusterState) -> Vec<UnhealthyPartition> {
     let mut ill: Vec<_> = (partitions::PARTITIONS.rows)(world)
         .into_iter()
         .map(|row| (partitions::health(world, row), row))
-        .filter(|(health, _)| health.is_ill())
+        .filter(|(health, _)| health.is_problem())
         .collect();
     ill.sort_by_key(|(health, row)| (std::cmp::Reverse(*health), *row));
     let ids = |ids: &[NodeId]| ids.iter().map(|id| id.0).collect();

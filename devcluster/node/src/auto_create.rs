@@ -20,7 +20,7 @@ mod run;
 /// Maximum number of waiting topics. Clients retry if their topic was not added.
 const MAX_WANTED: usize = 1000;
 /// Time after the last client request for which a topic is kept while there is no controller.
-const PATIENCE: Duration = Duration::from_secs(30);
+const MAX_WAIT: Duration = Duration::from_secs(30);
 /// Delay before a failed creation is repeated.
 const BACKOFF: Duration = Duration::from_millis(100);
 /// `timeout.ms` of the CreateTopics requests.
@@ -54,9 +54,9 @@ impl AutoCreate {
             return;
         }
         if let Some(until) = self.wanted.get_mut(name) {
-            *until = now + PATIENCE;
+            *until = now + MAX_WAIT;
         } else if self.wanted.len() < MAX_WANTED {
-            self.wanted.insert(name.to_owned(), now + PATIENCE);
+            self.wanted.insert(name.to_owned(), now + MAX_WAIT);
         }
     }
 
@@ -159,7 +159,7 @@ mod tests {
     const NOW: Mono = Mono(1_000_000);
 
     #[test]
-    fn a_name_is_sent_once_and_given_up_after_a_while() {
+    fn topic_is_requested_once_and_dropped_after_the_timeout() {
         let mut state = AutoCreate::default();
         assert_eq!(state.next_deadline(), None);
         state.want("a", NOW);
@@ -170,7 +170,7 @@ mod tests {
         assert!(state.due(NOW).is_empty());
         assert_eq!(state.next_deadline(), None);
         state.in_flight = false;
-        assert!(state.due(NOW + PATIENCE).is_empty());
+        assert!(state.due(NOW + MAX_WAIT).is_empty());
         assert_eq!(state.next_deadline(), None);
     }
 
@@ -202,7 +202,7 @@ mod tests {
     }
 
     #[test]
-    fn no_more_names_are_kept_than_the_bound() {
+    fn number_of_waiting_topics_is_limited() {
         let mut state = AutoCreate::default();
         for n in 0..MAX_WANTED + 5 {
             state.want(&n.to_string(), NOW);

@@ -60,10 +60,10 @@ pub(crate) struct Broker {
     /// True if the applied metadata contains this run's registration. Before that, the metadata may still name this
     /// broker as leader because of its previous run. Records may have been lost in a crash since then, so the broker
     /// neither leads nor follows any partition.
-    pub(crate) takes_part: bool,
-    /// Replicas that are being assigned, just before `takes_part` becomes true.
+    pub(crate) is_serving: bool,
+    /// Replicas that are being assigned, just before `is_serving` becomes true.
     pub(crate) joining: Option<Joining>,
-    /// Client requests received before `takes_part` is true, in order. An earlier response would reflect the previous
+    /// Client requests received before `is_serving` is true, in order. An earlier response would reflect the previous
     /// run. The driver limits the number of unanswered requests per connection. (Kafka processes requests after the
     /// initial metadata catch-up.)
     early: VecDeque<(ConnId, Bytes)>,
@@ -96,7 +96,7 @@ impl Broker {
             shares: Shares::default(),
             producer_ids: ProducerIds::default(),
             auto_create: AutoCreate::default(),
-            takes_part: false,
+            is_serving: false,
             joining: None,
             early: VecDeque::new(),
         }
@@ -108,7 +108,7 @@ impl Broker {
     }
 
     pub(crate) fn next_deadline(&self) -> Option<Mono> {
-        let replicas = if self.takes_part {
+        let replicas = if self.is_serving {
             self.replicas.next_deadline()
         } else {
             self.replicas.preload.next_deadline()
@@ -132,10 +132,10 @@ impl Broker {
 }
 
 impl Node {
-    /// Keeps a client's request until the broker takes part. Returns the request if the broker already does.
+    /// Keeps a client's request until the broker is serving. Returns the request if it already is.
     pub(crate) fn keep_early(&mut self, conn: ConnId, frame: Bytes) -> Option<Bytes> {
         match &mut self.broker {
-            Some(broker) if !broker.takes_part => {
+            Some(broker) if !broker.is_serving => {
                 broker.early.push_back((conn, frame));
                 None
             }
@@ -189,7 +189,7 @@ impl Node {
             self.calls_ended(ended);
         }
         if let Some(broker) = &mut self.broker {
-            broker.lifecycle.hurry(now);
+            broker.lifecycle.send_soon(now);
             broker.replicas.controller_moved();
         }
         self.registered_controller = false;
@@ -203,10 +203,10 @@ impl Node {
         if self.broker.is_none() {
             return;
         }
-        let takes_part = self.broker.as_ref().is_some_and(|broker| broker.takes_part);
+        let is_serving = self.broker.as_ref().is_some_and(|broker| broker.is_serving);
         self.heartbeat();
         // An earlier checkpoint would lack the logs that are not open yet.
-        if takes_part {
+        if is_serving {
             self.tick_replicas();
         }
         self.tick_coordinators::<GroupShard>();
@@ -225,7 +225,7 @@ impl Node {
         if self.broker.is_none() {
             return false;
         }
-        let began = self.take_part();
+        let began = self.start_serving();
         let replicas = self.run_replicas();
         let groups = self.load_coordinators::<GroupShard>();
         let transactions = self.load_coordinators::<TxnShard>();
@@ -250,7 +250,7 @@ impl Node {
         let registered = broker.lifecycle.epoch().is_some_and(|epoch| {
             self.quorum.image().broker(self.config.node_id).is_some_and(|b| b.epoch == epoch)
         });
-        let ready = registered && applied >= committed && broker.takes_part;
+        let ready = registered && applied >= committed && broker.is_serving;
         let features = features::supported();
         let log_dirs = self.log_dirs.ids(true);
         let identity = Identity { config: &self.config, log_dirs: &log_dirs, features: &features };
@@ -297,24 +297,24 @@ impl Node {
     pub(crate) fn publish_to_broker(&mut self, delta: &Delta) {
         let Some(broker) = &mut self.broker else { return };
         if delta.brokers.contains(&self.config.node_id) || broker.lifecycle.is_shutting_down() {
-            broker.lifecycle.hurry(self.now);
+            broker.lifecycle.send_soon(self.now);
         }
         if !delta.configs.is_empty() {
             broker.replicas.last_settings.clear();
         }
-        if broker.takes_part {
+        if broker.is_serving {
             self.publish_to_parts(delta);
         } else {
             self.expect_logs(delta);
-            self.take_part();
+            self.start_serving();
         }
     }
 
     /// Starts to lead and follow partitions after the metadata contains this run's registration, which ended all
     /// leaderships of earlier runs. Returns `true` if the broker starts now. (Kafka installs its publishers after the
     /// initial catch-up.)
-    fn take_part(&mut self) -> bool {
-        let Some(broker) = self.broker.as_mut().filter(|broker| !broker.takes_part) else { return false };
+    fn start_serving(&mut self) -> bool {
+        let Some(broker) = self.broker.as_mut().filter(|broker| !broker.is_serving) else { return false };
         let registered = self.quorum.image().broker(self.config.node_id).map(|b| b.epoch);
         if registered.is_none() || broker.lifecycle.epoch() != registered {
             return false;
@@ -328,9 +328,9 @@ impl Node {
         }
         let Some(broker) = &mut self.broker else { return false };
         let Some(joining) = broker.joining.take_if(|joining| !joining.has_more()) else { return false };
-        broker.takes_part = true;
+        broker.is_serving = true;
         // The controller could not unfence the broker before.
-        broker.lifecycle.hurry(self.now);
+        broker.lifecycle.send_soon(self.now);
         broker.replicas.await_followers(self.now);
         let early = std::mem::take(&mut broker.early);
         // The coordinators need only the partitions of their own topics.
@@ -376,7 +376,7 @@ impl Node {
                 Some(ResponseKind::BrokerRegistration(response)) => {
                     let now = self.now;
                     let consequence = self.broker.as_mut().map(|b| b.lifecycle.registered(&response, now));
-                    self.lived(consequence);
+                    self.apply_consequence(consequence);
                 }
                 _ => self.lifecycle_failed(),
             },
@@ -385,7 +385,7 @@ impl Node {
                     let (now, settings) = (self.now, &self.settings);
                     let consequence =
                         self.broker.as_mut().map(|b| b.lifecycle.heartbeat(&response, settings, now));
-                    self.lived(consequence);
+                    self.apply_consequence(consequence);
                 }
                 _ => self.lifecycle_failed(),
             },
@@ -409,7 +409,7 @@ impl Node {
         }
     }
 
-    fn lived(&mut self, consequence: Option<Consequence>) {
+    fn apply_consequence(&mut self, consequence: Option<Consequence>) {
         match consequence {
             None | Some(Consequence::None) => {}
             Some(Consequence::Registered(epoch)) => {
@@ -428,9 +428,9 @@ impl Node {
     pub(crate) fn close_files(&mut self) -> Result<(), kr_log::LogError> {
         let Some(broker) = self.broker.take() else { return Ok(()) };
         let epoch = broker.lifecycle.clean_epoch();
-        // A run that never took part leaves the files as it found them, clean or not.
-        let is_clean = broker.takes_part || broker.joining.is_none() && broker.replicas.were_clean();
-        if broker.takes_part {
+        // A run that never served partitions leaves the files as it found them, clean or not.
+        let is_clean = broker.is_serving || broker.joining.is_none() && broker.replicas.were_clean();
+        if broker.is_serving {
             broker.replicas.close(&*self.disk, &self.log_dirs.online())?;
         }
         if is_clean {

@@ -93,7 +93,7 @@ impl Conns {
     }
 
     /// Records which broker sends its heartbeats on the connection of a request.
-    pub(crate) fn heard_of(&mut self, token: Token, broker: NodeId) {
+    pub(crate) fn heartbeat_received(&mut self, token: Token, broker: NodeId) {
         if let Some(Pending { origin: Origin::Conn { conn, .. }, .. }) = self.pending.get(&token)
             && let Some(state) = self.conns.get_mut(conn)
         {

@@ -226,7 +226,7 @@ impl Node {
 
     fn report_once(&mut self, client: &str, part: Unserved) {
         let Unserved { what, advice } = part;
-        if self.refused_clients.is_news(client, what) {
+        if self.refused_clients.is_first_time(client, what) {
             let line = format!("{client} asked for {what}, which kr dev does not support: {advice}");
             self.log(Level::Warn, line);
         }
@@ -269,7 +269,7 @@ impl Node {
     }
 
     fn close_refused(&mut self, conn: ConnId, client: &str, what: &str) {
-        if self.refused_clients.is_news(client, what) {
+        if self.refused_clients.is_first_time(client, what) {
             self.log(Level::Warn, format!("closing connections of {client}: it sends {what}"));
         }
         self.close(conn);

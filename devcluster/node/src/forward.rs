@@ -24,7 +24,7 @@ use crate::node::Node;
 use crate::request::{Answer, Context};
 
 /// Maximum time for which a request waits for a controller.
-const PATIENCE: Duration = Duration::from_secs(30);
+const MAX_WAIT: Duration = Duration::from_secs(30);
 
 /// Maximum number of requests that wait at the same time.
 const MAX_WAITING: usize = 1000;
@@ -60,7 +60,7 @@ impl Node {
         if refused.is_empty() {
             return self.forward_whole(ctx, request, whole);
         }
-        if let Some(response) = alter_configs::answer_to_nothing(&request) {
+        if let Some(response) = alter_configs::empty_response(&request) {
             return Answer::now(alter_configs::with_refused(response, refused));
         }
         let (api_key, api_version, correlation_id) = (ctx.api_key, ctx.version, ctx.correlation_id);
@@ -90,7 +90,7 @@ impl Node {
                 "too many requests wait for a controller",
             );
         }
-        let deadline = self.now.mono + PATIENCE;
+        let deadline = self.now.mono + MAX_WAIT;
         let forward =
             Forward { request, version: ctx.version, whole, client: ctx.client, deadline, in_flight: false };
         self.forwards.waiting.insert(ctx.token, forward);
@@ -120,7 +120,7 @@ impl Node {
         let call = Call {
             tag: CallTag::Forward { token },
             body: CallBody::message(RequestKind::Envelope(request)),
-            timeout: PATIENCE,
+            timeout: MAX_WAIT,
         };
         let purpose = Purpose::Forward(leader);
         if let Some(ended) = self.links.call(purpose, (&host, port), call, self.now, &mut self.out) {

@@ -181,7 +181,7 @@ pub(crate) fn controller(node: &mut Node, ctx: &Context, request: RequestKind) -
         RequestKind::DescribeConfigs(r) => describe_configs::handle(&node.view(), ctx, &r).into(),
         request => {
             if let RequestKind::BrokerHeartbeat(heartbeat) = &request {
-                node.heard_of(ctx, heartbeat.broker_id.0.into());
+                node.heartbeat_received(ctx, heartbeat.broker_id.0.into());
             }
             node.controller_request(ctx, request).into()
         }

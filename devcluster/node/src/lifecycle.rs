@@ -113,7 +113,7 @@ impl Lifecycle {
     }
 
     /// Sends the next request as soon as possible, because metadata or the active controller has changed.
-    pub(crate) fn hurry(&mut self, now: Now) {
+    pub(crate) fn send_soon(&mut self, now: Now) {
         match self.next_at {
             Some(at) => self.next_at = Some(at.min(now.mono)),
             None => self.hurry = true,
@@ -125,7 +125,7 @@ impl Lifecycle {
         match self.stage {
             Stage::Registered { epoch, .. } => {
                 self.stage = Stage::ShuttingDown { epoch };
-                self.hurry(now);
+                self.send_soon(now);
                 false
             }
             Stage::ShuttingDown { .. } => false,
@@ -347,7 +347,7 @@ mod tests {
     }
 
     #[test]
-    fn broker_registers_again_when_its_place_was_taken() {
+    fn broker_registers_again_after_a_stale_broker_epoch() {
         let mut config = NodeConfig::new(NodeId(1), "cluster".to_owned(), Roles::Combined, "/data".into());
         config.profile = Profile::Fast;
         let settings = Settings::read(&config).unwrap();

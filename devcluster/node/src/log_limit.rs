@@ -112,7 +112,7 @@ mod tests {
     }
 
     #[test]
-    fn places_are_bounded_by_themselves_and_forgotten_when_they_are_quiet() {
+    fn each_call_site_has_its_own_limit_until_it_is_idle() {
         let mut limit = LogLimit::default();
         (0..100).for_each(|_| drop(log(&mut limit, "noise", 0)));
         let other = limit.admit(Location::caller(), Level::Info, "news".to_owned(), Mono(0));

@@ -78,10 +78,10 @@ pub struct Node {
 enum Life {
     Running,
     /// The broker moves its leaderships to other brokers. The node stops at the deadline, even if this is not complete.
-    /// `alone_since` is the time since which there has been no active controller.
+    /// `no_controller_since` is the time since which there has been no active controller.
     Leaving {
         deadline: Mono,
-        alone_since: Option<Mono>,
+        no_controller_since: Option<Mono>,
     },
     /// The node resigns as leader of the quorum.
     Resigning,
@@ -191,8 +191,8 @@ impl Node {
     /// Returns the time at which [`Event::Tick`] must be sent, unless another event occurs before.
     pub fn next_deadline(&self) -> Option<Mono> {
         let leaving = match self.life {
-            Life::Leaving { deadline, alone_since } => {
-                let alone = alone_since.map(|since| since + self.settings.quorum_fetch_timeout);
+            Life::Leaving { deadline, no_controller_since } => {
+                let alone = no_controller_since.map(|since| since + self.settings.quorum_fetch_timeout);
                 Some(alone.map_or(deadline, |at| at.min(deadline)))
             }
             Life::Running | Life::Resigning => None,
@@ -289,20 +289,20 @@ impl Node {
                 break;
             }
         }
-        self.leave_alone();
+        self.force_late_shutdown();
     }
 
     /// Stops without the controller's agreement if the shutdown takes too long or there is no active controller.
-    fn leave_alone(&mut self) {
-        let Life::Leaving { deadline, alone_since } = &mut self.life else { return };
-        match (self.quorum.leader(), *alone_since) {
-            (Some(_), _) => *alone_since = None,
-            (None, None) => *alone_since = Some(self.now.mono),
+    fn force_late_shutdown(&mut self) {
+        let Life::Leaving { deadline, no_controller_since } = &mut self.life else { return };
+        match (self.quorum.leader(), *no_controller_since) {
+            (Some(_), _) => *no_controller_since = None,
+            (None, None) => *no_controller_since = Some(self.now.mono),
             (None, Some(_)) => {}
         }
         let patience = self.settings.quorum_fetch_timeout;
         let late = *deadline <= self.now.mono;
-        if late || alone_since.is_some_and(|since| since + patience <= self.now.mono) {
+        if late || no_controller_since.is_some_and(|since| since + patience <= self.now.mono) {
             self.log(Level::Warn, "stopping without the controller's consent".to_owned());
             self.broker_released();
         }
@@ -361,13 +361,13 @@ impl Node {
         if self.life != Life::Running {
             return;
         }
-        self.life = Life::Leaving { deadline: self.now.mono + SHUTDOWN_TIMEOUT, alone_since: None };
+        self.life = Life::Leaving { deadline: self.now.mono + SHUTDOWN_TIMEOUT, no_controller_since: None };
         let now = self.now;
-        let nobody_to_ask = match &mut self.broker {
+        let may_stop_now = match &mut self.broker {
             Some(broker) if self.settings.controlled_shutdown => broker.lifecycle.shut_down(now),
             _ => true,
         };
-        if nobody_to_ask {
+        if may_stop_now {
             self.broker_released();
         }
     }
@@ -456,9 +456,9 @@ impl Node {
     }
 
     /// Handles a heartbeat of a broker. If its connection closes, the broker is assumed to have failed.
-    pub(crate) fn heard_of(&mut self, ctx: &crate::request::Context, broker: NodeId) {
+    pub(crate) fn heartbeat_received(&mut self, ctx: &crate::request::Context, broker: NodeId) {
         self.lost.remove(&broker);
-        self.conns.heard_of(ctx.token, broker);
+        self.conns.heartbeat_received(ctx.token, broker);
     }
 
     /// Returns the cluster as this node sees it.

@@ -20,7 +20,7 @@ mod run;
 /// Percentage of a block after which the next block is requested.
 const PREFETCH_PERCENT: i64 = 90;
 /// Maximum time for which a request waits for an id. The client must retry after that.
-const PATIENCE: Duration = Duration::from_secs(5);
+const MAX_WAIT: Duration = Duration::from_secs(5);
 /// Delay before a failed request for a block is repeated.
 const BACKOFF: Duration = Duration::from_millis(50);
 /// Maximum number of requests that wait at the same time.
@@ -147,7 +147,7 @@ mod tests {
         let mut ids = ProducerIds::default();
         assert!(!ids.wants_block());
         assert_eq!(ids.next_deadline(), None);
-        ids.waiting.push_back((NOW + PATIENCE, Waiting::Idempotent(Token(1))));
+        ids.waiting.push_back((NOW + MAX_WAIT, Waiting::Idempotent(Token(1))));
         assert!(ids.wants_block());
     }
 
@@ -171,7 +171,7 @@ mod tests {
     #[test]
     fn a_refusal_or_an_empty_block_is_tried_again_later() {
         let mut ids = ProducerIds::default();
-        ids.waiting.push_back((NOW + PATIENCE, Waiting::Idempotent(Token(1))));
+        ids.waiting.push_back((NOW + MAX_WAIT, Waiting::Idempotent(Token(1))));
         for answer in
             [None, Some(response(0, 0)), Some(response(-5, 10)), Some(response(0, 10).with_error_code(77))]
         {

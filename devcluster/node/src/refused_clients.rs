@@ -14,7 +14,7 @@ pub(crate) struct RefusedClients {
 
 impl RefusedClients {
     /// Returns true if this message was not logged for this client before.
-    pub(crate) fn is_news(&mut self, client: &str, what: &str) -> bool {
+    pub(crate) fn is_first_time(&mut self, client: &str, what: &str) -> bool {
         if self.told.len() >= MAX_CLIENTS {
             self.told.clear();
         }
@@ -27,14 +27,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn clients_are_named_once_for_each_thing_they_ask_for() {
+    fn client_is_reported_once_per_unsupported_request() {
         let mut refused = RefusedClients::default();
-        assert!(refused.is_news("a", "transactions"));
-        assert!(!refused.is_news("a", "transactions"));
-        assert!(refused.is_news("a", "share groups"));
-        assert!(refused.is_news("b", "transactions"));
+        assert!(refused.is_first_time("a", "transactions"));
+        assert!(!refused.is_first_time("a", "transactions"));
+        assert!(refused.is_first_time("a", "share groups"));
+        assert!(refused.is_first_time("b", "transactions"));
         for n in 0..5 * MAX_CLIENTS {
-            refused.is_news(&n.to_string(), "transactions");
+            refused.is_first_time(&n.to_string(), "transactions");
             assert!(refused.told.len() <= MAX_CLIENTS);
         }
     }

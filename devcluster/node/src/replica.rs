@@ -26,8 +26,8 @@ use crate::event::CleaningToken;
 
 mod assignment;
 mod cleaner;
+mod delayed_deletions;
 pub(crate) mod delete_waits;
-mod doomed;
 pub(crate) mod fetch_waits;
 pub(crate) mod fetcher;
 mod flushes;
@@ -84,7 +84,7 @@ pub(crate) struct Replicas {
     pub(crate) preload: Preload,
     tail: TailCache,
     pub(crate) cleaner: Cleaner,
-    doomed: Doomed,
+    delayed_deletions: DelayedDeletions,
     next_shrink: Mono,
     next_high_watermarks: Mono,
     next_recovery_points: Mono,
@@ -114,7 +114,7 @@ impl Replicas {
             found,
             preload: Preload::default(),
             tail: TailCache::new(TAIL_BYTES, TAIL_BYTES_PER_LOG),
-            doomed: Doomed::default(),
+            delayed_deletions: DelayedDeletions::default(),
             next_shrink: now.mono + settings.replica_lag_max / 2,
             next_high_watermarks: now.mono + settings.high_watermark_checkpoint_interval,
             next_recovery_points: now.mono + settings.recovery_checkpoint_interval,
@@ -183,7 +183,7 @@ impl Replicas {
             self.isr.next_deadline(),
             self.moves.next_deadline(),
             self.placements.next_deadline(),
-            self.doomed.next_deadline(),
+            self.delayed_deletions.next_deadline(),
             self.cleaner.next_deadline(),
         ]
         .into_iter()
@@ -247,8 +247,8 @@ impl Replicas {
         for (path, offsets) in checkpoints {
             checkpoint::write_offsets(disk, &path, &offsets)?;
         }
-        for (_, doomed) in self.doomed.dirs {
-            let _ = disk.remove_dir_all(&doomed);
+        for (_, delayed_deletions) in self.delayed_deletions.dirs {
+            let _ = disk.remove_dir_all(&delayed_deletions);
         }
         Ok(())
     }
@@ -263,7 +263,7 @@ fn inner_start(partition: &Partition) -> Option<Offset> {
 /// Log cleanings of a broker.
 #[derive(Debug, Default)]
 pub(crate) struct Cleaner {
-    next_look: Option<Mono>,
+    next_check: Option<Mono>,
     running: BTreeMap<CleaningToken, RunningCleaning>,
     next_token: u64,
     /// Logs that cannot be cleaned because they contain unreadable data.
@@ -283,11 +283,11 @@ struct RunningCleaning {
 impl Cleaner {
     /// Creates the cleaner with the offsets from its checkpoint.
     pub(crate) fn new(saved: Offsets, now: Now) -> Self {
-        Self { next_look: Some(now.mono), saved, ..Self::default() }
+        Self { next_check: Some(now.mono), saved, ..Self::default() }
     }
 
     pub(crate) fn next_deadline(&self) -> Option<Mono> {
-        self.next_look
+        self.next_check
     }
 
     /// Returns true if a log may be cleaned now. Its directory may still be in use by the cleaning of a deleted log
@@ -326,14 +326,14 @@ impl IsrSender {
 
 /// Files to delete, with their deadlines.
 #[derive(Debug, Default)]
-pub(crate) struct Doomed {
+pub(crate) struct DelayedDeletions {
     /// Directories of deleted replicas.
     pub(super) dirs: BTreeSet<(Mono, PathBuf)>,
     /// Logs with deleted segments.
     logs: BTreeSet<(Mono, PartitionKey)>,
 }
 
-impl Doomed {
+impl DelayedDeletions {
     pub(crate) fn next_deadline(&self) -> Option<Mono> {
         let dirs = self.dirs.first().map(|(at, _)| *at);
         dirs.into_iter().chain(self.logs.first().map(|(at, _)| *at)).min()

@@ -23,23 +23,23 @@ const POLL: Duration = Duration::from_millis(20);
 /// The cleaner threads of one node.
 pub(crate) struct CleanerThreads<S> {
     control: Arc<Control>,
-    letters: mpsc::UnboundedSender<NodeMessage<S>>,
+    sender: mpsc::UnboundedSender<NodeMessage<S>>,
     stop: Arc<AtomicBool>,
     threads: Vec<JoinHandle<()>>,
 }
 
 impl<S: Send + 'static> CleanerThreads<S> {
-    pub(crate) fn new(control: Arc<Control>, letters: mpsc::UnboundedSender<NodeMessage<S>>) -> Self {
-        Self { control, letters, stop: Arc::default(), threads: Vec::new() }
+    pub(crate) fn new(control: Arc<Control>, sender: mpsc::UnboundedSender<NodeMessage<S>>) -> Self {
+        Self { control, sender, stop: Arc::default(), threads: Vec::new() }
     }
 
     /// Starts a thread that cleans until it needs the node, and then sends the result to the node.
     pub(crate) fn start(&mut self, token: CleaningToken, cleaning: Box<Cleaning>, max_bytes_per_second: f64) {
         self.threads.retain(|thread| !thread.is_finished());
         let dir = cleaning.dir().to_owned();
-        let (control, stop, letters) = (self.control.clone(), self.stop.clone(), self.letters.clone());
+        let (control, stop, sender) = (self.control.clone(), self.stop.clone(), self.sender.clone());
         let started = thread::Builder::new().name("kr-cleaner".to_owned()).spawn(move || {
-            give_way();
+            lower_priority();
             let may_go_on = || {
                 while control.wanted() == Wanted::Paused && !stop.load(Ordering::Relaxed) {
                     thread::sleep(POLL);
@@ -55,14 +55,14 @@ impl<S: Send + 'static> CleanerThreads<S> {
             });
             if let Some(result) = ended {
                 // Sending fails only if the node has stopped, and then nobody needs the result.
-                drop(letters.send(NodeMessage::Cleaned(token, result)));
+                drop(sender.send(NodeMessage::Cleaned(token, result)));
             }
         });
         match started {
             Ok(thread) => self.threads.push(thread),
             Err(source) => {
                 let error = LogError::Io { action: "start a thread to clean", path: dir, source };
-                drop(self.letters.send(NodeMessage::Cleaned(token, Err(error))));
+                drop(self.sender.send(NodeMessage::Cleaned(token, Err(error))));
             }
         }
     }
@@ -114,7 +114,7 @@ fn run(
 }
 
 /// Lowers the priority of this thread, because no request waits for it.
-fn give_way() {
+fn lower_priority() {
     #[cfg(any(target_os = "linux", target_os = "android"))]
     {
         // On Linux, this changes only the current thread. If it is not permitted, the thread keeps its priority.

@@ -16,7 +16,7 @@ use kr_log::DiskFile;
 /// Maximum number of threads, and thus of concurrent syncs. More would not make a single disk faster.
 const THREADS: usize = 4;
 /// Maximum number of threads that handle flushes that are not urgent.
-const PATIENT_THREADS: usize = THREADS - 1;
+const BACKGROUND_THREADS: usize = THREADS - 1;
 /// Time without work after which a thread ends.
 const IDLE: Duration = Duration::from_secs(10);
 
@@ -50,7 +50,7 @@ impl Queue {
         if let Some(job) = self.urgent.pop_front() {
             return Some((job, true));
         }
-        if self.patient_running == PATIENT_THREADS {
+        if self.patient_running == BACKGROUND_THREADS {
             return None;
         }
         let job = self.patient.pop_front()?;

@@ -58,7 +58,7 @@ pub(crate) enum NodeMessage<S> {
 /// A node that was started with [`crate::NodeServer::spawn`]. Dropping the handle kills the node.
 pub struct NodeHandle<S> {
     pub(crate) control: Arc<Control>,
-    pub(crate) letters: mpsc::UnboundedSender<NodeMessage<S>>,
+    pub(crate) sender: mpsc::UnboundedSender<NodeMessage<S>>,
     pub(crate) exit: watch::Receiver<Option<Exit>>,
 }
 
@@ -88,13 +88,13 @@ impl<S> NodeHandle<S> {
     /// Starts a controlled shutdown. [`NodeHandle::exited`] waits for its end.
     pub fn shutdown(&self) {
         // Sending fails only if the node has already ended.
-        let _ = self.letters.send(NodeMessage::Shutdown);
+        let _ = self.sender.send(NodeMessage::Shutdown);
     }
 
     /// Cuts the links from this node to exactly these ports: data is held back in both directions and no connection is
     /// closed. Connections that other nodes opened to this node are cut on their side.
     pub fn cut_off(&self, ports: BTreeSet<u16>) {
-        let _ = self.letters.send(NodeMessage::CutOff(ports));
+        let _ = self.sender.send(NodeMessage::CutOff(ports));
     }
 
     /// Returns the status of the node, or `None` if it has ended, is frozen, or does not answer within `patience`.
@@ -103,7 +103,7 @@ impl<S> NodeHandle<S> {
             return None;
         }
         let (answer, status) = oneshot::channel();
-        self.letters.send(NodeMessage::Status(answer)).ok()?;
+        self.sender.send(NodeMessage::Status(answer)).ok()?;
         tokio::time::timeout(patience, status).await.ok()?.ok()
     }
 
@@ -128,7 +128,7 @@ impl<S> NodeHandle<S> {
     }
 
     fn wake(&self) {
-        let _ = self.letters.send(NodeMessage::Wake);
+        let _ = self.sender.send(NodeMessage::Wake);
     }
 }
 

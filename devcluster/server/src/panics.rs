@@ -11,7 +11,7 @@ thread_local! {
 }
 
 /// Installs a panic hook that remembers the location, then runs the previous hook.
-pub(crate) fn remember_places() {
+pub(crate) fn record_locations() {
     static INSTALLED: Once = Once::new();
     INSTALLED.call_once(|| {
         let usual = panic::take_hook();

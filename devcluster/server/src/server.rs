@@ -69,14 +69,14 @@ impl NodeServer {
         config: ServerConfig,
         make: impl FnOnce(Now) -> Result<C, String> + Send + 'static,
     ) -> io::Result<NodeHandle<C::Status>> {
-        panics::remember_places();
+        panics::record_locations();
         let control = Arc::new(Control::new());
-        let (letters, inbox) = mpsc::unbounded_channel();
+        let (sender, inbox) = mpsc::unbounded_channel();
         let (exit_sender, exit) = watch::channel(None);
-        let handle = NodeHandle { control: control.clone(), letters: letters.clone(), exit };
+        let handle = NodeHandle { control: control.clone(), sender: sender.clone(), exit };
         std::thread::Builder::new().name(config.name.clone()).spawn(move || {
-            let post = Mailbox { control, letters, inbox };
-            let ended = catch_unwind(AssertUnwindSafe(|| run(config, make, post)));
+            let mailbox = Mailbox { control, sender, inbox };
+            let ended = catch_unwind(AssertUnwindSafe(|| run(config, make, mailbox)));
             let exit = ended.unwrap_or_else(|panic| Exit::Panicked(panics::describe(&*panic)));
             exit_sender.send_replace(Some(exit));
         })?;
@@ -87,14 +87,14 @@ impl NodeServer {
 /// Thread's side of its [`NodeHandle`].
 struct Mailbox<S> {
     control: Arc<Control>,
-    letters: mpsc::UnboundedSender<NodeMessage<S>>,
+    sender: mpsc::UnboundedSender<NodeMessage<S>>,
     inbox: mpsc::UnboundedReceiver<NodeMessage<S>>,
 }
 
 fn run<C: Core>(
     config: ServerConfig,
     make: impl FnOnce(Now) -> Result<C, String>,
-    post: Mailbox<C::Status>,
+    mailbox: Mailbox<C::Status>,
 ) -> Exit {
     let clock = Clock::of_process();
     let core = match make(clock.now()) {
@@ -109,11 +109,11 @@ fn run<C: Core>(
     };
     let hub = Rc::new(Hub::new(config.limits));
     let node = NodeLoop {
-        cleaners: CleanerThreads::new(post.control.clone(), post.letters.clone()),
+        cleaners: CleanerThreads::new(mailbox.control.clone(), mailbox.sender.clone()),
         core,
         clock,
         hub: hub.clone(),
-        post,
+        mailbox,
         flush: config.flush,
         log: config.log,
         dirty: Vec::new(),
@@ -143,7 +143,7 @@ struct NodeLoop<C: Core> {
     core: C,
     clock: Clock,
     hub: Rc<Hub>,
-    post: Mailbox<C::Status>,
+    mailbox: Mailbox<C::Status>,
     flush: FlushPool,
     cleaners: CleanerThreads<C::Status>,
     log: LogSink,
@@ -156,7 +156,7 @@ impl<C: Core> NodeLoop<C> {
     async fn run(mut self) -> Exit {
         let mut alarm = Box::pin(tokio::time::sleep(Duration::ZERO));
         loop {
-            if self.post.control.checkpoint() == Passed::Killed {
+            if self.mailbox.control.checkpoint() == Passed::Killed {
                 return Exit::Killed;
             }
             let deadline = self.turn();
@@ -178,7 +178,7 @@ impl<C: Core> NodeLoop<C> {
             tokio::select! {
                 biased;
                 () = self.hub.wake.notified() => {}
-                letter = self.post.inbox.recv() => if let Some(letter) = letter { self.open(letter) },
+                message = self.mailbox.inbox.recv() => if let Some(message) = message { self.handle_message(message) },
                 () = alarm.as_mut() => {}
             }
         }
@@ -186,8 +186,8 @@ impl<C: Core> NodeLoop<C> {
 
     /// Handles the events that are ready, then performs the outputs. Returns the next deadline of the core.
     fn turn(&mut self) -> Option<Mono> {
-        while let Ok(letter) = self.post.inbox.try_recv() {
-            self.open(letter);
+        while let Ok(message) = self.mailbox.inbox.try_recv() {
+            self.handle_message(message);
         }
         let now = self.clock.now();
         for _ in 0..TURN_EVENTS {
@@ -200,7 +200,7 @@ impl<C: Core> NodeLoop<C> {
             deadline = self.core.next_deadline();
         }
         while let Some(output) = self.core.poll_output() {
-            self.carry_out(output);
+            self.perform(output);
         }
         for channel in self.dirty.drain(..) {
             channel.write_turn(&self.hub);
@@ -208,8 +208,8 @@ impl<C: Core> NodeLoop<C> {
         deadline
     }
 
-    fn open(&mut self, letter: NodeMessage<C::Status>) {
-        match letter {
+    fn handle_message(&mut self, message: NodeMessage<C::Status>) {
+        match message {
             NodeMessage::Wake => {}
             NodeMessage::Shutdown => self.core.handle(Event::Shutdown, self.clock.now()),
             // Sending fails if the caller has stopped waiting.
@@ -224,7 +224,7 @@ impl<C: Core> NodeLoop<C> {
         }
     }
 
-    fn carry_out(&mut self, output: Output) {
+    fn perform(&mut self, output: Output) {
         match output {
             Output::Send { conn, frame } => {
                 let channel = self.hub.conns.borrow().get(&conn).cloned();
@@ -252,9 +252,9 @@ impl<C: Core> NodeLoop<C> {
             }
             Output::LinkClose { link } => peers::close(&self.hub, link),
             Output::Flush { token, files, urgent } => {
-                let letters = self.post.letters.clone();
+                let sender = self.mailbox.sender.clone();
                 // Sending fails only if the node has ended.
-                let done = move |result| drop(letters.send(NodeMessage::Flushed(token, result)));
+                let done = move |result| drop(sender.send(NodeMessage::Flushed(token, result)));
                 self.flush.flush(files, urgent, done);
             }
             Output::Clean { token, cleaning, max_bytes_per_second } => {

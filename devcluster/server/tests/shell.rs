@@ -256,7 +256,7 @@ fn cleaning(dir: PathBuf, now: Now) -> Cleaning {
 }
 
 #[test]
-fn log_is_cleaned_while_the_node_goes_on() {
+fn cleaning_does_not_block_the_node() {
     let dir = tempfile::tempdir().expect("a directory");
     let node = start();
     let request = format!("k{}", dir.path().join("settings-0").display());
@@ -492,7 +492,7 @@ fn core_that_cannot_be_made_is_reported() {
 }
 
 #[test]
-fn links_are_dialled_and_their_end_is_told_at_once() {
+fn closed_link_is_reported_immediately() {
     let target = start();
     let node = start();
     let mut stream = node.connect();
@@ -546,7 +546,7 @@ impl DiskFile for SlowFile {
 }
 
 #[test]
-fn flush_is_reported_while_the_node_goes_on() {
+fn flush_does_not_block_the_node() {
     let file = Arc::new(SlowFile::default());
     let node = start_with(Limits::default(), Some(file.clone()));
     let mut waiting = node.connect();

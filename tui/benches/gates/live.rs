@@ -1,4 +1,4 @@
-//! The poller, the core and the screen at a cluster, as `kr tui` puts them together but for the terminal.
+//! Runs the poller, the core and the screen against a cluster like `kr tui`, but without a terminal.
 
 use std::collections::VecDeque;
 use std::io::{Sink, sink};
@@ -19,7 +19,7 @@ use kr_tui::theme::{Glyphs, Palette, Theme};
 use kr_tui::update::{fold, update_lists};
 use tokio::sync::mpsc;
 
-use crate::tell;
+use crate::print_figure;
 
 const SIZE: (u16, u16) = (160, 48);
 /// Interval between key presses while latency is measured.
@@ -36,12 +36,12 @@ struct Seen {
 /// The parts of `kr tui` around its core, in one thread.
 struct Bench {
     messages: mpsc::Receiver<Msg>,
-    tell: mpsc::Sender<Msg>,
+    sender: mpsc::Sender<Msg>,
     intents: mpsc::UnboundedSender<PollerCommand>,
     model: Model,
     recorder: Recorder,
     canvas: Canvas<Sink>,
-    /// When keys were pressed that did not come yet.
+    /// Times of the key presses that are not handled yet.
     pressed: Arc<Mutex<VecDeque<Instant>>>,
 }
 
@@ -49,15 +49,15 @@ impl Bench {
     fn start(bootstrap: &[String]) -> Self {
         let mut client = Options { client_id: "kr-tui".to_owned(), ..Options::default() };
         client.set_bootstrap(bootstrap).expect("it is an address");
-        let (tell, messages) = mpsc::channel(1024);
+        let (sender, messages) = mpsc::channel(1024);
         let (intents, wanted) = mpsc::unbounded_channel();
-        let (told, clock) = (tell.clone(), tell.clone());
+        let (poller_sender, clock) = (sender.clone(), sender.clone());
         std::thread::spawn(move || {
             let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
             runtime.expect("there is a runtime").block_on(poller::run(
                 PollOptions::new(client),
                 wanted,
-                told,
+                poller_sender,
             ));
         });
         std::thread::spawn(move || {
@@ -70,10 +70,10 @@ impl Bench {
             Model::new(Settings::default(), theme, ClusterState { now: now(), ..ClusterState::default() });
         let screen_state =
             ScreenState { settings: Settings::default(), size: SIZE, world: (*model.live).clone() };
-        let recorder = Recorder::record(screen_state, None, tell.clone()).expect("there are threads");
+        let recorder = Recorder::record(screen_state, None, sender.clone()).expect("there are threads");
         model.size = SIZE;
         let (canvas, pressed) = (Canvas::new(sink()), Arc::default());
-        Self { messages, tell, intents, model, recorder, canvas, pressed }
+        Self { messages, sender, intents, model, recorder, canvas, pressed }
     }
 
     fn run(&mut self, span: Duration, until_known: bool) -> Seen {
@@ -106,12 +106,12 @@ impl Bench {
 
     /// Presses keys from now on.
     fn press(&self) {
-        let (keys, tell) = (Arc::clone(&self.pressed), self.tell.clone());
+        let (keys, sender) = (Arc::clone(&self.pressed), self.sender.clone());
         std::thread::spawn(move || {
             for key in ["5", "down", "pagedown", "S", "G", "1"].into_iter().cycle() {
                 let key = Msg::Key(parse_key(key).expect("it is a key"));
                 keys.lock().expect("nobody panics").push_back(Instant::now());
-                if tell.blocking_send(key).is_err() {
+                if sender.blocking_send(key).is_err() {
                     return;
                 }
                 std::thread::sleep(KEYS);
@@ -120,42 +120,42 @@ impl Bench {
     }
 }
 
-/// Measures for so long with nobody at the keys, then as long with somebody.
+/// Measures an idle screen for this time, then one with key presses.
 pub fn measure(bootstrap: &[String], span: Duration) {
     let mut bench = Bench::start(bootstrap);
     bench.run(Duration::from_secs(60), true);
     bench.run(Duration::from_secs(5), false);
     let before = cpu();
     let idle = bench.run(span, false);
-    tell_idle(&idle, cpu() - before, span);
+    print_idle(&idle, cpu() - before, span);
     bench.press();
     let mut keys = bench.run(span, false).keys;
     keys.sort();
     let at = |share: usize| keys[(keys.len() * share / 100).min(keys.len() - 1)].as_secs_f64() * 1e3;
     let times = format!("{:.1} {:.1}", at(50), at(95));
-    tell("key to screen, ms, p50 p95", &times, "20 at p95");
+    print_figure("key to screen, ms, p50 p95", &times, "20 at p95");
 }
 
-fn tell_idle(seen: &Seen, busy: Duration, span: Duration) {
+fn print_idle(seen: &Seen, busy: Duration, span: Duration) {
     let seconds = span.as_secs_f64();
-    tell(
-        "CPU while nobody does anything",
+    print_figure(
+        "CPU while idle",
         &format!("{:.2} %", busy.as_secs_f64() / seconds * 100.0),
         "0.3 %, at 100,000 partitions 2 %",
     );
-    tell(
+    print_figure(
         "resident memory, MB, and its peak",
         &format!("{} {}", memory("VmRSS:"), memory("VmHWM:")),
         "30, at 100,000 partitions 120",
     );
     let most = seen.requests.iter().max().copied().unwrap_or(0);
     let all: u32 = seen.requests.iter().sum();
-    tell(
-        "requests per second, mean and most",
+    print_figure(
+        "requests per second, mean and maximum",
         &format!("{:.1} {most}", f64::from(all) / seconds),
-        "20 on the mean",
+        "mean 20",
     );
-    tell("KB per second", &format!("{:.1}", seen.bytes as f64 / 1e3 / seconds), "1000");
+    print_figure("KB per second", &format!("{:.1}", seen.bytes as f64 / 1e3 / seconds), "1000");
 }
 
 fn send(intents: &mpsc::UnboundedSender<PollerCommand>, cmds: Vec<Cmd>) {

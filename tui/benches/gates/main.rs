@@ -1,11 +1,11 @@
-//! What looking costs: times of the screen with 100,000 partitions, and CPU, memory, requests and the way from key to
-//! screen at a running cluster.
+//! Benchmark of `kr tui`: drawing, sorting and filtering 100,000 partitions, then CPU, memory, requests and input
+//! latency with a running cluster.
 //!
 //! ```text
-//! cargo bench -p kr-tui                                  the screen, then a cluster of 10,000 topics that is a fake
+//! cargo bench -p kr-tui                                  the screen, then a fake cluster with 10,000 topics
 //! cargo bench -p kr-tui -- --at 127.0.0.1:9092 --for 60  a real one instead
 //! ```
-//! What can be counted (allocations, bytes) is held by tests; times are only told, next to their goals.
+//! Times are only printed, next to their goals. Tests enforce the limits for allocations and bytes.
 #![expect(clippy::print_stdout, clippy::print_stderr, reason = "a benchmark prints its results")]
 
 #[path = "../../../client/tests/it/fake/mod.rs"]
@@ -20,8 +20,8 @@ use std::io::{BufRead, BufReader};
 use std::process::{Command, ExitCode, Stdio};
 use std::time::Duration;
 
-/// Tells one figure next to its goal.
-fn tell(name: &str, value: &str, goal: &str) {
+/// Prints one figure next to its goal.
+fn print_figure(name: &str, value: &str, goal: &str) {
     println!("{name:<44} {value:>12}   {goal}");
 }
 
@@ -43,13 +43,13 @@ fn main() -> ExitCode {
         return ExitCode::from(2);
     }
     screen::measure();
-    // Each in a process of its own: memory and time of one are not those of the other.
+    // The cluster and the screen run in separate processes, so that only the screen's memory and CPU time are measured.
     let program = std::env::current_exe().expect("this is a program");
     let served = Command::new(&program).arg("--serve").stdin(Stdio::piped()).stdout(Stdio::piped()).spawn();
     let mut server = served.expect("this program runs");
     let mut line = String::new();
     let read = BufReader::new(server.stdout.take().expect("it is piped")).read_line(&mut line);
-    read.expect("it says where it listens");
+    read.expect("the server prints its address");
     let address = line.split_whitespace().next().unwrap_or_default();
     let seconds = span.as_secs().to_string();
     let measured = Command::new(&program).args(["--at", address, "--for", &seconds]).status();
@@ -59,7 +59,7 @@ fn main() -> ExitCode {
     ExitCode::SUCCESS
 }
 
-/// A cluster of 10,000 topics, until nobody holds its standard input any more.
+/// Runs a fake cluster with 10,000 topics until standard input is closed.
 fn serve() -> ExitCode {
     let cluster = fake::FakeCluster::start(3);
     for number in 0..10_000 {

@@ -15,7 +15,7 @@ use kr_tui::snapshot::{Observation, ObservedValue, Source, Time};
 use kr_tui::update::{set_filter, update};
 
 use crate::large::{self, NOW};
-use crate::tell;
+use crate::print_figure;
 use kr_tui::model::playback::PlaybackPosition;
 
 const SIZE: (u16, u16) = (160, 48);
@@ -27,17 +27,17 @@ fn times(runs: usize, mut run: impl FnMut(usize)) -> (Duration, Duration) {
         run(index);
         begun.elapsed()
     };
-    middle((0..runs).map(run).collect())
+    percentiles((0..runs).map(run).collect())
 }
 
-fn middle(mut times: Vec<Duration>) -> (Duration, Duration) {
+fn percentiles(mut times: Vec<Duration>) -> (Duration, Duration) {
     times.sort();
     (times[times.len() / 2], times[(times.len() * 99 / 100).min(times.len() - 1)])
 }
 
-fn tell_times(name: &str, (median, late): (Duration, Duration), goal: &str) {
+fn print_times(name: &str, (median, late): (Duration, Duration), goal: &str) {
     let ms = |time: Duration| time.as_secs_f64() * 1e3;
-    tell(name, &format!("{:.2} {:.2}", ms(median), ms(late)), goal);
+    print_figure(name, &format!("{:.2} {:.2}", ms(median), ms(late)), goal);
 }
 
 fn press(model: &mut Model, keys: &str) {
@@ -46,9 +46,9 @@ fn press(model: &mut Model, keys: &str) {
     }
 }
 
-/// Measures and tells.
+/// Measures and prints all figures.
 pub fn measure() {
-    tell("100,000 partitions, ms", "p50 p99", "goal");
+    print_figure("100,000 partitions, ms", "p50 p99", "goal");
     for (name, keys) in [
         ("Pulse", "1"),
         ("Brokers", "3"),
@@ -69,32 +69,32 @@ pub fn measure() {
             };
             canvas.draw(&model, SIZE).expect("nothing can fail");
         });
-        tell_times(&format!("frame of {name}, 160x48"), frames, "0.5, 5");
+        print_times(&format!("frame of {name}, 160x48"), frames, "0.5, 5");
     }
     let mut model = large::model(SIZE.0, SIZE.1);
     press(&mut model, "5");
-    tell_times("sort by state, turned around", times(50, |_| press(&mut model, "S")), "10");
+    print_times("sort by state, reversed", times(50, |_| press(&mut model, "S")), "10");
     press(&mut model, "s home enter");
-    tell_times("sort by topic, turned around", times(50, |_| press(&mut model, "S")), "10");
+    print_times("sort by topic, reversed", times(50, |_| press(&mut model, "S")), "10");
     for filter in ["stream-00042", "isr<rf", "leader=3"] {
         let mut took = Vec::new();
         for _ in 0..50 {
-            // Each goes through all partitions.
+            // Clear the filter, so that the next one has to check all partitions.
             set_filter(&mut model, "").expect("it is a filter");
             let begun = Instant::now();
             set_filter(&mut model, filter).expect("it is a filter");
             took.push(begun.elapsed());
         }
-        tell_times(&format!("filter {filter}"), middle(took), "1");
+        print_times(&format!("filter {filter}"), percentiles(took), "1");
     }
     differences();
     recording();
 }
 
-/// An answer about all topics in which one is another than before: read beside what is known, compared, shown.
+/// Measures converting, comparing and applying a Metadata response in which one topic has changed.
 fn differences() {
     let mut infer = EventDetector::default();
-    infer.look(&Observation::Topics(large::topics(NOW)));
+    infer.observe(&Observation::Topics(large::topics(NOW)));
     let mut moved = 0;
     let mut answer = |infer: &EventDetector| {
         moved += 1;
@@ -111,15 +111,15 @@ fn differences() {
         let seen =
             Observation::Topics(ObservedValue::new(topics, Time(NOW.0 + look * 1000), Source::Metadata));
         let begun = Instant::now();
-        black_box(infer.look(&seen));
+        black_box(infer.observe(&seen));
         compared.push(begun.elapsed());
         let begun = Instant::now();
         update(&mut model, Msg::Observed(seen));
         shown.push(begun.elapsed());
     }
-    tell_times("an answer read beside what is known", middle(read), "not where keys wait");
-    tell_times("difference of two looks", middle(compared), "1");
-    tell_times("all topics taken in, Pulse found anew", middle(shown), "20 from key to screen");
+    print_times("convert a Metadata response", percentiles(read), "-");
+    print_times("compare two snapshots", percentiles(compared), "1");
+    print_times("apply all topics and update Pulse", percentiles(shown), "20 from key to screen");
 }
 
 fn recording() {
@@ -130,8 +130,12 @@ fn recording() {
     let begun = Instant::now();
     buffer.record(NOW, &Msg::Tick(NOW));
     buffer.close();
-    tell("first base of a recording, ms", &format!("{:.1}", begun.elapsed().as_secs_f64() * 1e3), "-");
-    tell("its size, KB", &format!("{}", buffer.len() / 1000), "about 340");
+    print_figure(
+        "first base of a recording, ms",
+        &format!("{:.1}", begun.elapsed().as_secs_f64() * 1e3),
+        "-",
+    );
+    print_figure("its size, KB", &format!("{}", buffer.len() / 1000), "about 340");
     for second in 1..600 {
         let at = Time(NOW.0 + second * 1000);
         buffer.record(at, &Msg::Tick(at));
@@ -139,7 +143,7 @@ fn recording() {
     }
     let sought = times(20, |index| {
         let at = PlaybackPosition::at(Time(NOW.0 + 30_000 * index as i64));
-        black_box(buffer.state_at(at).expect("the tape is whole"));
+        black_box(buffer.state_at(at).expect("the recording is intact"));
     });
-    tell_times("a moment of ten minutes, found again", sought, "-");
+    print_times("seek in a recording of ten minutes", sought, "-");
 }

@@ -72,16 +72,16 @@ fn cluster(at: i64, brokers: &[(i32, bool)]) -> Observation {
 #[test]
 fn first_poll_has_no_events() {
     let mut infer = EventDetector::default();
-    assert_eq!(infer.look(&all(1, vec![topic("t", &[(Some(1), 3, vec![1, 2])])])), []);
-    assert_eq!(infer.look(&quorum(1, Some(1), 5)), []);
-    assert_eq!(infer.look(&cluster(1, &[(1, false)])), []);
+    assert_eq!(infer.observe(&all(1, vec![topic("t", &[(Some(1), 3, vec![1, 2])])])), []);
+    assert_eq!(infer.observe(&quorum(1, Some(1), 5)), []);
+    assert_eq!(infer.observe(&cluster(1, &[(1, false)])), []);
 }
 
 #[test]
 fn an_epoch_jump_is_one_event_with_both_ends() {
     let mut infer = EventDetector::default();
-    infer.look(&all(1000, vec![topic("t", &[(Some(1), 3, vec![1, 2, 3])])]));
-    let events = infer.look(&all(2000, vec![topic("t", &[(Some(2), 6, vec![2, 3])])]));
+    infer.observe(&all(1000, vec![topic("t", &[(Some(1), 3, vec![1, 2, 3])])]));
+    let events = infer.observe(&all(2000, vec![topic("t", &[(Some(2), 6, vec![2, 3])])]));
     assert_eq!(events.len(), 2);
     assert!(
         events
@@ -98,8 +98,8 @@ fn an_epoch_jump_is_one_event_with_both_ends() {
 #[test]
 fn one_step_within_the_isr_is_clean() {
     let mut infer = EventDetector::default();
-    infer.look(&all(1, vec![topic("t", &[(Some(1), 3, vec![1, 2])])]));
-    let events = infer.look(&all(2, vec![topic("t", &[(Some(2), 4, vec![1, 2])])]));
+    infer.observe(&all(1, vec![topic("t", &[(Some(1), 3, vec![1, 2])])]));
+    let events = infer.observe(&all(2, vec![topic("t", &[(Some(2), 4, vec![1, 2])])]));
     assert!(matches!(events[..], [Event { change: Change::Leader { is_unclean: Some(false), .. }, .. }]));
 }
 
@@ -118,8 +118,8 @@ fn partition_on(replicas: &[i32], leader: Option<i32>, epoch: i32, isr: &[i32]) 
 /// Polls a partition twice and returns whether the election in between was unclean.
 fn election(before: Arc<TopicColumns>, now: Arc<TopicColumns>) -> Option<bool> {
     let mut infer = EventDetector::default();
-    infer.look(&all(1, vec![before]));
-    let events = infer.look(&all(2, vec![now]));
+    infer.observe(&all(1, vec![before]));
+    let events = infer.observe(&all(2, vec![now]));
     let unclean = events.iter().find_map(|event| match event.change {
         Change::Leader { is_unclean, .. } => Some(is_unclean),
         _ => None,
@@ -147,8 +147,8 @@ fn election_is_unclean_only_if_two_polls_prove_it() {
 #[test]
 fn isr_is_never_empty_while_replicas_are_replaced() {
     let mut infer = EventDetector::default();
-    infer.look(&all(1, vec![partition_on(&[1, 2], Some(1), 4, &[1, 2])]));
-    let events = infer.look(&all(2, vec![partition_on(&[3, 4], Some(3), 5, &[3, 4])]));
+    infer.observe(&all(1, vec![partition_on(&[1, 2], Some(1), 4, &[1, 2])]));
+    let events = infer.observe(&all(2, vec![partition_on(&[3, 4], Some(3), 5, &[3, 4])]));
     let isrs: Vec<_> = events
         .iter()
         .filter_map(|event| match &event.change {
@@ -163,26 +163,31 @@ fn isr_is_never_empty_while_replicas_are_replaced() {
 #[test]
 fn outdated_response_causes_no_event() {
     let mut infer = EventDetector::default();
-    infer.look(&all(1, vec![topic("t", &[(Some(2), 4, vec![2])])]));
-    assert_eq!(infer.look(&all(2, vec![topic("t", &[(Some(1), 3, vec![1, 2])])])), []);
+    infer.observe(&all(1, vec![topic("t", &[(Some(2), 4, vec![2])])]));
+    assert_eq!(infer.observe(&all(2, vec![topic("t", &[(Some(1), 3, vec![1, 2])])])), []);
     assert_eq!(
         infer.known_state().topics.get("t").unwrap().partition(PartitionId(0)).unwrap().leader,
         Some(NodeId(2))
     );
-    infer.look(&quorum(1, Some(1), 9));
-    assert_eq!(infer.look(&quorum(2, Some(3), 8)), []);
+    infer.observe(&quorum(1, Some(1), 9));
+    assert_eq!(infer.observe(&quorum(2, Some(3), 8)), []);
     assert_eq!(infer.known_state().quorum.as_ref().unwrap().leader, Some(NodeId(1)));
 }
 
 #[test]
 fn interval_starts_at_the_last_poll_of_the_topic() {
     let mut infer = EventDetector::default();
-    infer.look(&all(1000, vec![topic("a", &[(Some(1), 1, vec![1])]), topic("b", &[(Some(1), 1, vec![1])])]));
+    infer.observe(&all(
+        1000,
+        vec![topic("a", &[(Some(1), 1, vec![1])]), topic("b", &[(Some(1), 1, vec![1])])],
+    ));
     let one =
         Topics { is_complete: false, topics: vec![topic("a", &[(Some(1), 1, vec![1])])], gone: Vec::new() };
-    infer.look(&Observation::Topics(ObservedValue::new(one, Time(4000), Source::Metadata)));
-    let events = infer
-        .look(&all(5000, vec![topic("a", &[(Some(2), 2, vec![1])]), topic("b", &[(Some(2), 2, vec![1])])]));
+    infer.observe(&Observation::Topics(ObservedValue::new(one, Time(4000), Source::Metadata)));
+    let events = infer.observe(&all(
+        5000,
+        vec![topic("a", &[(Some(2), 2, vec![1])]), topic("b", &[(Some(2), 2, vec![1])])],
+    ));
     let whens: Vec<EventTime> = events.iter().map(|event| event.when).collect();
     assert_eq!(
         whens,
@@ -193,10 +198,10 @@ fn interval_starts_at_the_last_poll_of_the_topic() {
 #[test]
 fn controller_change_includes_time_without_controller() {
     let mut infer = EventDetector::default();
-    infer.look(&quorum(1000, Some(1), 41));
-    infer.look(&quorum(2000, None, 41));
-    infer.look(&quorum(3000, None, 41));
-    let events = infer.look(&quorum(4100, Some(3), 42));
+    infer.observe(&quorum(1000, Some(1), 41));
+    infer.observe(&quorum(2000, None, 41));
+    infer.observe(&quorum(3000, None, 41));
+    let events = infer.observe(&quorum(4100, Some(3), 42));
     let [Event { change: Change::Controller { to, without, .. }, .. }] = &events[..] else {
         panic!("{events:?}")
     };
@@ -206,11 +211,11 @@ fn controller_change_includes_time_without_controller() {
 #[test]
 fn fenced_broker_returns() {
     let mut infer = EventDetector::default();
-    infer.look(&cluster(1, &[(1, false), (2, false)]));
-    let fenced = infer.look(&cluster(2, &[(1, false), (2, true), (3, false)]));
+    infer.observe(&cluster(1, &[(1, false), (2, false)]));
+    let fenced = infer.observe(&cluster(2, &[(1, false), (2, true), (3, false)]));
     let kinds: Vec<&str> = fenced.iter().map(|event| event.change.kind().word()).collect();
     assert_eq!(kinds, ["FENCE", "BROKER"]);
-    let back = infer.look(&cluster(3, &[(1, false), (2, false), (3, false)]));
+    let back = infer.observe(&cluster(3, &[(1, false), (2, false), (3, false)]));
     assert!(matches!(back[..], [Event { change: Change::Unfence(_), .. }]));
 }
 
@@ -223,8 +228,8 @@ fn controller_of_a_cluster_with_zookeeper_has_no_epoch() {
         Observation::Cluster(seen)
     };
     let mut infer = EventDetector::default();
-    assert_eq!(infer.look(&looked(1, 1)), []);
-    let events = infer.look(&looked(2, 2));
+    assert_eq!(infer.observe(&looked(1, 1)), []);
+    let events = infer.observe(&looked(2, 2));
     let [Event { change: Change::Controller { from, to, to_epoch, .. }, .. }] = &events[..] else {
         panic!("{events:?}")
     };
@@ -234,11 +239,11 @@ fn controller_of_a_cluster_with_zookeeper_has_no_epoch() {
 #[test]
 fn following_the_log_suppresses_events_but_updates_the_snapshot() {
     let mut infer = EventDetector::default();
-    infer.look(&all(1, vec![topic("t", &[(Some(1), 3, vec![1])])]));
+    infer.observe(&all(1, vec![topic("t", &[(Some(1), 3, vec![1])])]));
     infer.set_exact(true);
-    assert_eq!(infer.look(&all(2, vec![topic("t", &[(Some(2), 4, vec![1])])])), []);
+    assert_eq!(infer.observe(&all(2, vec![topic("t", &[(Some(2), 4, vec![1])])])), []);
     infer.set_exact(false);
-    assert_eq!(infer.look(&all(3, vec![topic("t", &[(Some(2), 4, vec![1])])])), []);
+    assert_eq!(infer.observe(&all(3, vec![topic("t", &[(Some(2), 4, vec![1])])])), []);
 }
 
 #[test]
@@ -253,10 +258,10 @@ fn groups_of_an_unreachable_coordinator_are_not_deleted() {
         Observation::Groups(ObservedValue::new((groups, gaps), Time(at), Source::Groups))
     };
     let mut infer = EventDetector::default();
-    infer.look(&seen(1, vec![group("a", "Stable"), group("b", "Stable")], vec![]));
-    assert_eq!(infer.look(&seen(2, vec![group("a", "Stable")], vec![UnknownReason::NotAsked])), []);
+    infer.observe(&seen(1, vec![group("a", "Stable"), group("b", "Stable")], vec![]));
+    assert_eq!(infer.observe(&seen(2, vec![group("a", "Stable")], vec![UnknownReason::NotAsked])), []);
     // A group that appears when its coordinator responds again is not new either.
-    let events = infer.look(&seen(3, vec![group("a", "Empty"), group("c", "Stable")], vec![]));
+    let events = infer.observe(&seen(3, vec![group("a", "Empty"), group("c", "Stable")], vec![]));
     let told: Vec<&str> = events
         .iter()
         .map(|event| match &event.change {
@@ -270,14 +275,14 @@ fn groups_of_an_unreachable_coordinator_are_not_deleted() {
 #[test]
 fn time_without_observations_is_an_event() {
     let mut infer = EventDetector::default();
-    infer.look(&quorum(1000, Some(1), 5));
+    infer.observe(&quorum(1000, Some(1), 5));
     infer.lost(&Arc::from("no broker responds"));
     infer.lost(&Arc::from("another reason"));
-    let events = infer.look(&quorum(9000, Some(1), 5));
+    let events = infer.observe(&quorum(9000, Some(1), 5));
     assert_eq!(events.len(), 1);
     assert_eq!(events[0].when, EventTime::Between(Time(1000), Time(9000)));
     assert_eq!(events[0].change, Change::Blind { reason: "no broker responds".into() });
-    assert_eq!(infer.look(&quorum(9500, Some(1), 5)), []);
+    assert_eq!(infer.observe(&quorum(9500, Some(1), 5)), []);
 }
 
 /// Part of a snapshot that events can reproduce: ISRs as sets, without offline replicas.
@@ -311,7 +316,7 @@ proptest! {
         for (at, look) in (0..).zip(looks) {
             let topics = look.iter().map(|(name, parts)| topic(&format!("t{name}"), parts)).collect();
             let known: Vec<Arc<str>> = infer.known_state().topics.iter().map(|topic| Arc::clone(&topic.name)).collect();
-            let events = infer.look(&all(at, topics));
+            let events = infer.observe(&all(at, topics));
             // All events of a poll have the same interval and number, because their order is unknown.
             for pair in events.windows(2) {
                 prop_assert_eq!(pair[0].when, pair[1].when);

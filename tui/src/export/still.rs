@@ -39,7 +39,7 @@ pub fn model(buffer: &mut RecordingBuffer, still: &FrameOptions) -> Result<Model
             }
             Ok(model)
         }
-        None => again(buffer, still),
+        None => replay_until(buffer, still),
     }
 }
 
@@ -55,7 +55,7 @@ fn within(buffer: &RecordingBuffer, still: &FrameOptions) -> Result<Time, Record
 }
 
 /// Replays all recorded messages up to the time.
-fn again(buffer: &mut RecordingBuffer, still: &FrameOptions) -> Result<Model, RecordingError> {
+fn replay_until(buffer: &mut RecordingBuffer, still: &FrameOptions) -> Result<Model, RecordingError> {
     // The last messages may still be in an open frame.
     buffer.close();
     let mut head = buffer.head();

@@ -34,7 +34,7 @@ pub fn picture(frame: &Buffer, is_light: bool) -> String {
     for (row, runs) in paint::rows(frame, is_light).iter().enumerate() {
         let top = MARGIN + row as f64 * CELL.1;
         for run in runs {
-            ground(&mut svg, run, top);
+            background(&mut svg, run, top);
         }
         for run in runs.iter().filter(|run| !run.text.trim().is_empty()) {
             write_run(&mut svg, run, top, hex(ink));
@@ -44,7 +44,7 @@ pub fn picture(frame: &Buffer, is_light: bool) -> String {
     svg
 }
 
-fn ground(svg: &mut String, run: &StyledRun, top: f64) {
+fn background(svg: &mut String, run: &StyledRun, top: f64) {
     let (x, width) = (MARGIN + run.column as f64 * CELL.0, run.width as f64 * CELL.0);
     if let Some(ground) = run.ground {
         let (height, fill) = (CELL.1, hex(ground));

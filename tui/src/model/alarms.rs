@@ -12,10 +12,10 @@ use super::world::ClusterState;
 
 /// Time for which an unclean election remains an alarm.
 const UNCLEAN_FOR: Duration = Duration::from_secs(3_600);
-/// Number of controller changes within [`UNSTEADY_FOR`] that cause an alarm.
-const UNSTEADY: usize = 3;
+/// Number of controller changes within [`ELECTION_WINDOW`] that cause an alarm.
+const FREQUENT_ELECTIONS: usize = 3;
 /// Period in which controller changes are counted.
-const UNSTEADY_FOR: Duration = Duration::from_secs(600);
+const ELECTION_WINDOW: Duration = Duration::from_secs(600);
 
 /// Current problem of the cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -112,9 +112,9 @@ fn unclean(world: &ClusterState) -> Option<String> {
 fn unsteady(world: &ClusterState) -> Option<String> {
     // The oldest known controller is not a change.
     let changes = world.terms.iter().take(world.terms.len().saturating_sub(1));
-    let is_recent = |at| world.now.since(at) < UNSTEADY_FOR;
+    let is_recent = |at| world.now.since(at) < ELECTION_WINDOW;
     let count = changes.take_while(|term| is_recent(term.since.latest())).count();
-    (count >= UNSTEADY).then(|| format!("{count} controller changes in 10 minutes"))
+    (count >= FREQUENT_ELECTIONS).then(|| format!("{count} controller changes in 10 minutes"))
 }
 
 #[cfg(test)]
@@ -274,13 +274,13 @@ mod tests {
             },
         };
         world.now = Time(10_000);
-        world.happen(vec![
+        world.apply_events(vec![
             elected(1_000, 0, Some(true)),
             elected(2_000, 1, Some(false)),
             elected(3_000, 2, None),
         ]);
         assert_eq!(texts(&world), ["unclean leader election of orders-0: records may be lost"]);
-        world.happen(vec![elected(4_000, 1, Some(true))]);
+        world.apply_events(vec![elected(4_000, 1, Some(true))]);
         assert_eq!(texts(&world), ["2 unclean leader elections: records may be lost"]);
         world.now = Time(3_700_000);
         assert_eq!(texts(&world), [""; 0]);

@@ -52,7 +52,7 @@ impl EventGroup {
     }
 
     /// Returns true if the group contains events of this kind in the event's batch.
-    pub fn is_with(&self, event: &Event, kind: EventKind) -> bool {
+    pub fn has_batch_of(&self, event: &Event, kind: EventKind) -> bool {
         self.key == (event.batch, event.source) && self.kind == kind
     }
 

@@ -82,7 +82,7 @@ impl EventIndex {
     }
 
     /// Returns the numbers of events that may be about a broker's registration or fencing, newest first.
-    pub fn comings(&self, id: NodeId, events_seen: u64) -> impl Iterator<Item = u64> {
+    pub fn registration_candidates(&self, id: NodeId, events_seen: u64) -> impl Iterator<Item = u64> {
         self.subjects.follow(hash(&id), events_seen)
     }
 
@@ -204,7 +204,7 @@ mod tests {
             }
             for id in [1, 2].map(NodeId) {
                 let is_wanted = |change: &Change| change.broker() == Some(id);
-                prop_assert_eq!(met(&mut event_index.comings(id, seen), &is_wanted), all(&is_wanted));
+                prop_assert_eq!(met(&mut event_index.registration_candidates(id, seen), &is_wanted), all(&is_wanted));
                 let numbers: Vec<u64> = event_index.broker(id).collect();
                 prop_assert_eq!(numbers, all(&|change| change.brokers().contains(&id)));
             }

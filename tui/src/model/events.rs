@@ -56,7 +56,7 @@ const COLUMNS: &[Column] = &[
     .about("topic, partition, broker or group that changed"),
     Column::text("what", "WHAT", 27, |world, row| match (event_of(world, row), folded(row)) {
         (Some(event), 0) => Field::Text(describe_event(&event.change).into()),
-        (Some(event), _) => Field::Text(alike(world, event.change.kind(), number(row)).into()),
+        (Some(event), _) => Field::Text(common_properties(world, event.change.kind(), number(row)).into()),
         (None, _) => Field::Missing("-"),
     })
     .growing()
@@ -120,7 +120,7 @@ pub fn fold(world: &ClusterState, rows: &mut Vec<RowId>, unfolded: &BTreeSet<u64
 pub const EXPANDS: &str = "   (enter expands)";
 
 /// Summarizes the common properties of related events of one kind.
-fn alike(world: &ClusterState, kind: EventKind, number: u64) -> String {
+fn common_properties(world: &ClusterState, kind: EventKind, number: u64) -> String {
     let Some(event_group) =
         event_groups::of_batch(&world.event_groups, number).find(|event_group| event_group.kind == kind)
     else {
@@ -309,8 +309,8 @@ mod tests {
         };
         let said = |events| {
             let mut world = ClusterState::default();
-            world.happen(events);
-            alike(&world, EventKind::Leader, 0)
+            world.apply_events(events);
+            common_properties(&world, EventKind::Leader, 0)
         };
         let some = vec![leader(0, Some(2)), leader(1, None), leader(2, Some(2))];
         assert_eq!(said(some), format!("1 offline !!!, 2 leaders moved from broker 1{EXPANDS}"));

@@ -103,7 +103,7 @@ impl Filter {
     }
 
     /// Returns the matching rows in their order.
-    pub fn sift(
+    pub fn select(
         &self,
         world: &ClusterState,
         rows: &Arc<Vec<RowId>>,
@@ -114,7 +114,7 @@ impl Filter {
         }
         let mut found = Arc::clone(rows);
         for term in &self.terms {
-            found = Arc::new(PreparedTerm::of(term, world, columns).sift(world, &found));
+            found = Arc::new(PreparedTerm::of(term, world, columns).select(world, &found));
         }
         found
     }
@@ -264,7 +264,7 @@ impl<'a> PreparedTerm<'a> {
         Self { is_negated: term.is_negated, what }
     }
 
-    fn sift(&mut self, world: &ClusterState, rows: &[RowId]) -> Vec<RowId> {
+    fn select(&mut self, world: &ClusterState, rows: &[RowId]) -> Vec<RowId> {
         if let SearchedText::Compare { column, op, value, .. } = &self.what
             && let Some(numbers) = column.numbers.filter(|_| world.is_counted)
         {
@@ -274,7 +274,7 @@ impl<'a> PreparedTerm<'a> {
                 OperandPair::Text(_) => None,
             };
             if let Some(right) = right {
-                return sift_numbers(world, rows, numbers, *op, right, self.is_negated);
+                return select_by_numbers(world, rows, numbers, *op, right, self.is_negated);
             }
         }
         if let SearchedText::Word(_, texts) = &self.what
@@ -313,7 +313,7 @@ enum NumericOperand {
 }
 
 /// Compares the numbers of many rows at once, which is several times faster than one row at a time.
-fn sift_numbers(
+fn select_by_numbers(
     world: &ClusterState,
     rows: &[RowId],
     numbers: Numbers,
@@ -322,10 +322,10 @@ fn sift_numbers(
     is_negated: bool,
 ) -> Vec<RowId> {
     /// Number of rows whose values fit into the L1 cache.
-    const AT_ONCE: usize = 1024;
-    let (mut lefts, mut rights) = (Vec::with_capacity(AT_ONCE), Vec::with_capacity(AT_ONCE));
+    const CHUNK_ROWS: usize = 1024;
+    let (mut lefts, mut rights) = (Vec::with_capacity(CHUNK_ROWS), Vec::with_capacity(CHUNK_ROWS));
     let mut found = Vec::new();
-    for some in rows.chunks(AT_ONCE) {
+    for some in rows.chunks(CHUNK_ROWS) {
         lefts.clear();
         numbers(world, some, &mut lefts);
         match right {
@@ -469,7 +469,7 @@ mod tests {
     fn found(text: &str) -> Vec<u64> {
         let filter = Filter::parse(text, COLUMNS).unwrap();
         let rows = Arc::new(vec![RowId(0), RowId(1)]);
-        filter.sift(&ClusterState::default(), &rows, COLUMNS).iter().map(|row| row.0).collect()
+        filter.select(&ClusterState::default(), &rows, COLUMNS).iter().map(|row| row.0).collect()
     }
 
     #[test]

@@ -144,7 +144,7 @@ pub fn catch_up(track: &GroupTrack) -> CatchUp {
 
 /// Number of samples from which even a small trend counts, because random changes rarely have the same direction for so
 /// long.
-const ENOUGH: usize = 6;
+const TREND_SAMPLES: usize = 6;
 /// Default commit interval of consumers (`auto.commit.interval.ms`). A healthy group may lag by the records written in
 /// this time.
 const COMMIT_SECONDS: f64 = 5.0;
@@ -164,7 +164,7 @@ pub fn trend(track: &GroupTrack) -> Option<Trend> {
     let ((low, high), (new_low, new_high)) = range(older).zip(range(newer))?;
     let jump = track.ends.rate().unwrap_or(0.0) * COMMIT_SECONDS;
     let difference = (lags[lags.len() - 1] - lags[0]).abs() as f64;
-    let is_clear = lags.len() >= ENOUGH || difference > jump;
+    let is_clear = lags.len() >= TREND_SAMPLES || difference > jump;
     Some(if is_clear && new_low > high {
         Trend::Rising
     } else if is_clear && new_high < low {

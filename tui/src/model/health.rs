@@ -75,7 +75,7 @@ impl Health {
     }
 
     /// Returns true if the state is a problem.
-    pub fn is_ill(self) -> bool {
+    pub fn is_problem(self) -> bool {
         self >= Self::UnderReplicated
     }
 }

@@ -68,7 +68,7 @@ pub struct Lab {
 
 impl Lab {
     /// Stores the result of a request for the nodes.
-    pub fn look(&mut self, at: Time, nodes: Result<Vec<Node>, Arc<str>>) {
+    pub fn observe(&mut self, at: Time, nodes: Result<Vec<Node>, Arc<str>>) {
         match nodes {
             Ok(mut nodes) => {
                 nodes.sort_by_key(|node| node.id);

@@ -13,7 +13,7 @@ use super::table::{Column, Entity, Field, RowId, Table};
 use super::world::ClusterState;
 
 /// Number of events that are searched for effects of a fault.
-const EVENTS_LOOKED_AT: usize = 20_000;
+const SEARCHED_EVENTS: usize = 20_000;
 
 /// Table of nodes. A row is the index of the node.
 pub static LAB: Table = Table {
@@ -138,7 +138,7 @@ pub fn consequences(world: &ClusterState) -> Vec<FaultEffect> {
 
 /// Returns the rows of events since a time, combined, oldest first.
 fn rows_since(world: &ClusterState, began: Time) -> Vec<RowId> {
-    let newest = (world.first_event()..world.events_seen).rev().take(EVENTS_LOOKED_AT);
+    let newest = (world.first_event()..world.events_seen).rev().take(SEARCHED_EVENTS);
     let is_since = |number: &u64| world.event(*number).is_some_and(|event| event.when.latest() >= began);
     let mut rows: Vec<RowId> = newest.take_while(is_since).map(RowId).collect();
     events::fold(world, &mut rows, &Default::default());

@@ -57,7 +57,7 @@ impl List {
             sort(&mut rows, world, column, largest_first);
         }
         self.unfiltered = Arc::new(rows);
-        let found = self.filter.sift(world, &self.unfiltered, table.columns);
+        let found = self.filter.select(world, &self.unfiltered, table.columns);
         self.show(found, world, table);
     }
 
@@ -65,7 +65,7 @@ impl List {
     pub fn filter_by(&mut self, filter: Filter, world: &ClusterState, table: &Table) {
         let is_folded = table.fold.is_some() && self.sort.is_none();
         let from = if filter.narrows(&self.filter) && !is_folded { &self.rows } else { &self.unfiltered };
-        let found = filter.sift(world, from, table.columns);
+        let found = filter.select(world, from, table.columns);
         self.filter = filter;
         self.show(found, world, table);
     }

@@ -91,7 +91,7 @@ impl Screen {
     fn rows(self, world: &ClusterState, scope: Option<&Scope>) -> Vec<RowId> {
         let all = || (self.table().rows)(world);
         match (self, scope) {
-            (Self::Pulse, _) => partitions::ill_rows(world),
+            (Self::Pulse, _) => partitions::problem_rows(world),
             (Self::Partitions, Some(Scope::Topic(name))) => partitions::rows_in(world, name),
             (Self::Events, Some(scope)) => {
                 all().into_iter().filter(|row| events::is_in_scope(world, *row, scope)).collect()

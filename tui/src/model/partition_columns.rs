@@ -91,7 +91,7 @@ impl PartitionColumns {
     }
 
     /// Returns for each topic whether its name contains a word, which must be in lower case.
-    pub fn holding(&self, word: &str) -> Vec<bool> {
+    pub fn names_containing(&self, word: &str) -> Vec<bool> {
         let ends = &self.name_starts[1..];
         let name = |(start, end): (&u32, &u32)| &self.names[*start as usize..*end as usize];
         self.name_starts.iter().zip(ends).map(|place| name(place).contains(word)).collect()

@@ -34,7 +34,7 @@ const COLUMNS: &[Column] = &[
     .growing()
     .named()
     .ordered(|row| row.0 >> 32)
-    .searched(|world, word| world.partition_columns.holding(word))
+    .searched(|world, word| world.partition_columns.names_containing(word))
     .about("topic name"),
     Column::number("part", "PART", 4, |_, row| Field::Number(i64::from(number(row).0))).about("partition"),
     Column::number("leader", "LEAD", 4, |world, row| {
@@ -64,14 +64,14 @@ const COLUMNS: &[Column] = &[
     })
     .counted(|world, rows, numbers| count(world, rows, numbers, |facts| facts.isr))
     .toned(state_tone)
-    .saying(&[])
+    .with_words(&[])
     .about("in-sync replicas; filter with isr<3 by number, isr~3 by broker"),
     Column::text("replicas", "REPLICAS", 8, |world, row| {
         facts(world, row).map_or(Field::Missing("-"), |p| Field::Nodes(p.replicas))
     })
     .counted(|world, rows, numbers| count(world, rows, numbers, |facts| facts.replicas))
     .ranked(3)
-    .saying(&[])
+    .with_words(&[])
     .about("replicas in the order of the assignment"),
     Column::number("rf", "RF", 3, |world, row| {
         facts(world, row).map_or(Field::Missing("-"), |p| Field::Number(p.replicas.len() as i64))
@@ -113,7 +113,7 @@ const COLUMNS: &[Column] = &[
         Field::Ranked(health as u8, health.word())
     })
     .toned(state_tone)
-    .saying(&Health::WORDS)
+    .with_words(&Health::WORDS)
     .formerly(&Health::FORMER_WORDS)
     .about("ok, not preferred (not on its preferred leader), reassigning, URP ! (under-replicated), <MIN !! (below min ISR), OFFLINE !!!"),
 ];
@@ -168,12 +168,12 @@ pub fn rows_in(world: &ClusterState, topic: &str) -> Vec<RowId> {
 }
 
 /// Returns the rows of partitions with problems.
-pub fn ill_rows(world: &ClusterState) -> Vec<RowId> {
+pub fn problem_rows(world: &ClusterState) -> Vec<RowId> {
     let mut ill = Vec::new();
     for index in world.topics_in_order() {
         let summary = world.summary(index);
-        let unwell = summary.iter().flat_map(|summary| summary.unwell());
-        let found = unwell.filter(|(_, health)| health.is_ill());
+        let unwell = summary.iter().flat_map(|summary| summary.unhealthy());
+        let found = unwell.filter(|(_, health)| health.is_problem());
         ill.extend(found.map(|(number, _)| pack(index, *number)));
     }
     ill
@@ -283,7 +283,7 @@ mod tests {
     fn filter_accepts_former_labels_of_states() {
         let world = world();
         let rows = Arc::new(rows(&world));
-        let found = |text| Filter::parse(text, COLUMNS).unwrap().sift(&world, &rows, COLUMNS).len();
+        let found = |text| Filter::parse(text, COLUMNS).unwrap().select(&world, &rows, COLUMNS).len();
         assert!(found("moved") > 0);
         for former in ["moved", "move", "state=moved"] {
             assert_eq!(found(former), found("preferred"), "{former}");
@@ -299,8 +299,8 @@ mod tests {
             ["orders", "!orders", "leader=2", "leader!=2", "!leader=2", "isr<rf", "isr!=leader", "epoch>=0"]
         {
             let filter = Filter::parse(text, COLUMNS).unwrap();
-            let found = filter.sift(&settled, &rows, COLUMNS);
-            assert_eq!(found, filter.sift(&unsettled, &rows, COLUMNS), "{text}");
+            let found = filter.select(&settled, &rows, COLUMNS);
+            assert_eq!(found, filter.select(&unsettled, &rows, COLUMNS), "{text}");
             assert!(!found.is_empty() && found.len() < rows.len(), "{text}");
         }
     }

@@ -204,7 +204,7 @@ impl Column {
     }
 
     /// Sets the fixed set of words that the column contains.
-    pub const fn saying(self, words: &'static [&'static str]) -> Self {
+    pub const fn with_words(self, words: &'static [&'static str]) -> Self {
         Self { words: Some(words), ..self }
     }
 

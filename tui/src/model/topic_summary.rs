@@ -94,19 +94,19 @@ impl TopicSummary {
     }
 
     /// Returns the partitions that are not [`Health::Well`], in order.
-    pub fn unwell(&self) -> &[(PartitionId, Health)] {
+    pub fn unhealthy(&self) -> &[(PartitionId, Health)] {
         self.unwell.as_deref().unwrap_or_default()
     }
 
     /// Returns the state of a partition.
     pub fn health(&self, number: PartitionId) -> Health {
-        let unwell = self.unwell();
+        let unwell = self.unhealthy();
         unwell.binary_search_by_key(&number, |(number, _)| *number).map_or(Health::Well, |at| unwell[at].1)
     }
 
     /// Returns the state of the partition with the worst health.
     pub fn worst(&self) -> Health {
-        self.unwell().iter().map(|(_, health)| *health).max().unwrap_or(Health::Well)
+        self.unhealthy().iter().map(|(_, health)| *health).max().unwrap_or(Health::Well)
     }
 
     /// Adds the partitions to the loads of their brokers, or subtracts them if `by` is -1.

@@ -30,7 +30,7 @@ const COLUMNS: &[Column] = &[
     .growing()
     .named()
     .ordered(|row| row.0)
-    .searched(|world, word| world.partition_columns.holding(word))
+    .searched(|world, word| world.partition_columns.names_containing(word))
     .about("topic name"),
     Column::number("parts", "PARTS", 6, |world, row| {
         Field::maybe(topic_of(world, row).map(|topic| topic.columns.len() as i64), "-")
@@ -50,13 +50,15 @@ const COLUMNS: &[Column] = &[
     Column::number("urp", "URP", 6, |world, row| {
         count(world, row, |summary| summary.counts.under_replicated)
     })
-    .toned(|world, row| ill(&count(world, row, |summary| summary.counts.under_replicated), Tone::Warn))
+    .toned(|world, row| {
+        tone_if_any(&count(world, row, |summary| summary.counts.under_replicated), Tone::Warn)
+    })
     .about("under-replicated partitions"),
     Column::number("under-min", "<MIN", 5, |world, row| count(world, row, under_min))
-        .toned(|world, row| ill(&count(world, row, under_min), Tone::Bad))
+        .toned(|world, row| tone_if_any(&count(world, row, under_min), Tone::Bad))
         .about("partitions below min.insync.replicas, or offline"),
     Column::number("offline", "OFFLINE", 7, |world, row| count(world, row, |summary| summary.counts.offline))
-        .toned(|world, row| ill(&count(world, row, |summary| summary.counts.offline), Tone::Bad))
+        .toned(|world, row| tone_if_any(&count(world, row, |summary| summary.counts.offline), Tone::Bad))
         .about("partitions without a leader"),
     Column::number("moved", "NOT-PREF", 8, |world, row| {
         count(world, row, |summary| summary.counts.not_preferred)
@@ -84,7 +86,7 @@ const COLUMNS: &[Column] = &[
         Field::Ranked(health as u8, health.word())
     })
     .toned(|world, row| super::partitions::tone(worst_health(world, row)))
-    .saying(&Health::WORDS)
+    .with_words(&Health::WORDS)
     .formerly(&Health::FORMER_WORDS)
     .about("state of its worst partition"),
 ];
@@ -105,7 +107,7 @@ fn under_min(summary: &TopicSummary) -> usize {
     summary.counts.under_min
 }
 
-fn ill(count: &Field<'_>, tone: Tone) -> Tone {
+fn tone_if_any(count: &Field<'_>, tone: Tone) -> Tone {
     if count.number().unwrap_or(0.0) > 0.0 { tone } else { Tone::Dim }
 }
 

@@ -43,7 +43,7 @@ const CALLS_MAX: usize = 500;
 /// Maximum number of stored failures.
 const FAILURES_MAX: usize = 50;
 /// Maximum number of stored leader terms of the quorum.
-const REIGNS_MAX: usize = 100;
+const TERMS_MAX: usize = 100;
 /// Age of the quorum's last response from which a failure counts as a lost quorum, because a single broker may fail
 /// alone.
 const QUORUM_LATE: Duration = Duration::from_secs(3);
@@ -178,7 +178,7 @@ impl ClusterState {
             Observation::Quorum(seen) => self.observe_quorum(seen),
             Observation::Pulses(seen) => {
                 for pulse in seen.value {
-                    self.hear(&pulse, seen.as_of, seen.source);
+                    self.mark_reachable(&pulse, seen.as_of, seen.source);
                     self.pulses.insert(pulse.id, ObservedValue::new(pulse, seen.as_of, seen.source));
                 }
             }
@@ -224,7 +224,7 @@ impl ClusterState {
     }
 
     /// Marks a broker as reachable if it responded after the last failed connection attempt.
-    fn hear(&mut self, pulse: &BrokerPulse, as_of: Time, source: Source) {
+    fn mark_reachable(&mut self, pulse: &BrokerPulse, as_of: Time, source: Source) {
         let reach = self.reach.get_mut(&pulse.id).filter(|reach| reach.as_of < as_of);
         if let (Some(reach), Ok(took)) = (reach, &pulse.round_trip) {
             *reach = ObservedValue::new(Reachability::Answers(*took), as_of, source);
@@ -255,7 +255,7 @@ impl ClusterState {
             if is_new {
                 let since = EventTime::Between(before.unwrap_or(Time(0)), seen.as_of);
                 self.terms.push_front(LeaderTerm { leader: quorum.leader, epoch: quorum.epoch, since });
-                self.terms.truncate(REIGNS_MAX);
+                self.terms.truncate(TERMS_MAX);
             }
         }
         self.quorum = Some(seen);
@@ -334,7 +334,7 @@ impl ClusterState {
     }
 
     /// Applies events.
-    pub fn happen(&mut self, events: Vec<Event>) {
+    pub fn apply_events(&mut self, events: Vec<Event>) {
         for event in events {
             if let Some(place) = event.change.place() {
                 self.changed.insert(place.clone(), event.when);
@@ -400,7 +400,7 @@ impl ClusterState {
         // This number differs from those of all polls and log records.
         let batch = u64::MAX - self.events_seen;
         let event = Event { when: EventTime::At(at), source: Source::Here, offset: None, batch, change };
-        self.happen(vec![event]);
+        self.apply_events(vec![event]);
     }
 
     /// Records since when a controller has been the leader. The log reports this more exactly than polls, and often
@@ -416,7 +416,7 @@ impl ClusterState {
             None => {
                 let place = self.terms.iter().take_while(|term| term.epoch > epoch).count();
                 self.terms.insert(place, LeaderTerm { leader, epoch, since });
-                self.terms.truncate(REIGNS_MAX);
+                self.terms.truncate(TERMS_MAX);
             }
         }
     }
@@ -501,8 +501,8 @@ impl ClusterState {
     }
 
     /// Returns the events about the registration or fencing of a broker, newest first.
-    pub fn comings_of(&self, broker: NodeId) -> impl Iterator<Item = &Event> {
-        let numbers = self.event_index.comings(broker, self.events_seen);
+    pub fn registration_events(&self, broker: NodeId) -> impl Iterator<Item = &Event> {
+        let numbers = self.event_index.registration_candidates(broker, self.events_seen);
         self.events_of(numbers).filter(move |event| event.change.broker() == Some(broker))
     }
 

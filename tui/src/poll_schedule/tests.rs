@@ -141,19 +141,19 @@ fn request_of_the_user_runs_once() {
 fn new_record_differs_from_the_learned_idle_rate() {
     let mut beat = IdleLogRate::default();
     for second in 0..20 {
-        let moved = beat.look(100 + second * 2, at(1000 * second.unsigned_abs()));
+        let moved = beat.observe(100 + second * 2, at(1000 * second.unsigned_abs()));
         assert_eq!(moved, second < 5, "second {second}");
     }
     assert!((beat.floor().unwrap() - 2.0).abs() < 0.01);
-    assert!(beat.look(141, at(20_000)));
-    assert!(!beat.look(143, at(21_000)));
+    assert!(beat.observe(141, at(20_000)));
+    assert!(!beat.observe(143, at(21_000)));
 }
 
 #[test]
 fn busy_log_is_not_idle() {
     let mut beat = IdleLogRate::default();
     for second in 0..50 {
-        assert!(beat.look(second * 40, at(1000 * second.unsigned_abs())));
+        assert!(beat.observe(second * 40, at(1000 * second.unsigned_abs())));
     }
 }
 

@@ -20,11 +20,11 @@ use crate::snapshot::{
 
 impl Poller {
     /// Processes a message about the metadata log.
-    pub(super) async fn heard(&mut self, news: LogMessage) -> bool {
+    pub(super) async fn handle_log_message(&mut self, news: LogMessage) -> bool {
         match news {
             LogMessage::Events(events) => {
-                let news = self.sift(events);
-                self.tell_all(news).await
+                let news = self.select(events);
+                self.send_all(news).await
             }
             LogMessage::Past(past) => self.tell.send(Msg::Past(past)).await.is_ok(),
             LogMessage::Caught { topics, rest } => {
@@ -36,14 +36,14 @@ impl Poller {
                 }
                 self.set_exact(true);
                 self.from_log = Some(rest.clone());
-                self.tell_log(Some(topics), Some(rest)).await
+                self.send_log_state(Some(topics), Some(rest)).await
             }
             LogMessage::Changed { events, topics, rest } => {
-                let news = self.sift(events);
+                let news = self.select(events);
                 // The log is available again.
                 self.set_exact(true);
                 // Report the state before the events, so that the user finds it when going back to an event.
-                self.tell_log(topics, rest).await && self.tell_all(news).await
+                self.send_log_state(topics, rest).await && self.send_all(news).await
             }
             LogMessage::Lost(gap) => {
                 self.set_exact(false);
@@ -62,7 +62,7 @@ impl Poller {
     }
 
     /// Returns the new events of the log, and corrects the start times of controllers that were reported before.
-    fn sift(&mut self, mut events: Vec<Event>) -> Vec<Msg> {
+    fn select(&mut self, mut events: Vec<Event>) -> Vec<Msg> {
         self.update_from_events(&events);
         if let Some(until) = self.inferred_until.filter(|_| !self.is_exact) {
             events.retain(|event| event.when.latest() > until || epoch(event).is_some());
@@ -74,7 +74,7 @@ impl Poller {
         news
     }
 
-    async fn tell_all(&mut self, news: Vec<Msg>) -> bool {
+    async fn send_all(&mut self, news: Vec<Msg>) -> bool {
         for msg in news {
             if self.tell.send(msg).await.is_err() {
                 return false;
@@ -116,7 +116,7 @@ impl Poller {
     }
 
     /// Reports the state from the log. Topics come last, so that the state is complete when they arrive.
-    async fn tell_log(&mut self, topics: Option<Topics>, rest: Option<NonTopicState>) -> bool {
+    async fn send_log_state(&mut self, topics: Option<Topics>, rest: Option<NonTopicState>) -> bool {
         let at = system_time();
         let mut seen = Vec::new();
         if let Some(rest) = rest {
@@ -132,7 +132,7 @@ impl Poller {
             topics.map(|topics| Observation::Topics(ObservedValue::new(topics, at, Source::MetadataLog))),
         );
         for observation in seen {
-            if !self.saw(observation).await {
+            if !self.report_observation(observation).await {
                 return false;
             }
         }

@@ -36,7 +36,7 @@ const UNREAD: Duration = Duration::from_secs(2);
 const SILENCE: Duration = Duration::from_millis(700);
 
 /// Maximum time for a broker to report the leader, and the pause before the next one is asked.
-const PATIENCE: Duration = Duration::from_millis(300);
+const LEADER_TIMEOUT: Duration = Duration::from_millis(300);
 
 /// Message of the observer.
 #[derive(Clone, Debug)]
@@ -92,7 +92,7 @@ pub async fn run(client: Client, tell: mpsc::Sender<LogMessage>) {
     let mut observer =
         Observer { client, tell, leader: None, place: None, failures: 0, read_at: Instant::now() };
     loop {
-        match observer.go().await {
+        match observer.step().await {
             Ok(LogReading::On) => (observer.failures, observer.read_at) = (0, Instant::now()),
             Ok(LogReading::Over) => return,
             Ok(LogReading::Beyond) => {
@@ -169,7 +169,7 @@ struct Observer {
 
 impl Observer {
     /// Performs the next step.
-    async fn go(&mut self) -> Result<LogReading, Error> {
+    async fn step(&mut self) -> Result<LogReading, Error> {
         let leader = match &self.leader {
             Some(leader) => leader.clone(),
             None => {
@@ -296,7 +296,7 @@ impl Observer {
     async fn successor(&self, leader: &MetadataLeader, brokers: &[NodeId]) -> MetadataLeader {
         sleep(SILENCE).await;
         for id in brokers.iter().cycle() {
-            let asked = timeout(PATIENCE, self.client.describe_quorum_now(Route::Broker(*id)));
+            let asked = timeout(LEADER_TIMEOUT, self.client.describe_quorum_now(Route::Broker(*id)));
             if let Ok(Ok(status)) = asked.await
                 && let Some(epoch) = status.leader_epoch.filter(|epoch| *epoch > leader.epoch)
                 && let Some(node) = status.nodes.iter().find(|node| Some(node.id) == status.leader)
@@ -304,7 +304,7 @@ impl Observer {
             {
                 return MetadataLeader { address: address.clone(), epoch };
             }
-            sleep(PATIENCE).await;
+            sleep(LEADER_TIMEOUT).await;
         }
         // No broker is known.
         std::future::pending().await

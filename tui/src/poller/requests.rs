@@ -226,21 +226,25 @@ pub async fn ends(
     while let Some(answer) = asked.join_next().await {
         answers.extend(answer.ok());
     }
-    let look = |kind, id: NodeId, place: &TopicPartition| {
+    let observe = |kind, id: NodeId, place: &TopicPartition| {
         let found = answers.get(&(kind, id)).and_then(|found| found.get(place)).cloned();
         found
             .unwrap_or_else(|| Err(UnknownReason::Unreachable(format!("broker {id} does not answer").into())))
     };
     let ends = |wanted: &EndOffsetsRequest| {
         let at_leader = |kind| match wanted.leader {
-            Some(leader) => look(kind, leader, &wanted.place),
+            Some(leader) => observe(kind, leader, &wanted.place),
             None => Err(UnknownReason::Unreachable("the partition has no leader".into())),
         };
         PartitionEnds {
             place: wanted.place.clone(),
             high_watermark: at_leader(OffsetKind::HighWatermark),
             start: if with_start { at_leader(OffsetKind::Start) } else { Err(UnknownReason::NotAsked) },
-            ends: wanted.replicas.iter().map(|id| (*id, look(OffsetKind::End, *id, &wanted.place))).collect(),
+            ends: wanted
+                .replicas
+                .iter()
+                .map(|id| (*id, observe(OffsetKind::End, *id, &wanted.place)))
+                .collect(),
         }
     };
     wanted.iter().map(ends).collect()

@@ -20,7 +20,7 @@ const POLLED: Duration = Duration::from_secs(10);
 /// Time for which a response is reused if the metadata log reports changes.
 const FOLLOWED: Duration = Duration::from_secs(24 * 3_600);
 /// Time within which all brokers apply a changed default.
-const SETTLES: Duration = Duration::from_secs(1);
+const DEFAULT_CHANGE_DELAY: Duration = Duration::from_secs(1);
 
 /// Configs set on a topic, by name; `None` for a removed one.
 type Overrides = BTreeMap<Arc<str>, Option<Arc<str>>>;
@@ -53,14 +53,14 @@ impl TopicConfigs {
     }
 
     /// Processes changed topics.
-    pub fn look(&mut self, turns: &[TopicChange]) {
+    pub fn observe(&mut self, turns: &[TopicChange]) {
         for turn in turns {
             let Some(name) = turn.name() else { continue };
-            let is_ill = |topic: &Arc<TopicColumns>| {
+            let is_problem = |topic: &Arc<TopicColumns>| {
                 topic.partitions().any(|(_, found)| found.isr.len() < found.replicas.len())
             };
             match &turn.now {
-                Some(topic) if is_ill(topic) => _ = self.ill.insert(Arc::clone(name)),
+                Some(topic) if is_problem(topic) => _ = self.ill.insert(Arc::clone(name)),
                 _ => _ = self.ill.remove(name),
             }
             let id = |topic: &Option<Arc<TopicColumns>>| topic.as_ref().map(|topic| topic.id);
@@ -76,7 +76,7 @@ impl TopicConfigs {
     pub fn learn(&mut self, answers: &mut [TopicConfig], now: Mono) {
         for answer in answers {
             self.correct(answer);
-            self.believe(answer, now);
+            self.apply_answer(answer, now);
             self.whole.insert(Arc::clone(&answer.topic), answer.clone());
         }
     }
@@ -93,7 +93,7 @@ impl TopicConfigs {
                 answer.min_isr = min_isr;
             }
             self.correct(answer);
-            self.believe(answer, now);
+            self.apply_answer(answer, now);
         }
     }
 
@@ -105,11 +105,11 @@ impl TopicConfigs {
         }
     }
 
-    fn believe(&mut self, answer: &TopicConfig, now: Mono) {
+    fn apply_answer(&mut self, answer: &TopicConfig, now: Mono) {
         let span = match self.is_followed {
             // Brokers that have not applied the last change cannot return the new value.
             _ if answer.min_isr == Err(crate::snapshot::UnknownReason::NotAsked) || now < self.settled => {
-                SETTLES
+                DEFAULT_CHANGE_DELAY
             }
             true => FOLLOWED,
             false => POLLED,
@@ -118,7 +118,7 @@ impl TopicConfigs {
     }
 
     /// Processes a change. Returns true if the displayed configs must be requested again.
-    pub fn hear(&mut self, event: &Event, now: Mono) -> bool {
+    pub fn apply_event(&mut self, event: &Event, now: Mono) -> bool {
         match &event.change {
             Change::TopicDeleted { topic } => {
                 self.known.remove(topic);
@@ -135,7 +135,7 @@ impl TopicConfigs {
                 // Default of all topics.
                 None if **key == *MIN_ISR => {
                     self.known.clear();
-                    self.settled = now + SETTLES;
+                    self.settled = now + DEFAULT_CHANGE_DELAY;
                     true
                 }
                 None => false,
@@ -203,10 +203,10 @@ mod tests {
     #[test]
     fn only_topics_with_missing_replicas_are_asked() {
         let mut configs = TopicConfigs::default();
-        configs.look(&turned(&[("a", 3), ("b", 2), ("c", 1)]));
+        configs.observe(&turned(&[("a", 3), ("b", 2), ("c", 1)]));
         assert_eq!(configs.wanted(at(0)), ["b".into(), "c".into()]);
         configs.learn(&mut [config("b", 2, &[])], at(0));
-        configs.look(&turned(&[("c", 3)]));
+        configs.observe(&turned(&[("c", 3)]));
         assert!(configs.wanted(at(0)).is_empty());
     }
 
@@ -216,7 +216,7 @@ mod tests {
         for (is_followed, wanted) in [(false, 1), (true, 0)] {
             let mut configs = TopicConfigs::default();
             configs.follow(is_followed);
-            configs.look(&turned(&[("b", 2)]));
+            configs.observe(&turned(&[("b", 2)]));
             configs.learn(&mut [config("b", 2, &[])], at(0));
             assert_eq!(configs.wanted(at(9)).len(), 0);
             assert_eq!(configs.wanted(at(11)).len(), wanted);
@@ -227,14 +227,14 @@ mod tests {
     fn outdated_response_of_a_broker_is_corrected() {
         let mut configs = TopicConfigs::default();
         configs.follow(true);
-        configs.look(&turned(&[("b", 2)]));
-        assert!(configs.hear(&changed("topic b", MIN_ISR, Some("3")), at(0)));
+        configs.observe(&turned(&[("b", 2)]));
+        assert!(configs.apply_event(&changed("topic b", MIN_ISR, Some("3")), at(0)));
         let mut late = [config("b", 2, &[(MIN_ISR, "2"), ("retention.ms", "5")])];
         configs.learn(&mut late, at(0));
         assert_eq!(late, [config("b", 3, &[(MIN_ISR, "3"), ("retention.ms", "5")])]);
         assert!(configs.wanted(at(60)).is_empty());
         // After a removal, only a broker that has applied it knows the effective default.
-        configs.hear(&changed("topic b", MIN_ISR, None), at(60));
+        configs.apply_event(&changed("topic b", MIN_ISR, None), at(60));
         let mut late = [config("b", 3, &[(MIN_ISR, "3")])];
         configs.learn(&mut late, at(60));
         assert!(late[0].min_isr.is_err() && late[0].overrides.is_empty());
@@ -247,10 +247,10 @@ mod tests {
     fn changed_default_is_requested_until_all_brokers_have_applied_it() {
         let mut configs = TopicConfigs::default();
         configs.follow(true);
-        configs.look(&turned(&[("b", 2)]));
+        configs.observe(&turned(&[("b", 2)]));
         configs.learn(&mut [config("b", 2, &[])], at(0));
-        assert!(configs.hear(&changed("brokers", MIN_ISR, Some("1")), at(5)));
-        assert!(!configs.hear(&changed("brokers", "log.retention.ms", Some("1")), at(5)));
+        assert!(configs.apply_event(&changed("brokers", MIN_ISR, Some("1")), at(5)));
+        assert!(!configs.apply_event(&changed("brokers", "log.retention.ms", Some("1")), at(5)));
         assert_eq!(configs.wanted(at(5)), ["b".into()]);
         configs.learn(&mut [config("b", 2, &[])], at(5));
         assert_eq!(configs.wanted(at(6)), ["b".into()]);

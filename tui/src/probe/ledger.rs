@@ -74,7 +74,7 @@ impl Ledger {
         self.counts.acknowledged += 1;
         if !self.was_read(number) {
             self.awaited.insert(number, offset);
-            self.look_for_lost();
+            self.count_lost();
         }
     }
 
@@ -100,7 +100,7 @@ impl Ledger {
     /// Sets the offset below which everything has been read.
     pub fn passed(&mut self, next: Offset) {
         self.position = next;
-        self.look_for_lost();
+        self.count_lost();
     }
 
     fn was_read(&self, number: u64) -> bool {
@@ -108,7 +108,7 @@ impl Ledger {
         (number < self.forgotten && !self.lost.contains(&number)) || self.read.contains(&number)
     }
 
-    fn look_for_lost(&mut self) {
+    fn count_lost(&mut self) {
         let (position, highest) = (self.position, self.highest);
         let is_behind = |number: u64, offset: Option<Offset>| match offset {
             Some(offset) => offset < position,

@@ -43,7 +43,7 @@ const IN_FLIGHT: usize = 2_000;
 /// Number of latencies from which the percentiles are computed.
 const LATENCIES: usize = 1_000;
 /// Interval between reports.
-const TOLD_EVERY: Duration = Duration::from_millis(250);
+const REPORT_INTERVAL: Duration = Duration::from_millis(250);
 /// Request timeout, after which an unresponsive broker is given up.
 const REQUEST_WAIT: Duration = Duration::from_secs(1);
 
@@ -166,7 +166,7 @@ impl Probe {
     async fn run(&mut self, tell: &mpsc::Sender<Msg>) -> Error {
         let mut pace = interval(PACE);
         pace.set_missed_tick_behavior(MissedTickBehavior::Skip);
-        let mut told = interval(TOLD_EVERY);
+        let mut told = interval(REPORT_INTERVAL);
         told.set_missed_tick_behavior(MissedTickBehavior::Skip);
         loop {
             tokio::select! {

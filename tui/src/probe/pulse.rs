@@ -10,7 +10,7 @@ use crate::snapshot::Time;
 use crate::stored_as::Micros;
 
 /// Minimum length of a reported pause. The probe sends records much more often.
-const WORTH_TELLING: Duration = Duration::from_millis(300);
+const MIN_PAUSE: Duration = Duration::from_millis(300);
 /// Maximum number of stored pauses.
 const KEPT: usize = 50;
 /// Number of seconds with individual counts.
@@ -44,7 +44,7 @@ impl ActivityTimeline {
         if let Some(last) = self.last {
             let pause = Pause { since: last, span: at.since(last), is_open: false };
             self.longest = self.longest.filter(|longest| longest.span >= pause.span).or(Some(pause));
-            if pause.span >= WORTH_TELLING {
+            if pause.span >= MIN_PAUSE {
                 self.pauses.push_back(pause);
                 if self.pauses.len() > KEPT {
                     self.pauses.pop_front();
@@ -66,7 +66,7 @@ impl ActivityTimeline {
     fn open(&self, now: Time) -> Option<Pause> {
         let since = self.last?;
         let span = now.since(since);
-        (span >= WORTH_TELLING).then_some(Pause { since, span, is_open: true })
+        (span >= MIN_PAUSE).then_some(Pause { since, span, is_open: true })
     }
 
     /// Returns the longest pause so far, including the current one.

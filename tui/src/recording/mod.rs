@@ -71,14 +71,14 @@ impl ScreenState {
         match msg {
             Msg::Tick(now) => self.world.tick(now),
             Msg::Observed(seen) => self.world.observe(seen),
-            Msg::Events(events) => self.world.happen(events),
+            Msg::Events(events) => self.world.apply_events(events),
             Msg::Failed(failure) => self.world.fail(failure),
             Msg::Traffic(traffic) => {
                 self.world.record_traffic(TrafficSummary { calls: Vec::new(), ..traffic })
             }
             Msg::Resize { columns, rows } => self.size = (columns, rows),
             Msg::FaultInjected(at, change) => self.world.inject_fault(at, &change),
-            Msg::Nodes(at, nodes) => self.world.lab.look(at, nodes),
+            Msg::Nodes(at, nodes) => self.world.lab.observe(at, nodes),
             Msg::Probe(report) => self.world.lab.probe = Some(*report),
             _ => {}
         }

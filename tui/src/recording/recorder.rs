@@ -23,7 +23,7 @@ use crate::snapshot::Time;
 const WAITING: usize = 8192;
 
 /// Size of the buffer in memory; sufficient for hours of a large cluster or days of a small one.
-const TAPE_BYTES: usize = 24 * 1024 * 1024;
+const BUFFER_BYTES: usize = 24 * 1024 * 1024;
 
 /// Size of the buffer for the time before the start.
 const PAST_BYTES: usize = 16 * 1024 * 1024;
@@ -35,7 +35,7 @@ const FLUSH: Duration = Duration::from_secs(5);
 const STEP: Duration = Duration::from_millis(100);
 
 /// Minimum gap between messages that playback skips.
-const DULL: Duration = Duration::from_secs(5);
+const SKIPPED_GAP: Duration = Duration::from_secs(5);
 
 /// Size that stands for a missing file.
 const NO_FILE: u64 = u64::MAX;
@@ -61,7 +61,7 @@ impl Recorder {
         tell: mpsc::Sender<Msg>,
     ) -> std::io::Result<Self> {
         Self::start(tell, move |mut work| {
-            work.buffer = RecordingBuffer::new(TAPE_BYTES, screen_state);
+            work.buffer = RecordingBuffer::new(BUFFER_BYTES, screen_state);
             work.store = store;
             work.write_to_file(true);
             work
@@ -188,14 +188,14 @@ impl RecorderThread {
                 match order {
                     RecorderMessage::EventLine(at, msg) => self.record_message(at, &msg),
                     RecorderMessage::PlaybackRequest(PlaybackRequest::Show(moment)) => wanted = Some(moment),
-                    RecorderMessage::PlaybackRequest(request) => self.obey(request),
+                    RecorderMessage::PlaybackRequest(request) => self.handle(request),
                 }
             }
             if let Some(moment) = wanted {
                 self.playing = None;
                 self.show(moment);
             }
-            self.play_on();
+            self.advance_playback();
             self.write();
         }
         self.buffer.close();
@@ -213,7 +213,7 @@ impl RecorderThread {
         self.buffer.record(at, msg);
     }
 
-    fn obey(&mut self, request: PlaybackRequest) {
+    fn handle(&mut self, request: PlaybackRequest) {
         match request {
             PlaybackRequest::Show(moment) => self.show(moment),
             PlaybackRequest::Play => self.play(),
@@ -229,12 +229,12 @@ impl RecorderThread {
             Some(past) => past.state_at(PlaybackPosition::at(moment.at)),
             None => self.buffer.state_at(moment),
         };
-        let Ok(shown) = shown else { return self.tell_damage() };
+        let Ok(shown) = shown else { return self.report_damage() };
         self.shown = shown.world.now;
         let _ = self.tell.blocking_send(Msg::Shown(PlaybackState { wanted: Some(moment), ..shown }));
     }
 
-    fn tell_shown(&mut self, head: &mut RecordingReader, wanted: Option<PlaybackPosition>) {
+    fn send_playback_state(&mut self, head: &mut RecordingReader, wanted: Option<PlaybackPosition>) {
         head.screen_state.world.settle();
         let world = Arc::new(head.screen_state.world.clone());
         // Sending fails only if the terminal UI has ended.
@@ -247,38 +247,38 @@ impl RecorderThread {
         let from = if self.shown >= last || self.shown < first { first } else { self.shown };
         match self.buffer.reader_at(PlaybackPosition::at(from)) {
             Ok(mut head) => {
-                self.tell_shown(&mut head, None);
+                self.send_playback_state(&mut head, None);
                 self.playing = Some(PlayingState { head, from, since: Instant::now() });
             }
-            Err(_) => self.tell_damage(),
+            Err(_) => self.report_damage(),
         }
     }
 
     /// Shows the state after the messages since the last playback step.
-    fn play_on(&mut self) {
+    fn advance_playback(&mut self) {
         let Some(mut playing) = self.playing.take() else { return };
         let passed = playing.since.elapsed().mul_f64(self.speed);
         let mut now = Time(playing.from.0 + i64::try_from(passed.as_millis()).unwrap_or(i64::MAX / 2));
-        let Ok(next) = playing.head.next_at(&self.buffer) else { return self.tell_damage() };
+        let Ok(next) = playing.head.next_at(&self.buffer) else { return self.report_damage() };
         let Some(next) = next else {
             // The end is reached; its state remains on the screen.
             let moment = PlaybackPosition::at(playing.head.clock);
             self.shown = moment.at;
-            return self.tell_shown(&mut playing.head, Some(moment));
+            return self.send_playback_state(&mut playing.head, Some(moment));
         };
-        if next.since(now) > DULL {
+        if next.since(now) > SKIPPED_GAP {
             (playing.from, playing.since, now) = (next, Instant::now(), next);
         }
         match playing.head.advance(&self.buffer, PlaybackPosition::at(now)) {
-            Ok(true) => self.tell_shown(&mut playing.head, None),
+            Ok(true) => self.send_playback_state(&mut playing.head, None),
             Ok(false) => {}
-            Err(_) => return self.tell_damage(),
+            Err(_) => return self.report_damage(),
         }
         self.shown = now;
         self.playing = Some(playing);
     }
 
-    fn tell_damage(&mut self) {
+    fn report_damage(&mut self) {
         self.playing = None;
         let recording = Recording { path: None, error: Some("this part of the recording is damaged".into()) };
         let _ = self.tell.blocking_send(Msg::Recording(recording));
@@ -304,7 +304,7 @@ impl RecorderThread {
             }
         }
         self.buffer.keep_fresh(self.file.is_some());
-        self.tell_file(None);
+        self.report_file(None);
     }
 
     fn write(&mut self) {
@@ -319,10 +319,10 @@ impl RecorderThread {
     }
 
     fn file_failed(&mut self, path: PathBuf, error: &std::io::Error) {
-        self.tell_file(Some(format!("cannot record to {}: {error}", path.display()).into()));
+        self.report_file(Some(format!("cannot record to {}: {error}", path.display()).into()));
     }
 
-    fn tell_file(&mut self, error: Option<Arc<str>>) {
+    fn report_file(&mut self, error: Option<Arc<str>>) {
         let path = self.file.as_ref().map(|file| file.path().display().to_string().into());
         self.bytes.store(self.file.as_ref().map_or(NO_FILE, RecordingFile::len), Ordering::Relaxed);
         let _ = self.tell.blocking_send(Msg::Recording(Recording { path, error }));
@@ -345,10 +345,10 @@ fn record_past(buffer: &mut RecordingBuffer, past: &[crate::msg::PastState]) {
 /// Extracts the state before a buffer, which is near its start.
 fn past_of(buffer: &RecordingBuffer, screen_state: &ScreenState) -> Option<RecordingBuffer> {
     /// Number of messages that are searched.
-    const LOOKED_AT: usize = 2_000;
+    const SEARCHED_MESSAGES: usize = 2_000;
     let mut past: Option<RecordingBuffer> = None;
     let mut head = buffer.head();
-    for _ in 0..LOOKED_AT {
+    for _ in 0..SEARCHED_MESSAGES {
         match head.read(buffer) {
             Ok(Some((_, Msg::Past(moments)))) => {
                 record_past(

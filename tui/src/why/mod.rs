@@ -52,14 +52,14 @@ impl Evidence {
 /// Returns the event by which the broker was fenced, if it has not been unfenced since.
 fn fence_of(world: &ClusterState, id: NodeId) -> Option<&Event> {
     let is_wanted = |event: &&Event| matches!(event.change, Change::Fence(_) | Change::Unfence(_));
-    world.comings_of(id).find(is_wanted).filter(|last| matches!(last.change, Change::Fence(_)))
+    world.registration_events(id).find(is_wanted).filter(|last| matches!(last.change, Change::Fence(_)))
 }
 
 /// Returns the controlled shutdown that preceded a fence, in which the broker handed over its leaderships. Only the
 /// metadata log contains it.
 fn shutdown_before<'a>(world: &'a ClusterState, fence: &Event) -> Option<&'a Event> {
     let Change::Fence(fenced) = &fence.change else { return None };
-    let before = world.comings_of(fenced.broker).skip_while(|event| *event != fence).nth(1)?;
+    let before = world.registration_events(fenced.broker).skip_while(|event| *event != fence).nth(1)?;
     matches!(&before.change, Change::Shutdown(shut) if shut.epoch == fenced.epoch).then_some(before)
 }
 

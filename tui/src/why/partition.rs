@@ -180,8 +180,9 @@ fn fenced(world: &ClusterState, id: NodeId, shrink: Option<&Event>) -> Vec<Evide
     let shutdown = fence.and_then(|fence| shutdown_before(world, fence));
     match fence {
         Some(fence) => {
-            let came_with =
-                |kind| world.event_groups.iter().rev().any(|event_group| event_group.is_with(fence, kind));
+            let came_with = |kind| {
+                world.event_groups.iter().rev().any(|event_group| event_group.has_batch_of(fence, kind))
+            };
             let is_exact = fence.source == Source::MetadataLog;
             let cause = if shutdown.is_some() {
                 "it had shut down cleanly"
@@ -207,7 +208,7 @@ fn fenced(world: &ClusterState, id: NodeId, shrink: Option<&Event>) -> Vec<Evide
                     .event_groups
                     .iter()
                     .rev()
-                    .find(|event_group| event_group.is_with(cause, EventKind::IsrShrink));
+                    .find(|event_group| event_group.has_batch_of(cause, EventKind::IsrShrink));
                 let alike = alike.map_or(1, |event_group| event_group.count);
                 let text =
                     format!("this removed it from {} ISRs (not because of lag)", clock::count(alike.into()));
@@ -303,7 +304,9 @@ fn not_preferred(world: &ClusterState, place: &TopicPartition, partition: &Parti
         .find(|event| matches!(&event.change, Change::Leader { from, .. } if *from == preferred));
     if let (Some(event), Some(id)) = (moved, preferred) {
         evidence.push(Evidence::at(event.when, format!("broker {id} lost the leadership")));
-        if let Some(fence) = world.comings_of(id).find(|event| matches!(event.change, Change::Fence(_))) {
+        if let Some(fence) =
+            world.registration_events(id).find(|event| matches!(event.change, Change::Fence(_)))
+        {
             evidence.push(Evidence::at(fence.when, format!("broker {id} was fenced")));
         }
     }

@@ -30,7 +30,7 @@ use tokio::time::timeout;
 use super::fake::{FakeCluster, Reply, Seen};
 use super::polling::respond;
 
-const PATIENCE: Duration = Duration::from_secs(30);
+const LEADER_TIMEOUT: Duration = Duration::from_secs(30);
 const FETCH: i16 = 1;
 const DESCRIBE_QUORUM: i16 = 55;
 const METADATA_VERSION: i16 = 27;
@@ -184,7 +184,7 @@ async fn successor_of_a_frozen_controller_is_found_before_any_timeout() {
     options.set_bootstrap(&cluster.bootstrap()).unwrap();
     let (tell, mut told) = mpsc::channel(64);
     tokio::spawn(observer::run(Client::connect(options).await.unwrap(), tell));
-    let listening = timeout(PATIENCE, async {
+    let listening = timeout(LEADER_TIMEOUT, async {
         loop {
             match told.recv().await.expect("the observer is running") {
                 LogMessage::Caught { .. } => is_frozen.store(true, Ordering::Relaxed),
@@ -225,7 +225,7 @@ async fn changed_state_is_reported_before_its_event() {
         _ => None,
     });
     let (mut told, _wants) = polled(&cluster);
-    let listening = timeout(PATIENCE, async {
+    let listening = timeout(LEADER_TIMEOUT, async {
         let mut in_service = Vec::new();
         loop {
             match told.recv().await.expect("the poller is running") {
@@ -252,8 +252,10 @@ async fn log_with_records_of_a_later_kafka_is_not_followed() {
     options.set_bootstrap(&cluster.bootstrap()).unwrap();
     let (tell, mut told) = mpsc::channel(64);
     tokio::spawn(observer::run(Client::connect(options).await.unwrap(), tell));
-    let first =
-        timeout(PATIENCE, told.recv()).await.expect("the loss is reported").expect("the observer is running");
+    let first = timeout(LEADER_TIMEOUT, told.recv())
+        .await
+        .expect("the loss is reported")
+        .expect("the observer is running");
     assert!(matches!(first, LogMessage::Lost(UnknownReason::Unsupported(_))), "{first:?}");
 }
 
@@ -262,7 +264,7 @@ async fn log_with_records_of_a_later_kafka_is_not_followed() {
 async fn controller_change_is_reported_without_the_log() {
     let (cluster, is_frozen) = start(registrations, false);
     let (mut told, _wants) = polled(&cluster);
-    let listening = timeout(PATIENCE, async {
+    let listening = timeout(LEADER_TIMEOUT, async {
         let (mut has_quorum, mut has_log) = (false, false);
         loop {
             match told.recv().await.expect("the poller is running") {

@@ -108,7 +108,7 @@ fn answered(model: &mut Model, infer: &mut EventDetector, at: Time, moved: usize
     let topics = convert::topics(&response, 13, None, known);
     let seen = Observation::Topics(ObservedValue::new(topics, at, Source::Metadata));
     scan_counter::of(|| {
-        infer.look(&seen);
+        infer.observe(&seen);
         update(model, Msg::Observed(seen));
     })
 }
@@ -121,7 +121,7 @@ fn only_changed_partitions_are_read() {
     let mut infer = EventDetector::default();
     let known = model.live.topics.iter().map(|topic| Arc::clone(&topic.columns)).collect();
     let first = Topics { is_complete: true, topics: known, gone: Vec::new() };
-    infer.look(&Observation::Topics(ObservedValue::new(first, NOW, Source::Metadata)));
+    infer.observe(&Observation::Topics(ObservedValue::new(first, NOW, Source::Metadata)));
     for (keys, number) in [("1", 1), ("3", 2), ("4", 3), ("5", 4)] {
         press(&mut model, keys);
         let at = |seconds: i64| Time(NOW.0 + number * 10_000 + seconds * 1000);

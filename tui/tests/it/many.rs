@@ -13,7 +13,7 @@ use tokio::time::timeout;
 use super::fake::FakeCluster;
 
 /// Deadline for the whole test on a slow machine.
-const PATIENCE: Duration = Duration::from_secs(120);
+const LEADER_TIMEOUT: Duration = Duration::from_secs(120);
 /// Number of traffic reports to wait for; there is one per second.
 const REPORTS: u32 = 8;
 const METADATA: i16 = 3;
@@ -30,7 +30,7 @@ async fn ten_thousand_topics_are_polled_within_the_budget() {
     let (_wants, intents) = mpsc::unbounded_channel();
     tokio::spawn(poller::run(PollOptions::new(client), intents, tell));
     let (mut partitions, mut reports, mut requests) = (0, 0, 0);
-    let watched = timeout(PATIENCE, async {
+    let watched = timeout(LEADER_TIMEOUT, async {
         while reports < REPORTS || partitions == 0 {
             match told.recv().await.expect("the poller is running") {
                 Msg::Observed(Observation::Topics(seen)) => {

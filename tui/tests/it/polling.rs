@@ -21,7 +21,7 @@ use tokio::time::timeout;
 use super::fake::{FakeCluster, Reply, Seen, batch};
 
 /// Deadline for operations that are normally fast.
-const PATIENCE: Duration = Duration::from_secs(30);
+const LEADER_TIMEOUT: Duration = Duration::from_secs(30);
 
 const OFFSET_FOR_LEADER_EPOCH: i16 = 23;
 
@@ -43,7 +43,7 @@ impl Polled {
     /// Waits for a matching message.
     async fn wait<T>(&mut self, what: &str, mut find: impl FnMut(Msg) -> Option<T>) -> T {
         let mut seen = Vec::new();
-        let found = timeout(PATIENCE, async {
+        let found = timeout(LEADER_TIMEOUT, async {
             loop {
                 let msg = self.told.recv().await.expect("the poller is running");
                 seen.push(format!("{msg:?}").chars().take(200).collect::<String>());

@@ -242,7 +242,7 @@ impl Node {
     pub(crate) fn tick_controller(&mut self) {
         let now = self.now.mono;
         if self.controller.as_ref().and_then(ControllerDrive::next_deadline).is_some_and(|at| at <= now) {
-            self.excuse_waiting_brokers();
+            self.extend_waiting_sessions();
         }
         while self.controller.as_ref().and_then(ControllerDrive::next_deadline).is_some_and(|at| at <= now) {
             let call = self.controller_call(0);
@@ -256,7 +256,7 @@ impl Node {
 
     /// Prevents brokers from being fenced while their heartbeats wait for a commit. A broker sends the next heartbeat
     /// only after it has received the response to the previous one.
-    fn excuse_waiting_brokers(&mut self) {
+    fn extend_waiting_sessions(&mut self) {
         let Some(drive) = self.controller.as_mut() else { return };
         for waiting in drive.waiting.iter().filter(|w| self.conns.is_waiting(w.token)) {
             if let RequestKind::BrokerHeartbeat(beat) = &waiting.request {

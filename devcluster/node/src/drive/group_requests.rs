@@ -82,7 +82,7 @@ impl Node {
                 self.respond(token, ResponseKind::OffsetFetch(response));
             }
             Some(response) => self.respond(token, response),
-            None => self.answer(token, Answer::HangUp("a coordinator answered another question".to_owned())),
+            None => self.answer(token, Answer::HangUp("a coordinator sent the wrong response".to_owned())),
         }
     }
 }

@@ -41,7 +41,7 @@ impl Shard for ShareStateShard {
 
     fn activate(&mut self, node: &mut Node) {
         self.loaded(node.now);
-        // Topics may have been deleted while nobody coordinated their states.
+        // Topics may have been deleted while their states had no coordinator.
         let image = node.quorum.image();
         let is_gone = |topic: &TopicId| image.topic(*topic).is_none();
         let gone: Vec<TopicId> = self.topics().into_iter().filter(is_gone).collect();

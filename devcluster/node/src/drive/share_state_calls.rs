@@ -30,7 +30,7 @@ const FIRST_BACKOFF: Duration = Duration::from_millis(10);
 /// Longest pause before a request is repeated.
 const MAX_BACKOFF: Duration = Duration::from_millis(500);
 /// Time after which a request is not repeated any more.
-const PATIENCE: Duration = Duration::from_secs(15);
+const MAX_WAIT: Duration = Duration::from_secs(15);
 
 /// Continuation of whoever asked a share coordinator.
 pub(crate) type ShareStateAnswered = Box<dyn FnOnce(&mut Node, ShareStateResult) + Send>;
@@ -65,7 +65,7 @@ impl Node {
         let calls = &mut broker.share_state_calls;
         let number = calls.next;
         calls.next += 1;
-        let give_up_at = now + PATIENCE;
+        let give_up_at = now + MAX_WAIT;
         calls.calls.insert(number, ShareStateCall { request, answered, give_up_at, backoff: FIRST_BACKOFF });
         // Sent in the same turn, but not before this function returns.
         calls.retries.insert((now, number));
@@ -121,7 +121,7 @@ impl Node {
         let calls = &mut broker.share_state_calls;
         let Some(call) = calls.calls.get_mut(&number) else { return };
         let topic_exists = self.quorum.image().topic(call.request.key.topic_id).is_some();
-        let may_improve = result.as_ref().is_err_and(|error| is_passing(*error, topic_exists));
+        let may_improve = result.as_ref().is_err_and(|error| is_retriable(*error, topic_exists));
         if may_improve && now < call.give_up_at {
             calls.retries.insert((now + call.backoff, number));
             call.backoff = (call.backoff * 2).min(MAX_BACKOFF);
@@ -134,7 +134,7 @@ impl Node {
 }
 
 /// True if the same request may succeed soon. A coordinator may not know a new topic yet.
-fn is_passing(error: ErrorCode, topic_exists: bool) -> bool {
+fn is_retriable(error: ErrorCode, topic_exists: bool) -> bool {
     match error {
         ErrorCode::COORDINATOR_NOT_AVAILABLE
         | ErrorCode::COORDINATOR_LOAD_IN_PROGRESS

@@ -53,12 +53,7 @@ impl Snapshots {
     }
 
     /// Returns a snapshot that can be deleted, and the next newer one.
-    fn superfluous(
-        &self,
-        log_bytes: u64,
-        settings: &Settings,
-        now: Mono,
-    ) -> Option<(SnapshotId, SnapshotId)> {
+    fn obsolete(&self, log_bytes: u64, settings: &Settings, now: Mono) -> Option<(SnapshotId, SnapshotId)> {
         let [oldest, next, ..] = self.list.as_slice() else { return None };
         let size = log_bytes + self.list.iter().map(|held| held.snapshot.size.max(0) as u64).sum::<u64>();
         let due = size > settings.metadata_retention_bytes || now - oldest.at > settings.metadata_retention;

@@ -77,7 +77,7 @@ impl Node {
         let Some(wait) = self.broker.as_mut().and_then(|b| b.txn_waits.remove(&token)) else { return };
         match wait.answer() {
             Some(response) => self.respond(token, response),
-            None => self.answer(token, Answer::HangUp("a coordinator answered another question".to_owned())),
+            None => self.answer(token, Answer::HangUp("a coordinator sent the wrong response".to_owned())),
         }
     }
 }

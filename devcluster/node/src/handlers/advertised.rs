@@ -109,17 +109,17 @@ mod tests {
 
     use super::*;
 
-    fn told(advertised: &str, dialled: &str) -> String {
+    fn advertised_host(advertised: &str, dialled: &str) -> String {
         host(advertised, dialled.parse().expect("an address")).to_string()
     }
 
     #[test]
-    fn loopback_is_told_as_the_address_that_was_dialled() {
-        assert_eq!(told("localhost", "192.168.1.5"), "192.168.1.5");
-        assert_eq!(told("127.0.0.1", "10.0.0.1"), "10.0.0.1");
-        assert_eq!(told("::1", "127.0.0.1"), "127.0.0.1");
-        assert_eq!(told("0.0.0.0", "127.0.0.1"), "127.0.0.1");
-        assert_eq!(told("localhost", "::ffff:127.0.0.1"), "127.0.0.1");
+    fn loopback_is_replaced_by_the_address_that_the_client_used() {
+        assert_eq!(advertised_host("localhost", "192.168.1.5"), "192.168.1.5");
+        assert_eq!(advertised_host("127.0.0.1", "10.0.0.1"), "10.0.0.1");
+        assert_eq!(advertised_host("::1", "127.0.0.1"), "127.0.0.1");
+        assert_eq!(advertised_host("0.0.0.0", "127.0.0.1"), "127.0.0.1");
+        assert_eq!(advertised_host("localhost", "::ffff:127.0.0.1"), "127.0.0.1");
     }
 
     #[test]
@@ -162,8 +162,8 @@ mod tests {
     }
 
     #[test]
-    fn other_hosts_are_told_as_advertised() {
-        assert_eq!(told("kafka.example.org", "127.0.0.1"), "kafka.example.org");
-        assert_eq!(told("10.1.2.3", "127.0.0.1"), "10.1.2.3");
+    fn other_hosts_are_advertised_unchanged() {
+        assert_eq!(advertised_host("kafka.example.org", "127.0.0.1"), "kafka.example.org");
+        assert_eq!(advertised_host("10.1.2.3", "127.0.0.1"), "10.1.2.3");
     }
 }

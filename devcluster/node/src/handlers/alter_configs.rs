@@ -59,7 +59,7 @@ pub(crate) fn take_refused(scope: &Scope<'_>, request: &mut RequestKind) -> Vec<
 }
 
 /// Returns the response to a request without any resources left to forward. Returns `None` if there are some.
-pub(crate) fn answer_to_nothing(request: &RequestKind) -> Option<ResponseKind> {
+pub(crate) fn empty_response(request: &RequestKind) -> Option<ResponseKind> {
     match request {
         RequestKind::AlterConfigs(request) if request.resources.is_empty() => {
             Some(ResponseKind::AlterConfigs(AlterConfigsResponse::default()))

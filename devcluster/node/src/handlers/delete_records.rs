@@ -20,7 +20,7 @@ use kr_wire::messages::{DeleteRecordsRequest, DeleteRecordsResponse};
 use crate::conns::Token;
 use crate::replica::Replicas;
 use crate::replica::delete_waits::{DeleteRecordsWait, PendingDeletion};
-use crate::replica::lookup::Who;
+use crate::replica::lookup::AllowedReplicas;
 use crate::replica::partition::PartitionKey;
 use crate::request::{Answer, Context};
 use crate::view::ClusterView;
@@ -80,7 +80,7 @@ fn delete_records(
         return Err(ErrorCode::INVALID_TOPIC_EXCEPTION);
     }
     let (key, partition) =
-        replicas.answering_partition(image, topic, asked.partition_index, -1, Who::Leader)?;
+        replicas.answering_partition(image, topic, asked.partition_index, -1, AllowedReplicas::Leader)?;
     if !partition.log.config().cleanup.delete {
         return Err(ErrorCode::POLICY_VIOLATION);
     }

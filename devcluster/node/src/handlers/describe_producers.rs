@@ -12,7 +12,7 @@ use kr_wire::messages::describe_producers_response::{PartitionResponse, Producer
 use kr_wire::messages::{DescribeProducersRequest, DescribeProducersResponse};
 
 use crate::replica::Replicas;
-use crate::replica::lookup::Who;
+use crate::replica::lookup::AllowedReplicas;
 use crate::request::Answer;
 
 /// Leader epoch if the client does not send one.
@@ -23,7 +23,8 @@ pub(crate) fn handle(image: &Image, replicas: &Replicas, request: &DescribeProdu
     let topics = request.topics.iter().map(|topic| {
         let partitions = topic.partition_indexes.iter().map(|index| {
             let answer = PartitionResponse::default().with_partition_index(*index).with_error_message(None);
-            match replicas.answering_partition(image, &topic.name, *index, NO_EPOCH, Who::Leader) {
+            match replicas.answering_partition(image, &topic.name, *index, NO_EPOCH, AllowedReplicas::Leader)
+            {
                 Ok((_, partition)) => {
                     let producers = partition.log.producers();
                     answer.with_active_producers(producers.iter().map(state).collect())

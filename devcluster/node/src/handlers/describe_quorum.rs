@@ -131,7 +131,7 @@ mod tests {
     }
 
     #[test]
-    fn directories_are_told_from_version_2_on() {
+    fn directory_ids_are_returned_from_version_2_on() {
         let directory = DirectoryId(Uuid::from_u128(77_000));
         let view = ReplicaView {
             replica: ReplicaKey { id: NodeId(3), directory: Some(directory) },

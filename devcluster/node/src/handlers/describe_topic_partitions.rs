@@ -195,7 +195,7 @@ mod tests {
     }
 
     #[test]
-    fn named_topics_are_sorted_and_unknown_ones_are_said_to_be() {
+    fn named_topics_are_sorted_and_unknown_ones_get_an_error() {
         let image = image(&[("a", 1)]);
         let (topics, cursor) = page(&image, &request(&["x", "a", "a", "in valid"], None), 10);
         assert_eq!(topics, ["a:0 0", "in valid:17", "x:3"]);

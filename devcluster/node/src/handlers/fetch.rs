@@ -257,7 +257,7 @@ fn fetch_response(
 ) -> FetchResponse<Piece> {
     let mut response = FetchResponse { session_id: wait.session_id, ..FetchResponse::default() };
     for (target, mut answer) in wait.targets.iter().zip(answers) {
-        if wait.version >= FIRST_WITH_LEADER && elsewhere(answer.error) {
+        if wait.version >= FIRST_WITH_LEADER && needs_leader_hint(answer.error) {
             let (hint, endpoint) = leader_hint(view.image, &target.topic, target.asked.index, wait.local);
             answer.current_leader = hint;
             if let Some(endpoint) = endpoint
@@ -287,7 +287,7 @@ fn fetch_response(
 }
 
 /// Returns true if the client should send its request to another broker.
-fn elsewhere(error: ErrorCode) -> bool {
+fn needs_leader_hint(error: ErrorCode) -> bool {
     error == ErrorCode::NOT_LEADER_OR_FOLLOWER || error == ErrorCode::FENCED_LEADER_EPOCH
 }
 
@@ -354,9 +354,9 @@ mod tests {
 
     #[test]
     fn only_errors_of_leadership_send_a_client_elsewhere() {
-        assert!(elsewhere(ErrorCode::NOT_LEADER_OR_FOLLOWER));
-        assert!(elsewhere(ErrorCode::FENCED_LEADER_EPOCH));
-        assert!(!elsewhere(ErrorCode::OFFSET_OUT_OF_RANGE));
-        assert!(!elsewhere(ErrorCode::NONE));
+        assert!(needs_leader_hint(ErrorCode::NOT_LEADER_OR_FOLLOWER));
+        assert!(needs_leader_hint(ErrorCode::FENCED_LEADER_EPOCH));
+        assert!(!needs_leader_hint(ErrorCode::OFFSET_OUT_OF_RANGE));
+        assert!(!needs_leader_hint(ErrorCode::NONE));
     }
 }

@@ -18,7 +18,7 @@ use kr_wire::messages::list_offsets_response::{ListOffsetsPartitionResponse, Lis
 use kr_wire::messages::{ListOffsetsRequest, ListOffsetsResponse};
 
 use crate::replica::Replicas;
-use crate::replica::lookup::Who;
+use crate::replica::lookup::AllowedReplicas;
 use crate::replica::partition::Partition;
 use crate::request::{Answer, Context};
 
@@ -69,7 +69,7 @@ pub(crate) fn handle(
     request: &ListOffsetsRequest,
 ) -> Answer {
     let twice = named_twice(request);
-    let asker = Asker {
+    let requester = Requester {
         version: ctx.version,
         replica_id: request.replica_id.0,
         read_committed: request.isolation_level == READ_COMMITTED,
@@ -81,7 +81,7 @@ pub(crate) fn handle(
             let found = if twice.contains(&(topic.name.as_str(), partition.partition_index)) {
                 Err(ErrorCode::INVALID_REQUEST)
             } else {
-                list_offset(image, replicas, &topic.name, partition, &asker)
+                list_offset(image, replicas, &topic.name, partition, &requester)
             };
             match found {
                 Ok(found) => answer
@@ -109,7 +109,7 @@ fn named_twice(request: &ListOffsetsRequest) -> BTreeSet<(&str, i32)> {
 }
 
 /// Client that sent the request.
-struct Asker {
+struct Requester {
     version: i16,
     replica_id: i32,
     read_committed: bool,
@@ -131,7 +131,7 @@ impl Found {
     }
 }
 
-impl Asker {
+impl Requester {
     /// Returns the offset below which the client may search.
     fn bound(&self, partition: &Partition) -> Offset {
         match self.replica_id {
@@ -161,16 +161,20 @@ fn list_offset(
     replicas: &Replicas,
     topic: &StrBytes,
     asked: &ListOffsetsPartition,
-    asker: &Asker,
+    requester: &Requester,
 ) -> Result<Found, ErrorCode> {
-    let wanted = wanted(asked.timestamp, asker.version)?;
-    let who = if asker.replica_id == DEBUGGING_CONSUMER { Who::Any } else { Who::Leader };
+    let wanted = wanted(asked.timestamp, requester.version)?;
+    let who = if requester.replica_id == DEBUGGING_CONSUMER {
+        AllowedReplicas::Any
+    } else {
+        AllowedReplicas::Leader
+    };
     let (_, partition) =
         replicas.answering_partition(image, topic, asked.partition_index, asked.current_leader_epoch, who)?;
-    let bound = asker.bound(partition);
+    let bound = requester.bound(partition);
     match wanted {
         Wanted::Latest => {
-            asker.check_available(partition)?;
+            requester.check_available(partition)?;
             Ok(Found::end(bound, Some(partition.assignment.leader_epoch)))
         }
         Wanted::Earliest => {
@@ -180,16 +184,16 @@ fn list_offset(
             Ok(Found::end(start, epoch))
         }
         Wanted::Tiered => Ok(Found::NOTHING),
-        Wanted::MaxTimestamp => by_timestamp(partition.log.max_timestamp_offset(bound), asker, partition),
+        Wanted::MaxTimestamp => by_timestamp(partition.log.max_timestamp_offset(bound), requester, partition),
         Wanted::At(timestamp) => {
-            by_timestamp(partition.log.offset_for_timestamp(timestamp, bound), asker, partition)
+            by_timestamp(partition.log.offset_for_timestamp(timestamp, bound), requester, partition)
         }
     }
 }
 
 fn by_timestamp(
     found: Result<Option<FoundTimestamp>, LogError>,
-    asker: &Asker,
+    requester: &Requester,
     partition: &Partition,
 ) -> Result<Found, ErrorCode> {
     match found {
@@ -197,7 +201,7 @@ fn by_timestamp(
             Ok(Found { offset: Some(found.offset), timestamp_ms: found.timestamp_ms, epoch: found.epoch })
         }
         // The record may exist above a high watermark that is about to advance.
-        Ok(None) => asker.check_available(partition).map(|()| Found::NOTHING),
+        Ok(None) => requester.check_available(partition).map(|()| Found::NOTHING),
         Err(_) => Err(ErrorCode::KAFKA_STORAGE_ERROR),
     }
 }
@@ -210,7 +214,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn negative_timestamps_came_with_versions() {
+    fn special_timestamps_need_their_request_version() {
         for (timestamp, since, meaning) in [
             (-1, 1, Wanted::Latest),
             (-2, 1, Wanted::Earliest),

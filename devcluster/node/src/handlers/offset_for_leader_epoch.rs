@@ -14,7 +14,7 @@ use kr_wire::messages::offset_for_leader_epoch_response::{EpochEndOffset, Offset
 use kr_wire::messages::{OffsetForLeaderEpochRequest, OffsetForLeaderEpochResponse};
 
 use crate::replica::Replicas;
-use crate::replica::lookup::Who;
+use crate::replica::lookup::AllowedReplicas;
 use crate::request::Answer;
 
 /// Handles OffsetForLeaderEpoch.
@@ -50,7 +50,8 @@ fn find_epoch_end(
     asked: &OffsetForLeaderPartition,
 ) -> Result<Option<kr_log::EpochEnd>, ErrorCode> {
     let epoch = asked.current_leader_epoch;
-    let (_, partition) = replicas.answering_partition(image, topic, asked.partition, epoch, Who::Leader)?;
+    let (_, partition) =
+        replicas.answering_partition(image, topic, asked.partition, epoch, AllowedReplicas::Leader)?;
     let Some(epoch) = LeaderEpoch::from_wire(asked.leader_epoch) else { return Ok(None) };
     Ok(partition.log.epochs().end_offset_for(epoch, partition.log.end_offset()))
 }

@@ -214,8 +214,8 @@ fn produce(
         return Err(Failure::unconfirmed(*code, ctx.version));
     }
     let records = partition.records.as_ref().filter(|r| !r.is_empty());
-    let records =
-        records.ok_or_else(|| Failure::said(ErrorCode::INVALID_RECORD, "the request has no batch"))?;
+    let records = records
+        .ok_or_else(|| Failure::with_message(ErrorCode::INVALID_RECORD, "the request has no batch"))?;
     let header = check_batch(records, ctx.version)?;
     let now = view.now;
     let Some(partition_state) = replicas.touch(key) else {
@@ -355,7 +355,7 @@ impl Failure {
         Self { code, message: None, records: Vec::new(), log_start: None }
     }
 
-    fn said(code: ErrorCode, message: &str) -> Self {
+    fn with_message(code: ErrorCode, message: &str) -> Self {
         Self { message: Some(message.to_owned()), ..Self::code(code) }
     }
 
@@ -363,7 +363,7 @@ impl Failure {
     fn unconfirmed(code: ErrorCode, version: i16) -> Self {
         match code {
             ErrorCode::INVALID_TXN_STATE => {
-                Self::said(code, "the partition was not added to the transaction")
+                Self::with_message(code, "the partition was not added to the transaction")
             }
             // Older clients retry only errors that a partition leader usually returns.
             ErrorCode::CONCURRENT_TRANSACTIONS if version >= FIRST_IMPLICIT => code.into(),
@@ -373,7 +373,7 @@ impl Failure {
             | ErrorCode::COORDINATOR_NOT_AVAILABLE
             | ErrorCode::NOT_COORDINATOR => {
                 let message = format!("the transaction coordinator could not confirm the partition: {code}");
-                Self::said(ErrorCode::NOT_ENOUGH_REPLICAS, &message)
+                Self::with_message(ErrorCode::NOT_ENOUGH_REPLICAS, &message)
             }
             code => code.into(),
         }
@@ -441,7 +441,7 @@ fn first_write(header: &BatchHeader, version: i16) -> Option<FirstWrite> {
 /// Checks the requirements of the request version. The log checks the rest.
 fn check_batch(records: &Bytes, version: i16) -> Result<BatchHeader, Failure> {
     let header = BatchHeader::parse(records)
-        .map_err(|error| Failure::said(ErrorCode::CORRUPT_MESSAGE, &error.to_string()))?;
+        .map_err(|error| Failure::with_message(ErrorCode::CORRUPT_MESSAGE, &error.to_string()))?;
     if version < FIRST_WITH_ZSTD && matches!(header.attributes.codec(), Ok(Codec::Zstd)) {
         return Err(ErrorCode::UNSUPPORTED_COMPRESSION_TYPE.into());
     }

@@ -24,7 +24,7 @@ pub(crate) fn refuse(request: &RequestKind, code: ErrorCode, message: &str) -> O
     let code = code.0;
     /// Sets the top-level error code, and for the APIs in the second list also the message.
     macro_rules! at_top {
-        (code: $($plain:ident)*; code and message: $($told:ident)*;) => {
+        (code: $($plain:ident)*; code and message: $($with_message:ident)*;) => {
             match request {
                 $(RequestKind::$plain(_) => {
                     let mut response = ResponseKind::$plain(Default::default());
@@ -33,9 +33,9 @@ pub(crate) fn refuse(request: &RequestKind, code: ErrorCode, message: &str) -> O
                     }
                     Some(response)
                 })*
-                $(RequestKind::$told(_) => {
-                    let mut response = ResponseKind::$told(Default::default());
-                    if let ResponseKind::$told(fields) = &mut response {
+                $(RequestKind::$with_message(_) => {
+                    let mut response = ResponseKind::$with_message(Default::default());
+                    if let ResponseKind::$with_message(fields) = &mut response {
                         fields.error_code = code;
                         fields.error_message = text;
                     }

@@ -167,7 +167,7 @@ fn wait(
     }
 }
 
-/// Checks who sends a request.
+/// Validates the group id and member id of a request.
 pub(crate) fn member(
     view: &ClusterView<'_>,
     group: Option<&GroupId>,

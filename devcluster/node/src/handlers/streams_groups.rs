@@ -20,7 +20,7 @@ use crate::action::Action;
 use crate::auto_create::AutoCreate;
 use crate::request::{Answer, Context};
 
-/// Most failed topics in the status of a member.
+/// Maximum number of failed topics in the status of a member.
 const MAX_FAILURES: usize = 3;
 
 /// Handles the requests about streams groups.
@@ -56,7 +56,7 @@ fn check_topic(name: &str) -> Result<(), String> {
     topic_name::check(name).map_err(|error| error.to_string())
 }
 
-/// Schedules the creation of internal topics that a coordinator misses. Adds the reason to the member's status if that
+/// Schedules the creation of internal topics that do not exist yet. Adds the reason to the member's status if that
 /// failed before.
 pub(crate) fn create_internal_topics(
     auto_create: &mut AutoCreate,

@@ -190,7 +190,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn old_clients_are_told_of_an_old_epoch() {
+    fn old_clients_get_invalid_producer_epoch() {
         let fenced = Err(ErrorCode::PRODUCER_FENCED);
         assert_eq!(init_response(fenced, 3), init_refused(ErrorCode::INVALID_PRODUCER_EPOCH));
         assert_eq!(init_response(fenced, 4), init_refused(ErrorCode::PRODUCER_FENCED));

@@ -6,7 +6,7 @@ use kr_wire::ids::{BrokerEpoch, ProducerId};
 use kr_wire::message::{RequestKind, ResponseKind};
 use kr_wire::messages::{AllocateProducerIdsRequest, BrokerId, InitProducerIdResponse};
 
-use super::{MAX_WAITING, PATIENCE, Waiting};
+use super::{MAX_WAIT, MAX_WAITING, Waiting};
 use crate::conns::Token;
 use crate::handlers::txn_responses::init_refused;
 use crate::links::CallTag;
@@ -26,7 +26,7 @@ impl Node {
         if ids.waiting.len() >= MAX_WAITING {
             return unavailable;
         }
-        ids.waiting.push_back((now + PATIENCE, Waiting::Idempotent(token)));
+        ids.waiting.push_back((now + MAX_WAIT, Waiting::Idempotent(token)));
         Answer::Later
     }
 
@@ -43,7 +43,7 @@ impl Node {
             return unavailable;
         } else {
             let waiting = Waiting::Transactional(Box::new((ctx.clone(), request)));
-            ids.waiting.push_back((now + PATIENCE, waiting));
+            ids.waiting.push_back((now + MAX_WAIT, waiting));
         }
         Answer::Later
     }

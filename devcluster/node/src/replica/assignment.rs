@@ -188,7 +188,7 @@ impl Node {
         broker.replicas.touched.insert(key);
         let label = format!("{}-{}", partition.topic, key.partition);
         match partition.log.mark_deleted(id) {
-            Ok(Some(dir)) => self.doom_dir(dir),
+            Ok(Some(dir)) => self.schedule_dir_deletion(dir),
             Ok(None) => {}
             Err(error) => self.storage_failed(&error, &format!("delete the log of {label}")),
         }
@@ -246,7 +246,7 @@ impl Node {
 
     /// Opens the next group of logs before the broker takes part.
     pub(crate) fn open_logs_ahead(&mut self) {
-        if self.broker.as_ref().is_none_or(|broker| broker.takes_part) {
+        if self.broker.as_ref().is_none_or(|broker| broker.is_serving) {
             return;
         }
         for _ in 0..OPENED_PER_TURN {

@@ -19,7 +19,7 @@ impl Node {
     pub(crate) fn tick_cleaner(&mut self) {
         let now = self.now.mono;
         let Some(broker) = &self.broker else { return };
-        if broker.replicas.cleaner.next_look.is_some_and(|at| at > now) {
+        if broker.replicas.cleaner.next_check.is_some_and(|at| at > now) {
             return;
         }
         let scope = self.view().configs();
@@ -37,7 +37,7 @@ impl Node {
         if let Some(broker) = &mut self.broker {
             // A backoff of 0 would cause an endless loop.
             let backoff = std::time::Duration::from_millis(backoff.max(1));
-            broker.replicas.cleaner.next_look = Some(now + backoff);
+            broker.replicas.cleaner.next_check = Some(now + backoff);
         }
     }
 
@@ -167,7 +167,7 @@ impl Node {
     fn end_cleaning(&mut self, key: PartitionKey) {
         let now = self.now.mono;
         let Some(replicas) = self.broker.as_mut().map(|broker| &mut broker.replicas) else { return };
-        replicas.cleaner.next_look = Some(now);
+        replicas.cleaner.next_check = Some(now);
         let Some(partition) = replicas.partitions.get_mut(&key) else { return };
         partition.log.end_cleaning();
         match partition.log.unflushed() {

@@ -139,7 +139,7 @@ impl Fetcher {
 }
 
 /// Maximum number of partitions that a request adds to the fetch session or changes in it. Both brokers need some
-/// milliseconds for them, during which they answer nobody else.
+/// milliseconds for them, during which they answer no other requests.
 const MAX_CHANGES: usize = 500;
 
 /// Builds the next request of the fetch session, which contains only changes, and updates the local copy of the

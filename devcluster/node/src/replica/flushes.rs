@@ -12,7 +12,7 @@ use crate::node::{FlushPurpose, Node};
 
 /// Default interval between two checks for logs to flush. Apache Kafka does not check by default, so `flush.ms` alone
 /// has no effect there.
-const LOOK: Duration = Duration::from_secs(1);
+const DEFAULT_INTERVAL: Duration = Duration::from_secs(1);
 
 impl Node {
     /// Returns the interval between two checks for logs whose `flush.ms` has passed.
@@ -20,7 +20,7 @@ impl Node {
         let interval = self.view().configs().broker_i64("log.flush.scheduler.interval.ms");
         match u64::try_from(interval) {
             Ok(ms) if interval != i64::MAX => Duration::from_millis(ms.max(1)),
-            _ => LOOK,
+            _ => DEFAULT_INTERVAL,
         }
     }
 

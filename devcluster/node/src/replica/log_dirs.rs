@@ -230,7 +230,7 @@ mod tests {
     }
 
     #[test]
-    fn new_logs_go_where_the_fewest_are_unless_somebody_has_chosen() {
+    fn new_logs_use_the_selected_directory_or_the_one_with_fewest_logs() {
         let mut dirs = three();
         let path = |number| Some(PathBuf::from(format!("/data-{number}")));
         let new = Some(DirectoryId::UNASSIGNED);
@@ -242,7 +242,7 @@ mod tests {
     }
 
     #[test]
-    fn log_in_a_failed_directory_is_not_begun_anew() {
+    fn log_in_a_failed_directory_is_not_created_again() {
         let mut dirs = three();
         assert_eq!(dirs.fail(Path::new("/data-0/t-0")), None, "the metadata log is there");
         assert!(dirs.fail(Path::new("/data-1/t-0")).is_some());

@@ -13,7 +13,7 @@ use crate::replica::partition::{Partition, PartitionKey};
 
 /// Replicas that may answer a request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Who {
+pub(crate) enum AllowedReplicas {
     /// Only the leader.
     Leader,
     /// Any replica, for debugging consumers.
@@ -58,12 +58,12 @@ impl Replicas {
         topic: &StrBytes,
         index: i32,
         epoch: i32,
-        who: Who,
+        who: AllowedReplicas,
     ) -> Result<(PartitionKey, &Partition), ErrorCode> {
         let key = self.find_partition(image, &TopicRef::Name(topic.clone()), index.into())?;
         let partition = self.get(key).ok_or(ErrorCode::NOT_LEADER_OR_FOLLOWER)?;
         check_epoch(LeaderEpoch::from_wire(epoch), partition.assignment.leader_epoch)?;
-        if who == Who::Leader && !partition.is_leader() {
+        if who == AllowedReplicas::Leader && !partition.is_leader() {
             return Err(ErrorCode::NOT_LEADER_OR_FOLLOWER);
         }
         Ok((key, partition))
@@ -84,7 +84,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn clients_with_another_leader_epoch_are_told_who_is_behind() {
+    fn older_leader_epoch_is_fenced_and_newer_one_is_unknown() {
         let ours = LeaderEpoch(5);
         assert_eq!(check_epoch(None, ours), Ok(()));
         assert_eq!(check_epoch(Some(ours), ours), Ok(()));

@@ -69,7 +69,7 @@ impl Node {
         if let Some(copy) = copy {
             let dir = copy.log.dir().to_owned();
             drop(copy);
-            self.doom_dir(dir);
+            self.schedule_dir_deletion(dir);
         }
     }
 
@@ -165,7 +165,7 @@ impl Node {
         partition.flushed_at = now.mono;
         let old = std::mem::replace(&mut partition.log, log);
         if let Some(dir) = old.mark_deleted(id)? {
-            self.doom_dir(dir);
+            self.schedule_dir_deletion(dir);
         }
         self.log_placed(key);
         Ok(())

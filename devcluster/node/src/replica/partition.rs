@@ -288,7 +288,7 @@ impl Partition {
     }
 
     /// Records that a follower had all records at a time, which was that of its latest fetch.
-    pub(crate) fn follower_had_all(&mut self, id: NodeId, at: Mono) {
+    pub(crate) fn follower_was_caught_up(&mut self, id: NodeId, at: Mono) {
         let Role::Leader(leader) = &mut self.role else { return };
         let Some(progress) = leader.followers.get_mut(&id) else { return };
         if let Some(end) = progress.log_end {

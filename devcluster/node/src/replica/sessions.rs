@@ -114,7 +114,7 @@ impl FetchSessions {
                 let (may_wait, session_id) = (!partitions.is_empty(), self.open(request, &partitions, now));
                 Ok(Plan { partitions, may_wait, session_id, incremental: false })
             }
-            epoch => self.go_on(request, epoch, now),
+            epoch => self.update(request, epoch, now),
         }
     }
 
@@ -173,7 +173,7 @@ impl FetchSessions {
         }
     }
 
-    fn go_on(&mut self, request: &FetchRequest, epoch: i32, now: Mono) -> Result<Plan, ErrorCode> {
+    fn update(&mut self, request: &FetchRequest, epoch: i32, now: Mono) -> Result<Plan, ErrorCode> {
         let id = request.session_id;
         let session = self.sessions.get_mut(&id).ok_or(ErrorCode::FETCH_SESSION_ID_NOT_FOUND)?;
         if session.next_epoch != epoch {
@@ -336,7 +336,7 @@ mod tests {
     }
 
     #[test]
-    fn session_repeats_what_was_asked_once() {
+    fn session_keeps_the_requested_partitions() {
         let mut s = sessions(10);
         let first = s.plan(&request(0, 0, vec![partition(0, 5), partition(1, 6)]), Mono(0)).expect("opens");
         assert_ne!(first.session_id, 0);
@@ -369,7 +369,7 @@ mod tests {
     }
 
     #[test]
-    fn answer_leaves_out_what_is_no_news() {
+    fn incremental_response_omits_unchanged_partitions() {
         let mut s = sessions(10);
         let id = s.plan(&request(0, 0, vec![partition(0, 0)]), Mono(0)).expect("opens").session_id;
         let topic = TopicRef::Name("orders".into());

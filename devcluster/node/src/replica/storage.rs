@@ -66,7 +66,7 @@ impl Node {
         let aside = PathBuf::from(aside);
         let renamed = self.disk.rename(dir, &aside);
         renamed.map_err(|source| LogError::Io { action: "rename", path: dir.to_owned(), source })?;
-        self.doom_dir(aside);
+        self.schedule_dir_deletion(aside);
         Ok(())
     }
 
@@ -88,15 +88,15 @@ impl Node {
         };
         if was_online {
             self.log(Level::Error, format!("{reason}; log directory {} is offline", dir.display()));
-            self.give_up_logs(&dir);
+            self.take_logs_offline(&dir);
         }
     }
 
     /// Stops the replicas in a failed directory. The next heartbeat reports it to the controller.
-    fn give_up_logs(&mut self, dir: &Path) {
+    fn take_logs_offline(&mut self, dir: &Path) {
         let now = self.now;
         let Some(broker) = &mut self.broker else { return };
-        broker.lifecycle.hurry(now);
+        broker.lifecycle.send_soon(now);
         let replicas = &mut broker.replicas;
         let lost: Vec<PartitionKey> =
             replicas.iter().filter(|partition| partition.log.dir().starts_with(dir)).map(|p| p.key).collect();

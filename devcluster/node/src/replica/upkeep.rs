@@ -51,7 +51,7 @@ impl Node {
         }
         self.tick_cleaner();
         self.tick_moves();
-        self.remove_doomed();
+        self.delete_due_files();
         self.tick_fetches();
     }
 

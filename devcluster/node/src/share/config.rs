@@ -59,7 +59,7 @@ impl ClusterView<'_> {
         }
     }
 
-    /// The value in force for a key of a group.
+    /// Returns the effective value of a group config.
     fn share_value(&self, group: &str, key: &str) -> String {
         let of_broker = format!("group.{key}");
         let scope = self.configs();

@@ -1,7 +1,7 @@
 //! Copies of dead letters to the dead-letter topics of share groups (KIP-1191, Kafka: `ShareGroupDLQStateManager`).
 //!
 //! The share partition returns the records to copy when the share coordinator has saved that they are to be archived.
-//! Members do not wait for the copy. If it fails for good, the records are archived without one, and the log says so.
+//! Members do not wait for the copy. If it fails permanently, the error is logged and the records are archived anyway.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -19,7 +19,7 @@ const FIRST_BACKOFF: Duration = Duration::from_millis(10);
 /// Longest pause before a copy is repeated.
 const MAX_BACKOFF: Duration = Duration::from_millis(500);
 /// Time without progress after which a copy has failed. Kafka's five attempts take about as long.
-const PATIENCE: Duration = Duration::from_secs(15);
+const MAX_WAIT: Duration = Duration::from_secs(15);
 
 /// Copies that have not ended, by number.
 #[derive(Default)]
@@ -51,7 +51,7 @@ impl DeadLetterCopies {
     /// Adds dead letters of a share partition, which are sent in this turn.
     pub(super) fn add(&mut self, key: &ShareKey, share_partition: u64, letters: DeadLetters, now: Mono) {
         let (next, sent) = (letters.first, letters.first);
-        let (key, give_up_at, backoff) = (key.clone(), now + PATIENCE, FIRST_BACKOFF);
+        let (key, give_up_at, backoff) = (key.clone(), now + MAX_WAIT, FIRST_BACKOFF);
         let copying = Copying { key, share_partition, letters, next, sent, give_up_at, backoff };
         self.copies.insert(self.next, copying);
         self.due.insert((now, self.next));

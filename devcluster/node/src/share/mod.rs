@@ -5,8 +5,8 @@
 //! ShareAcknowledge ─┴> session ─> SharePartition ─(log)──┤
 //!                                                        └─> response: acquired records, outcome of acknowledgements
 //! ```
-//! `kr_coordinator::SharePartition` decides who gets which records. Members and assignments are the business of the
-//! group coordinator; a leader serves every member that asks.
+//! `kr_coordinator::SharePartition` decides who gets which records. Members and assignments belong to the
+//! group coordinator. A leader serves every member.
 //!
 //! Records that a group gives up are copied to its dead-letter topic, if it has one (`dead_letters.rs`).
 

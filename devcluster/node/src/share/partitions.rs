@@ -47,7 +47,7 @@ enum Stage {
         state_epoch: i32,
         partition: SharePartition,
     },
-    /// Loading has failed. The next fetch is told so.
+    /// Loading has failed. The next fetch gets the error.
     Failed(ErrorCode),
 }
 
@@ -129,7 +129,7 @@ impl Node {
             Ok(ShareStateResponse::State(state)) => Stage::Locating(state),
             Ok(_) => Stage::Failed(ErrorCode::UNKNOWN_SERVER_ERROR),
             // Without a state, the group is new, or this broker has asked a share coordinator that was replaced.
-            Err(code) if is_passing(code) || code == ErrorCode::INVALID_REQUEST => {
+            Err(code) if is_retriable(code) || code == ErrorCode::INVALID_REQUEST => {
                 // The next fetch tries again: there is no error that members would take for a passing one.
                 broker.shares.partitions.partitions.remove(key);
                 return;
@@ -184,7 +184,7 @@ impl Node {
         }
     }
 
-    /// Saves what has changed, and answers members that can go on; true if there was something to do.
+    /// Saves changed share partitions and answers waiting members. Returns true if there were any changes.
     pub(crate) fn run_share_partitions(&mut self) -> bool {
         let Some(broker) = &mut self.broker else { return false };
         let changed = std::mem::take(&mut broker.shares.partitions.changed);
@@ -250,7 +250,7 @@ impl Node {
         if !code.is_ok() {
             self.log(Level::Warn, format!("cannot save the state of share group {:?}: {code}", key.group));
         }
-        if !code.is_ok() && (!is_usable || !is_passing(code)) {
+        if !code.is_ok() && (!is_usable || !is_retriable(code)) {
             self.drop_share_partition(key, code_for_members(code));
         }
         self.drop_unused_share_partitions(&key.group);
@@ -345,7 +345,7 @@ fn initial_offset(
 }
 
 /// Returns true if the share coordinator may answer the same request otherwise.
-fn is_passing(code: ErrorCode) -> bool {
+fn is_retriable(code: ErrorCode) -> bool {
     matches!(
         code,
         ErrorCode::NOT_COORDINATOR
@@ -361,7 +361,7 @@ fn code_for_members(code: ErrorCode) -> ErrorCode {
     match code {
         ErrorCode::NONE | ErrorCode::GROUP_ID_NOT_FOUND | ErrorCode::UNKNOWN_TOPIC_OR_PARTITION => code,
         ErrorCode::FENCED_LEADER_EPOCH | ErrorCode::FENCED_STATE_EPOCH => ErrorCode::NOT_LEADER_OR_FOLLOWER,
-        code if is_passing(code) => ErrorCode::COORDINATOR_NOT_AVAILABLE,
+        code if is_retriable(code) => ErrorCode::COORDINATOR_NOT_AVAILABLE,
         _ => ErrorCode::UNKNOWN_SERVER_ERROR,
     }
 }

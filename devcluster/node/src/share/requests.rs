@@ -129,7 +129,7 @@ impl Node {
         self.complete_share_request(token, request, is_late);
     }
 
-    /// Answers a request if everything is known that belongs to its response. Otherwise, it waits.
+    /// Answers a request if its response is complete. Otherwise, it waits.
     fn complete_share_request(&mut self, token: Token, mut request: ShareRequest, is_late: bool) {
         if !self.conns.is_waiting(token) {
             return;
@@ -160,7 +160,7 @@ impl Node {
         self.respond(token, response);
     }
 
-    /// Looks again at the fetches that wait for records of a partition.
+    /// Retries the fetches that wait for records of a partition.
     pub(super) fn wake_share_fetches(&mut self, key: PartitionKey) {
         let watchers = self.broker.as_ref().and_then(|b| b.shares.requests.watchers.get(&key));
         for token in watchers.cloned().unwrap_or_default() {
@@ -168,7 +168,7 @@ impl Node {
         }
     }
 
-    /// Answers the requests whose time is over.
+    /// Answers the requests that have timed out.
     pub(crate) fn tick_share_requests(&mut self) {
         let now = self.now.mono;
         while let Some(broker) = &self.broker
@@ -185,7 +185,7 @@ impl Node {
         }
     }
 
-    /// The acknowledgements of a request for a partition are saved, or will not be.
+    /// Handles the result of saving the acknowledgements of a request for one partition.
     pub(super) fn acknowledgement_decided(&mut self, token: Token, key: PartitionKey, code: ErrorCode) {
         let Some(broker) = &mut self.broker else { return };
         let Some(request) = broker.shares.requests.requests.get_mut(&token) else { return };

@@ -36,7 +36,7 @@ struct Session {
     partitions: Vec<PartitionKey>,
 }
 
-/// What a ShareFetch says about its session.
+/// Changes of a session that a ShareFetch requests.
 #[derive(Debug)]
 pub(crate) struct SessionChange {
     pub(crate) epoch: i32,

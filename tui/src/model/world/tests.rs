@@ -71,7 +71,7 @@ fn unresponsive_quorum_with_silent_brokers_has_no_majority() {
     assert_eq!(why::margin(&world).unwrap().lost, [NodeId(2), NodeId(3)]);
     let change = Change::Unfence(BrokerChange { broker: NodeId(2), epoch: None });
     let (when, source) = (EventTime::At(Time(9_002)), Source::MetadataLog);
-    world.happen(vec![Event { when, source, offset: None, batch: 1, change }]);
+    world.apply_events(vec![Event { when, source, offset: None, batch: 1, change }]);
     assert!(!world.is_silent(NodeId(2)) && world.is_silent(NodeId(3)));
     world.observe(quorum(5));
     assert_eq!(world.quorum_lost_since(), None);
@@ -182,7 +182,7 @@ fn event_about_the_minimum_takes_effect_immediately() {
             value: value.map(Arc::from),
         };
         let (when, source) = (EventTime::At(Time(2)), Source::MetadataLog);
-        world.happen(vec![Event { when, source, offset: None, batch: 1, change }]);
+        world.apply_events(vec![Event { when, source, offset: None, batch: 1, change }]);
         world.settle();
         let own = world.configs["orders"].value.overrides.iter().find_map(|(_, value)| value.clone());
         (world.counts.under_min, world.counts.unknown_min, own.as_deref().map(str::to_owned))
@@ -202,7 +202,7 @@ fn recreated_topic_does_not_inherit_configs() {
     world.observe(Observation::Configs(ObservedValue::new(vec![config], Time(1), Source::Configs)));
     let change = Change::TopicDeleted { topic: "orders".into() };
     let (when, source) = (EventTime::At(Time(2)), Source::MetadataLog);
-    world.happen(vec![Event { when, source, offset: None, batch: 1, change }]);
+    world.apply_events(vec![Event { when, source, offset: None, batch: 1, change }]);
     assert!(world.configs.is_empty());
 }
 

@@ -23,7 +23,7 @@ fn shut_down_broker_did_not_miss_heartbeats() {
     };
     let told = |events: Vec<Event>| {
         let mut world = ClusterState::default();
-        world.happen(events);
+        world.apply_events(events);
         let facts = ReplicaFacts { broker: broker_state(&world, NodeId(2)), ..ReplicaFacts::default() };
         let finding = Finding { broker: Some(NodeId(2)), cause: Cause::of(&facts) };
         (fenced(&world, NodeId(2), None).last().unwrap().text.clone(), finding.describe())

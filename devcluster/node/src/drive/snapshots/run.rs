@@ -51,7 +51,7 @@ impl Node {
         }
         self.quorum.snapshots.clean_at = now.mono + CLEAN_INTERVAL;
         while let Some((old, next)) =
-            self.quorum.snapshots.superfluous(self.quorum.log.size_bytes(), &self.settings, now.mono)
+            self.quorum.snapshots.obsolete(self.quorum.log.size_bytes(), &self.settings, now.mono)
         {
             if next.end > self.quorum.committed() {
                 break;

@@ -41,7 +41,7 @@ impl Node {
                     continue;
                 }
             }
-            self.carry_out_write(id, &Refused::new());
+            self.perform_write(id, &Refused::new());
         }
         if let Some(broker) = &mut self.broker {
             broker.txn_writes.queues.remove(&id);
@@ -83,7 +83,7 @@ impl Node {
         let stale = stale(&broker.replicas, write.producer, partitions.values());
         let is_trusted = !verifies && write.client != TxnClient::Implicit;
         if is_trusted || stale.len() == partitions.len() {
-            self.carry_out_write(id, &stale);
+            self.perform_write(id, &stale);
             return false;
         }
         let current = partitions.iter().filter(|(_, key)| !stale.contains_key(key)).map(|(at, _)| at);
@@ -101,7 +101,7 @@ impl Node {
         let asked = self.broker.as_mut().and_then(|b| b.txn_writes.queues.get_mut(&id)?.asked.take());
         let keys = asked.into_iter().flat_map(|question| question.partitions.into_values());
         let refused = keys.map(|key| (key, ErrorCode::COORDINATOR_NOT_AVAILABLE)).collect();
-        self.carry_out_write(id, &refused);
+        self.perform_write(id, &refused);
         false
     }
 
@@ -146,7 +146,7 @@ impl Node {
             queue.asked = Some(question);
             return;
         }
-        self.carry_out_write(id, &refused);
+        self.perform_write(id, &refused);
         self.run_txn_writes(id);
     }
 
@@ -168,7 +168,7 @@ impl Node {
     }
 
     /// Removes the first write of a producer from its queue and performs it, unless the client has disconnected.
-    fn carry_out_write(&mut self, id: ProducerId, refused: &Refused) {
+    fn perform_write(&mut self, id: ProducerId, refused: &Refused) {
         let Some(broker) = &mut self.broker else { return };
         let Some(queue) = broker.txn_writes.queues.get_mut(&id) else { return };
         let Some(write) = queue.writes.pop_front() else { return };

@@ -16,7 +16,7 @@ impl Node {
             let Some(broker) = &mut self.broker else { return };
             let target = broker.replicas.fetch_target(self.quorum.image(), topic.clone(), due.asked);
             if let Some(partition) = broker.replicas.untouched(key) {
-                partition.follower_had_all(due.follower, due.fetched_at);
+                partition.follower_was_caught_up(due.follower, due.fetched_at);
             }
             if let Some(token) = broker.replicas.fetches.extend(due.session_id, target) {
                 self.retry_fetch(token, false);

@@ -6,7 +6,7 @@ use kr_wire::message::{RequestKind, ResponseKind, StrBytes};
 use kr_wire::messages::ProduceRequest;
 use kr_wire::messages::produce_request::{PartitionProduceData, TopicProduceData};
 
-use super::{Copying, DeadLetterCopies, FIRST_BACKOFF, MAX_BACKOFF, PATIENCE};
+use super::{Copying, DeadLetterCopies, FIRST_BACKOFF, MAX_BACKOFF, MAX_WAIT};
 use crate::links::{CallTag, Purpose};
 use crate::node::Node;
 use crate::output::Level;
@@ -123,7 +123,7 @@ impl Node {
         if copying.sent >= copying.letters.end {
             return self.end_dead_letters(number, Ok(()));
         }
-        (copying.next, copying.give_up_at, copying.backoff) = (copying.sent, now + PATIENCE, FIRST_BACKOFF);
+        (copying.next, copying.give_up_at, copying.backoff) = (copying.sent, now + MAX_WAIT, FIRST_BACKOFF);
         due.insert((now, number));
     }
 
@@ -144,7 +144,7 @@ impl Node {
         copying.backoff = (copying.backoff * 2).min(MAX_BACKOFF);
     }
 
-    /// Archives dead letters, copied or not: the group goes on in any case.
+    /// Archives dead letters, copied or not: the group continues in any case.
     fn end_dead_letters(&mut self, number: u64, result: Result<(), &str>) {
         let Some(broker) = &mut self.broker else { return };
         let Some(copying) = broker.shares.dead_letters.copies.remove(&number) else { return };

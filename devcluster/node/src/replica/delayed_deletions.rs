@@ -9,11 +9,11 @@ use crate::node::Node;
 impl Node {
     /// Schedules the deletion of a replica's directory. Its topic config may no longer exist, so the broker's default
     /// delay applies.
-    pub(super) fn doom_dir(&mut self, dir: PathBuf) {
+    pub(super) fn schedule_dir_deletion(&mut self, dir: PathBuf) {
         let delay = self.view().configs().broker_i64("log.segment.delete.delay.ms");
         let at = self.now.mono + Duration::from_millis(u64::try_from(delay).unwrap_or_default());
         if let Some(broker) = &mut self.broker {
-            broker.replicas.doomed.dirs.insert((at, dir));
+            broker.replicas.delayed_deletions.dirs.insert((at, dir));
         }
     }
 
@@ -22,28 +22,29 @@ impl Node {
         let Some(broker) = &mut self.broker else { return };
         let replicas = &mut broker.replicas;
         if let Some(at) = replicas.partitions.get(&key).and_then(|partition| partition.log.next_reap()) {
-            replicas.doomed.logs.insert((at, key));
+            replicas.delayed_deletions.logs.insert((at, key));
         }
     }
 
     /// Deletes all files that are due.
-    pub(super) fn remove_doomed(&mut self) {
+    pub(super) fn delete_due_files(&mut self) {
         let now = self.now;
         let mut failed = None;
         while let Some(broker) = &mut self.broker {
             let replicas = &mut broker.replicas;
-            let Some((_, key)) = replicas.doomed.logs.first().filter(|(at, _)| *at <= now.mono).copied()
+            let Some((_, key)) =
+                replicas.delayed_deletions.logs.first().filter(|(at, _)| *at <= now.mono).copied()
             else {
                 break;
             };
-            replicas.doomed.logs.pop_first();
+            replicas.delayed_deletions.logs.pop_first();
             if let Some(partition) = replicas.partitions.get_mut(&key) {
                 failed = partition.log.reap(now).err().or(failed);
                 self.schedule_reap(key);
             }
         }
         while let Some(broker) = &mut self.broker {
-            let dirs = &mut broker.replicas.doomed.dirs;
+            let dirs = &mut broker.replicas.delayed_deletions.dirs;
             if dirs.first().is_none_or(|(at, _)| *at > now.mono) {
                 break;
             }
