@@ -113,7 +113,7 @@ const LIES: [&[u8]; 6] = [
 ];
 
 #[test]
-fn no_frame_panics_or_reserves_far_more_than_it_brings() {
+fn malformed_frames_cause_no_panic_or_excessive_allocation() {
     cut_short();
     lying();
     random();

@@ -78,7 +78,7 @@ fn record_bytes() -> impl Strategy<Value = Vec<u8>> {
 
 proptest! {
     #[test]
-    fn arbitrary_bytes_are_no_batch_and_no_panic(bytes in vec(any::<u8>(), 0..400)) {
+    fn arbitrary_bytes_do_not_panic_the_batch_parser(bytes in vec(any::<u8>(), 0..400)) {
         walk(&bytes);
         patch(&bytes);
         let _ = producer_snapshot::decode(&bytes);
@@ -89,13 +89,13 @@ proptest! {
     }
 
     #[test]
-    fn damaged_batches_are_walked_without_a_panic(bytes in damaged_batch()) {
+    fn corrupt_batches_are_read_without_a_panic(bytes in damaged_batch()) {
         walk(&bytes);
         patch(&bytes);
     }
 
     #[test]
-    fn records_of_any_bytes_decode_or_fail(key in record_bytes(), value in record_bytes()) {
+    fn arbitrary_bytes_do_not_panic_the_record_decoders(key in record_bytes(), value in record_bytes()) {
         let _ = GroupRecord::decode(&key, Some(&value));
         let _ = TxnRecord::decode(&key, Some(&value));
         let _ = ShareRecord::decode(&key, Some(&value));
@@ -109,13 +109,13 @@ proptest! {
     }
 
     #[test]
-    fn quorum_state_of_any_text_parses_or_fails(text in r#"\{("[a-zA-Z_]{0,12}":("[A-Z]*"|-?[0-9]{1,20}|null|\[\{?),?)*\}?"#) {
+    fn arbitrary_text_does_not_panic_the_quorum_state_parser(text in r#"\{("[a-zA-Z_]{0,12}":("[A-Z]*"|-?[0-9]{1,20}|null|\[\{?),?)*\}?"#) {
         let _ = QuorumState::parse(&text);
     }
 }
 
 #[test]
-fn tiny_limit_holds_for_the_records_of_a_batch() {
+fn payload_above_the_decompression_limit_is_rejected() {
     let bytes = valid_batch(Codec::Gzip);
     let limit = Limit { max_bytes: 10, max_ratio: 1 };
     let error = Batch::parse(&bytes).unwrap().payload(limit).unwrap_err();
@@ -124,7 +124,7 @@ fn tiny_limit_holds_for_the_records_of_a_batch() {
 
 /// A gibibyte of zeros in each codec that gets it below a megabyte, and in zstd below 33 KiB.
 #[test]
-fn bombs_fail_within_the_limit_and_with_little_memory() {
+fn decompression_bombs_are_rejected_with_bounded_memory() {
     let mut bombs: Vec<(Codec, Vec<u8>)> = Vec::new();
     let piece = vec![0; 1 << 20];
     let mut zstd = zstd::Encoder::new(Vec::new(), 19).unwrap();

@@ -101,7 +101,7 @@ fn every_batch_verifies_and_all_codecs_decompress() {
 }
 
 #[test]
-fn batches_built_again_from_their_records_are_the_same_bytes() {
+fn batches_rebuilt_from_their_records_have_the_same_bytes() {
     let mut rebuilt = 0;
     for (name, batch) in batches("") {
         let header = batch.header;
@@ -140,7 +140,7 @@ fn batches_built_again_from_their_records_are_the_same_bytes() {
 }
 
 #[test]
-fn every_metadata_record_writes_again_to_the_same_bytes() {
+fn metadata_records_encode_to_the_same_bytes() {
     let mut types = BTreeSet::new();
     each_record("__cluster_metadata", |name, is_control, key, value| {
         if is_control {
@@ -159,7 +159,7 @@ fn every_metadata_record_writes_again_to_the_same_bytes() {
 }
 
 #[test]
-fn versions_of_metadata_records_are_those_of_their_metadata_version() {
+fn record_versions_match_the_metadata_version() {
     // The session ran at 4.1-IV1, feature level 27.
     each_record("__cluster_metadata", |name, is_control, _, value| {
         if !is_control {
@@ -170,7 +170,7 @@ fn versions_of_metadata_records_are_those_of_their_metadata_version() {
 }
 
 #[test]
-fn every_group_record_writes_again_to_the_same_bytes() {
+fn group_records_encode_to_the_same_bytes() {
     let mut types = BTreeSet::new();
     each_record("__consumer_offsets", |name, is_control, key, value| {
         if is_control {
@@ -187,7 +187,7 @@ fn every_group_record_writes_again_to_the_same_bytes() {
 }
 
 #[test]
-fn every_transaction_record_writes_again_to_the_same_bytes() {
+fn transaction_records_encode_to_the_same_bytes() {
     let mut statuses = BTreeSet::new();
     each_record("__transaction_state", |name, is_control, key, value| {
         assert!(!is_control, "{name}");
@@ -201,7 +201,7 @@ fn every_transaction_record_writes_again_to_the_same_bytes() {
 }
 
 #[test]
-fn every_transaction_marker_writes_again_to_the_same_bytes() {
+fn transaction_markers_encode_to_the_same_bytes() {
     let mut markers = 0;
     each_record("", |name, is_control, key, value| {
         if is_control && !name.contains("cluster_metadata") && !name.contains(".checkpoint") {
@@ -216,7 +216,7 @@ fn every_transaction_marker_writes_again_to_the_same_bytes() {
 }
 
 #[test]
-fn every_producer_snapshot_writes_again_to_the_same_bytes() {
+fn producer_snapshots_encode_to_the_same_bytes() {
     let mut entries = 0;
     for (name, content) in with_suffix(".snapshot") {
         let decoded = producer_snapshot::decode(content).unwrap();
@@ -227,7 +227,7 @@ fn every_producer_snapshot_writes_again_to_the_same_bytes() {
 }
 
 #[test]
-fn every_quorum_state_writes_again_to_the_same_bytes() {
+fn quorum_states_encode_to_the_same_bytes() {
     let states: Vec<_> = with_suffix("quorum-state").collect();
     assert_eq!(states.len(), 3);
     for (name, content) in states {

@@ -39,7 +39,7 @@ fn label(key: i16, version: i16) -> String {
 }
 
 #[test]
-fn table_of_apis_is_kafkas() {
+fn api_table_matches_kafka() {
     let ours: Vec<String> = api::rows()
         .iter()
         .map(|row| {
@@ -54,7 +54,7 @@ fn table_of_apis_is_kafkas() {
 }
 
 #[test]
-fn table_of_errors_is_kafkas() {
+fn error_table_matches_kafka() {
     let ours: Vec<String> =
         ErrorCode::all().map(|code| format!("{} {} {}", code.0, code.name(), code.is_retriable())).collect();
     let kafkas: Vec<String> = lines("error").iter().map(|words| words.join(" ")).collect();
@@ -62,7 +62,7 @@ fn table_of_errors_is_kafkas() {
 }
 
 #[test]
-fn requests_have_kafkas_bytes() {
+fn request_encoding_matches_kafka() {
     let frames = frames("request");
     assert!(frames.len() > 500);
     for (key, version, frame) in frames {
@@ -84,7 +84,7 @@ fn requests_have_kafkas_bytes() {
 }
 
 #[test]
-fn responses_have_kafkas_bytes() {
+fn response_encoding_matches_kafka() {
     let frames = frames("response");
     assert!(frames.len() > 500);
     for (key, version, frame) in frames {
@@ -107,7 +107,7 @@ fn responses_have_kafkas_bytes() {
 }
 
 #[test]
-fn bytes_after_a_request_are_ignored_and_those_after_a_response_refused() {
+fn trailing_bytes_are_ignored_in_requests_and_rejected_in_responses() {
     for (key, version, frame) in frames("request") {
         let (_, length) = RequestHeader::decode(&frame).expect("Kafka writes valid headers");
         let body = frame.slice(length..);

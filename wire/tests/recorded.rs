@@ -95,7 +95,7 @@ fn recorded_responses_encode_to_the_same_bytes() {
 }
 
 #[test]
-fn recorded_produce_encodes_to_the_same_bytes_by_hand() {
+fn handwritten_produce_codec_reproduces_the_recorded_bytes() {
     let produce: Vec<_> = recorded().into_iter().filter(|exchange| exchange.key == 0).collect();
     assert!(produce.len() > 5);
     for exchange in produce {
@@ -111,7 +111,7 @@ fn recorded_produce_encodes_to_the_same_bytes_by_hand() {
 }
 
 #[test]
-fn recorded_fetch_encodes_to_the_same_bytes_by_hand() {
+fn handwritten_fetch_codec_reproduces_the_recorded_bytes() {
     let fetches: Vec<_> = recorded().into_iter().filter(|exchange| exchange.key == 1).collect();
     assert!(fetches.len() > 15);
     for exchange in fetches {

@@ -200,7 +200,7 @@ mod tests {
     }
 
     #[test]
-    fn port_stays_reserved_while_nobody_listens() {
+    fn port_stays_reserved_without_a_listener() {
         let mut port = reserve(PortRule::Any).expect("a port");
         for _ in 0..3 {
             assert_eq!(refusal(port.number()), io::ErrorKind::ConnectionRefused);

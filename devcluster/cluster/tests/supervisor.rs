@@ -78,7 +78,7 @@ async fn cluster_that_crashed_comes_up_again() {
 }
 
 #[tokio::test]
-async fn second_up_finds_the_first() {
+async fn second_up_returns_the_running_cluster() {
     let root = tempfile::tempdir().expect("a directory");
     let cluster = start(root.path(), &spec()).await;
     let Up::Running(remote) = up(root.path(), &spec()).await.expect("it runs") else {
@@ -94,7 +94,7 @@ async fn second_up_finds_the_first() {
 }
 
 #[tokio::test]
-async fn killed_node_refuses_at_once_and_comes_back_on_its_port() {
+async fn killed_node_refuses_connections_and_restarts_on_its_port() {
     let root = tempfile::tempdir().expect("a directory");
     let cluster = start(root.path(), &spec()).await;
     dial(&cluster, 2).expect("it listens");
@@ -130,7 +130,7 @@ async fn paused_node_is_frozen_but_connected() {
 }
 
 #[tokio::test]
-async fn controller_is_a_target() {
+async fn controller_target_selects_the_active_controller() {
     let root = tempfile::tempdir().expect("a directory");
     let cluster = start(root.path(), &spec()).await;
     let controller = cluster.status().await.controller.expect("one is active");
@@ -156,7 +156,7 @@ async fn faults_reach_a_cluster_through_its_socket() {
 }
 
 #[tokio::test]
-async fn two_clusters_live_side_by_side() {
+async fn two_clusters_run_at_the_same_time() {
     let root = tempfile::tempdir().expect("a directory");
     let first = start(root.path(), &Spec { port: Some(0), ..Spec::named("first") }).await;
     let second = start(root.path(), &Spec { port: Some(0), nodes: Some(1), ..Spec::named("second") }).await;
@@ -171,7 +171,7 @@ async fn two_clusters_live_side_by_side() {
 }
 
 #[tokio::test]
-async fn taken_port_is_named_and_nothing_is_left() {
+async fn port_in_use_is_reported_and_no_files_remain() {
     let root = tempfile::tempdir().expect("a directory");
     let holder = TcpListener::bind(("127.0.0.1", 0)).expect("a port");
     let port = holder.local_addr().expect("address").port();
@@ -183,7 +183,7 @@ async fn taken_port_is_named_and_nothing_is_left() {
 }
 
 #[tokio::test]
-async fn port_of_another_cluster_is_named_by_its_name() {
+async fn port_conflict_names_the_cluster_that_uses_the_port() {
     let root = tempfile::tempdir().expect("a directory");
     let first = start(root.path(), &Spec { port: Some(0), ..Spec::named("first") }).await;
     let port = first.state().nodes[0].broker_port;
@@ -205,7 +205,7 @@ async fn foreign_directory_is_left_alone() {
 }
 
 #[tokio::test]
-async fn damaged_state_is_named_and_a_fresh_start_replaces_it() {
+async fn damaged_state_file_is_reported_and_fresh_replaces_it() {
     let root = tempfile::tempdir().expect("a directory");
     let state = root.path().join("clusters/test/cluster.json");
     fs::create_dir_all(state.parent().expect("parent")).expect("created");
@@ -230,7 +230,7 @@ async fn node_directory_of_another_cluster_is_refused() {
 }
 
 #[tokio::test]
-async fn unwritable_data_directory_is_named() {
+async fn unwritable_data_directory_is_reported() {
     let root = tempfile::tempdir().expect("a directory");
     let file = root.path().join("file");
     fs::write(&file, "").expect("written");
@@ -240,7 +240,7 @@ async fn unwritable_data_directory_is_named() {
 }
 
 #[tokio::test]
-async fn fresh_begins_anew_and_ephemeral_leaves_nothing() {
+async fn fresh_creates_a_new_cluster_and_ephemeral_leaves_no_files() {
     let root = tempfile::tempdir().expect("a directory");
     let cluster = start(root.path(), &spec()).await;
     let old = cluster.state().cluster_id.clone();
@@ -279,7 +279,7 @@ async fn more_brokers_join_on_the_next_up() {
 }
 
 #[tokio::test]
-async fn controller_that_is_cut_off_is_replaced_and_comes_back_when_links_are_joined() {
+async fn isolated_controller_is_replaced_and_rejoins_when_links_are_restored() {
     let root = tempfile::tempdir().expect("a directory");
     let cluster = start(root.path(), &spec()).await;
     let old = cluster.status().await.controller.expect("one is active");
@@ -309,7 +309,7 @@ async fn controller_that_is_cut_off_is_replaced_and_comes_back_when_links_are_jo
 }
 
 #[tokio::test]
-async fn heal_takes_back_what_each_fault_did() {
+async fn heal_undoes_all_faults() {
     let root = tempfile::tempdir().expect("a directory");
     let cluster = start(root.path(), &spec()).await;
     act(&cluster, Action::Kill, "1").await;

@@ -48,13 +48,13 @@ mod tests {
     }
 
     #[test]
-    fn high_watermark_needs_a_record_of_the_own_epoch() {
+    fn high_watermark_needs_a_record_of_the_current_epoch() {
         assert!(!may_advance(None, Offset(10), Offset(10)));
         assert!(may_advance(None, Offset(11), Offset(10)));
     }
 
     #[test]
-    fn high_watermark_never_falls() {
+    fn high_watermark_never_decreases() {
         assert!(!may_advance(Some(Offset(12)), Offset(11), Offset(10)));
         assert!(!may_advance(Some(Offset(12)), Offset(12), Offset(10)));
     }

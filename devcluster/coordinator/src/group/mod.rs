@@ -345,7 +345,7 @@ mod tests {
     }
 
     #[test]
-    fn subscription_that_lies_about_its_length_is_not_read() {
+    fn subscription_with_a_wrong_length_is_rejected() {
         assert_eq!(subscribed_topics(b"\x00\x01\xff\xff\xff\xff\x00\x01a"), None);
         assert_eq!(subscribed_topics(b"\x00"), None);
         assert_eq!(subscribed_topics(b"\x00\x01\x00\x00\x00\x01\x00\x09a"), None);

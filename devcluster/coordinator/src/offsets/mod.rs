@@ -246,7 +246,7 @@ mod tests {
     }
 
     #[test]
-    fn a_commit_is_seen_once_it_is_replicated() {
+    fn commit_is_visible_once_it_is_replicated() {
         let mut offsets = Offsets::default();
         offsets.stage(AppendId(0), vec![(key(0), Some(at(5)))]);
         assert_eq!(offset(&offsets), None);
@@ -255,7 +255,7 @@ mod tests {
     }
 
     #[test]
-    fn a_failed_commit_leaves_the_one_before() {
+    fn failed_commit_keeps_the_previous_offset() {
         let mut offsets = Offsets::default();
         offsets.replay(key(0), Some(at(1)), None);
         offsets.stage(AppendId(0), vec![(key(0), Some(at(5)))]);
@@ -267,7 +267,7 @@ mod tests {
     }
 
     #[test]
-    fn the_last_of_two_commits_in_one_append_counts() {
+    fn last_commit_in_an_append_wins() {
         let mut offsets = Offsets::default();
         offsets.stage(AppendId(0), vec![(key(0), Some(at(5))), (key(0), Some(at(6)))]);
         offsets.settle(AppendId(0), true);
@@ -275,7 +275,7 @@ mod tests {
     }
 
     #[test]
-    fn a_deleted_offset_leaves_nothing() {
+    fn deleted_offset_leaves_no_entry() {
         let mut offsets = Offsets::default();
         offsets.replay(key(0), Some(at(1)), None);
         offsets.stage(AppendId(0), vec![(key(0), None)]);
@@ -286,7 +286,7 @@ mod tests {
     }
 
     #[test]
-    fn offsets_of_a_transaction_count_when_it_commits() {
+    fn transactional_offsets_take_effect_on_commit() {
         let mut offsets = Offsets::default();
         offsets.replay(key(0), Some(at(3)), Some(ProducerId(1)));
         offsets.replay(key(0), Some(at(4)), Some(ProducerId(2)));

@@ -102,7 +102,7 @@ mod tests {
     }
 
     #[test]
-    fn neighbours_with_the_same_state_become_one_batch() {
+    fn adjacent_batches_with_the_same_state_are_merged() {
         check(&[(100, 109, 2, 1)], &[(110, 119, 2, 1)], -1, &[(100, 119, 2, 1)]);
         check(&[(100, 109, 2, 1)], &[(111, 119, 2, 1)], -1, &[(100, 109, 2, 1), (111, 119, 2, 1)]);
         check(
@@ -122,7 +122,7 @@ mod tests {
 
     /// Compares with the obvious way to do it: offset by offset.
     #[test]
-    fn merge_equals_the_choice_for_each_offset() {
+    fn merge_matches_a_per_offset_model() {
         let mut seed = 7u64;
         let mut random = |below: u64| {
             seed = seed.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);

@@ -118,7 +118,7 @@ fn requests(member: &str) -> Vec<(ApiKey, GroupRequest)> {
 }
 
 #[test]
-fn answers_can_be_written_in_every_version() {
+fn responses_can_be_encoded_in_every_version() {
     let count = requests("").len();
     for nth in 0..count {
         let key = requests("")[nth].0;

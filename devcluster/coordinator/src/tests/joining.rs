@@ -43,7 +43,7 @@ fn old_client_joins_without_an_id() {
 }
 
 #[test]
-fn id_that_is_not_used_within_the_session_is_forgotten() {
+fn unused_member_id_expires_after_the_session_timeout() {
     let mut rig = Rig::new();
     let token = rig.join(Join::new());
     let id = rig.joined(token).member_id.to_string();
@@ -52,7 +52,7 @@ fn id_that_is_not_used_within_the_session_is_forgotten() {
 }
 
 #[test]
-fn member_with_an_id_of_its_own_making_is_unknown() {
+fn join_with_an_unknown_member_id_is_rejected() {
     let mut rig = Rig::new();
     assert_eq!(rig.join_refused(Join::new().member("x")), ErrorCode::UNKNOWN_MEMBER_ID);
     assert_eq!(rig.state(), "Dead");
@@ -70,7 +70,7 @@ fn refused_join_has_a_protocol_name_before_v7() {
 }
 
 #[test]
-fn new_group_is_recorded_before_anybody_is_in_it() {
+fn new_group_is_first_recorded_without_members() {
     let mut rig = Rig::new();
     rig.join(Join::new());
     let record = rig.last_group_record().expect("a record of the group");
@@ -80,7 +80,7 @@ fn new_group_is_recorded_before_anybody_is_in_it() {
 }
 
 #[test]
-fn new_group_that_cannot_be_recorded_is_taken_back() {
+fn new_group_is_removed_if_its_append_fails() {
     let mut rig = Rig::new();
     let token = rig.join(Join::new().version(3));
     rig.fail(ErrorCode::NOT_ENOUGH_REPLICAS);
@@ -119,7 +119,7 @@ fn initial_delay_ends_at_the_rebalance_timeout() {
 }
 
 #[test]
-fn join_phase_waits_for_ids_that_were_given_out() {
+fn join_phase_waits_for_pending_members() {
     let mut rig = Rig::new();
     let (leader, follower) = rig.stable_pair();
     let token = rig.join(Join::new());
@@ -169,7 +169,7 @@ fn full_group_refuses_new_members_only() {
 }
 
 #[test]
-fn group_that_is_too_large_after_loading_sheds_the_last_to_rejoin() {
+fn oversized_group_rejects_the_last_members_to_rejoin_after_loading() {
     let mut rig = Rig::new();
     let (leader, follower) = rig.stable_pair();
     let small = GroupConfig { max_size: 1, ..GroupConfig::default() };
@@ -213,7 +213,7 @@ fn changed_member_or_leader_that_joins_again_starts_a_rebalance() {
 }
 
 #[test]
-fn lost_answer_of_the_join_phase_is_given_again() {
+fn lost_join_response_is_sent_again() {
     let mut rig = Rig::new();
     let (id, token) = rig.join_with_new_id(Join::new());
     rig.pass(3_000);
@@ -239,7 +239,7 @@ fn member_that_does_not_rejoin_in_time_is_removed() {
 }
 
 #[test]
-fn leader_that_does_not_rejoin_hands_over() {
+fn leader_that_does_not_rejoin_is_replaced() {
     let mut rig = Rig::new();
     let (_, follower) = rig.stable_pair();
     let token = rig.join(Join::new().member(&follower).protocols(&["sticky", "range"]));
@@ -249,7 +249,7 @@ fn leader_that_does_not_rejoin_hands_over() {
 }
 
 #[test]
-fn join_that_is_sent_again_replaces_the_one_that_waits() {
+fn retried_join_replaces_the_pending_one() {
     let mut rig = Rig::new();
     let (id, first) = rig.join_with_new_id(Join::new());
     let second = rig.join(Join::new().member(&id));
@@ -280,7 +280,7 @@ fn first_join_of_a_dead_client_ends_after_five_minutes() {
 
 /// KIP-345 and KIP-814.
 #[test]
-fn static_member_that_comes_back_keeps_its_place_without_a_rebalance() {
+fn static_member_rejoins_without_a_rebalance() {
     let mut rig = Rig::new();
     let old = rig.stable_static();
     let token = rig.join(Join::new().instance("i"));
@@ -323,7 +323,7 @@ fn static_member_keeps_its_old_id_when_the_new_one_is_not_recorded() {
 }
 
 #[test]
-fn static_member_that_comes_back_while_the_leader_assigns_starts_over() {
+fn static_member_that_rejoins_during_sync_starts_a_rebalance() {
     let mut rig = Rig::new();
     let first = rig.join(Join::new().instance("i"));
     rig.replicate();
@@ -352,7 +352,7 @@ fn static_member_keeps_its_place_when_it_does_not_rejoin() {
 }
 
 #[test]
-fn absent_static_members_alone_do_not_make_a_generation() {
+fn join_phase_does_not_complete_with_only_absent_static_members() {
     let mut rig = Rig::new();
     let absent = rig.stable_static();
     let (other, _) = rig.join_with_new_id(Join::new().rebalance_timeout(0));

@@ -57,7 +57,7 @@ pub(super) fn offset_delete(
 }
 
 #[test]
-fn commit_is_acknowledged_and_seen_once_it_is_replicated() {
+fn commit_is_acknowledged_and_visible_once_it_is_replicated() {
     let mut rig = Rig::new();
     let token = rig.commit(Commit::at(5));
     assert!(rig.is_parked(token));
@@ -101,7 +101,7 @@ fn commits_are_acknowledged_in_order() {
 }
 
 #[test]
-fn failed_commit_changes_nothing_and_says_why() {
+fn failed_commit_changes_nothing_and_returns_an_error() {
     let mapping = [
         (ErrorCode::NOT_ENOUGH_REPLICAS, ErrorCode::COORDINATOR_NOT_AVAILABLE),
         (ErrorCode::NOT_LEADER_OR_FOLLOWER, ErrorCode::NOT_COORDINATOR),
@@ -131,7 +131,7 @@ fn commit_that_is_not_replicated_in_time_may_still_take_effect() {
 }
 
 #[test]
-fn commit_is_for_members_of_the_generation() {
+fn commit_requires_a_member_of_the_current_generation() {
     let mut rig = Rig::new();
     let refused = |rig: &mut Rig, commit: Commit| {
         let token = rig.commit(commit);
@@ -167,7 +167,7 @@ fn static_member_that_was_replaced_cannot_commit() {
 }
 
 #[test]
-fn metadata_that_is_too_long_spoils_its_partition_only() {
+fn oversized_metadata_fails_only_its_partition() {
     let mut rig = Rig::new();
     let mut commit = Commit::at(1);
     let mut long = commit.request.topics[0].partitions[0].clone();
@@ -186,7 +186,7 @@ fn metadata_that_is_too_long_spoils_its_partition_only() {
 }
 
 #[test]
-fn fetch_of_all_topics_lists_what_is_committed() {
+fn fetch_of_all_topics_returns_the_committed_offsets() {
     let mut rig = Rig::new();
     for topic in ["b", "a"] {
         rig.commit(Commit::at(3).topic(topic));
@@ -211,7 +211,7 @@ fn fetch_of_all_topics_lists_what_is_committed() {
 }
 
 #[test]
-fn old_fetch_of_named_topics_is_one_group() {
+fn old_offset_fetch_is_converted_to_a_single_group() {
     let topic = OffsetFetchRequestTopic::default()
         .with_name(TopicName("t".into()))
         .with_partition_indexes(vec![0, 1]);
@@ -283,7 +283,7 @@ fn empty_group_is_deleted_with_its_offsets() {
 }
 
 #[test]
-fn deletion_covers_commits_that_are_on_their_way() {
+fn deletion_includes_pending_commits() {
     let mut rig = Rig::new();
     rig.commit(Commit::at(1));
     let token = delete(&mut rig, "g");
@@ -293,7 +293,7 @@ fn deletion_covers_commits_that_are_on_their_way() {
 }
 
 #[test]
-fn group_whose_deletion_fails_comes_back() {
+fn group_is_restored_if_its_deletion_fails() {
     let mut rig = Rig::new();
     rig.commit(Commit::at(1));
     rig.replicate();
@@ -305,7 +305,7 @@ fn group_whose_deletion_fails_comes_back() {
 }
 
 #[test]
-fn group_that_is_joined_while_it_is_deleted_starts_anew() {
+fn join_during_deletion_creates_a_new_group() {
     let mut rig = Rig::new();
     rig.commit(Commit::at(1));
     rig.replicate();
@@ -338,7 +338,7 @@ fn offsets_of_topics_in_use_are_not_deleted() {
 }
 
 #[test]
-fn offsets_of_a_group_of_others_are_deleted_when_it_is_empty() {
+fn offset_delete_requires_a_non_consumer_group_to_be_empty() {
     let mut rig = Rig::new();
     let (_, token) = rig.join_with_new_id(Join::new().protocol_type("connect"));
     rig.pass(3_000);
@@ -414,7 +414,7 @@ fn offsets_without_members_expire_a_week_after_their_commit() {
 }
 
 #[test]
-fn commit_may_ask_for_a_retention_of_its_own() {
+fn commit_can_override_the_retention_time() {
     let mut rig = Rig::new();
     let mut commit = Commit::at(1).version(4);
     commit.request.retention_time_ms = 60_000;
@@ -428,7 +428,7 @@ fn commit_may_ask_for_a_retention_of_its_own() {
 }
 
 #[test]
-fn expiry_that_cannot_be_written_is_tried_again() {
+fn expiry_is_retried_after_a_failed_append() {
     let mut rig = Rig::new();
     rig.commit(Commit::at(1));
     rig.replicate();
@@ -442,7 +442,7 @@ fn expiry_that_cannot_be_written_is_tried_again() {
 }
 
 #[test]
-fn refused_offset_fetch_has_its_error_where_the_version_has_room_for_it() {
+fn offset_fetch_error_field_depends_on_the_version() {
     let topic = OffsetFetchRequestTopic::default()
         .with_name(TopicName("t".into()))
         .with_partition_indexes(vec![0, 3]);

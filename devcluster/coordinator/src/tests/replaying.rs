@@ -43,7 +43,7 @@ fn load(partition: i32, count: usize) -> Rig {
 }
 
 #[test]
-fn groups_live_where_kafka_put_them() {
+fn groups_map_to_the_same_partitions_as_in_kafka() {
     for (group, partition) in [("kc", 16), ("g1", 42), ("g2", 43)] {
         assert_eq!(partition_for(group, 50).0, partition);
     }
@@ -110,7 +110,7 @@ fn kafkas_consumer_group_is_loaded_and_can_be_deleted() {
 }
 
 #[test]
-fn classic_member_may_take_over_an_empty_group_of_consumers() {
+fn classic_member_may_take_over_an_empty_consumer_group() {
     let mut rig = load(43, usize::MAX);
     let mut join = Join::new();
     join.request.group_id = super::group_id("g2");
@@ -149,7 +149,7 @@ fn unknown_type_is_skipped_and_malformed_record_refused() {
 }
 
 #[test]
-fn members_go_on_under_a_new_coordinator() {
+fn members_survive_a_coordinator_failover() {
     let mut rig = Rig::new();
     let (leader, follower) = rig.stable_pair();
     rig.commit(Commit::at(9).by(&leader, 1));
@@ -164,7 +164,7 @@ fn members_go_on_under_a_new_coordinator() {
 }
 
 #[test]
-fn epoch_of_a_member_is_not_used_again_if_the_record_of_the_group_was_lost() {
+fn member_epoch_is_not_reused_if_the_group_record_was_lost() {
     let mut rig = Rig::with_topics();
     rig.heard(Beat::join("a"));
     let (epoch, _) = rig.epochs_of("g");

@@ -8,7 +8,7 @@ use super::{Commit, Join, Rig, group_id};
 use crate::{Caller, GroupConfig, GroupRequest, GroupResponse, GroupShard, Output, Token};
 
 #[test]
-fn heartbeat_tells_what_to_do_next() {
+fn heartbeat_error_code_reflects_group_and_member_state() {
     let mut rig = Rig::new();
     assert_eq!(rig.heartbeat("x", 0), ErrorCode::UNKNOWN_MEMBER_ID);
     let (id, token) = rig.join_with_new_id(Join::new());
@@ -32,7 +32,7 @@ fn member_without_heartbeats_is_removed() {
 }
 
 #[test]
-fn group_without_heartbeats_becomes_empty_and_is_recorded_so() {
+fn group_without_heartbeats_is_recorded_as_empty() {
     let mut rig = Rig::new();
     rig.stable_pair();
     rig.pass(70_000);
@@ -67,7 +67,7 @@ fn last_member_that_leaves_empties_the_group() {
 }
 
 #[test]
-fn leave_answers_each_member() {
+fn leave_returns_a_result_for_each_member() {
     let mut rig = Rig::new();
     let old = rig.stable_static();
     let identity = |id: &str, instance: Option<&str>| {
@@ -117,7 +117,7 @@ fn leave_of_an_old_client_has_one_member_and_one_error() {
 }
 
 #[test]
-fn leaving_member_gets_an_answer_to_what_it_waits_for() {
+fn leave_rejects_the_pending_join_of_the_member() {
     let mut rig = Rig::new();
     let (id, token) = rig.join_with_new_id(Join::new());
     assert_eq!(rig.leave_by_id(&id), ErrorCode::NONE);
@@ -125,7 +125,7 @@ fn leaving_member_gets_an_answer_to_what_it_waits_for() {
 }
 
 #[test]
-fn describe_shows_members_and_their_part() {
+fn describe_returns_members_and_their_assignments() {
     let mut rig = Rig::new();
     let (leader, follower) = rig.stable_pair();
     let group = rig.describe("g");
@@ -154,7 +154,7 @@ fn unknown_group_is_dead_and_an_error_since_v6() {
 }
 
 #[test]
-fn list_filters_by_state_and_type_in_either_case() {
+fn list_filters_by_state_and_type_ignoring_case() {
     let mut rig = Rig::new();
     rig.stable_pair();
     rig.commit(Commit::at(1).group("simple"));
@@ -200,7 +200,7 @@ fn loading_shard_refuses_everything() {
 }
 
 #[test]
-fn unload_answers_all_that_waits() {
+fn unload_rejects_pending_requests() {
     let mut rig = Rig::new();
     let (leader, _) = rig.stable_pair();
     let join = rig.join(Join::new().member(&leader));

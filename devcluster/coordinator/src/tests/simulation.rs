@@ -437,7 +437,7 @@ fn run(seed: u64) -> World {
 }
 
 #[test]
-fn group_keeps_its_promises_under_random_faults() {
+fn invariants_hold_under_random_faults() {
     let (mut generations, mut commits) = (0, 0);
     for seed in 0..SEEDS {
         let outcome = std::panic::catch_unwind(|| run(seed));

@@ -22,7 +22,7 @@ fn error(rig: &mut Rig, token: Token) -> ErrorCode {
 }
 
 #[test]
-fn assignment_is_handed_out_once_it_is_replicated() {
+fn assignment_is_sent_once_it_is_replicated() {
     let mut rig = Rig::new();
     let (leader, follower) = assigning_pair(&mut rig);
     let first = rig.sync(&leader, 1, &[(&leader, "one")]);
@@ -75,7 +75,7 @@ fn assignment_that_is_not_replicated_in_time_starts_a_rebalance() {
 }
 
 #[test]
-fn assignment_of_a_generation_that_is_over_is_void() {
+fn assignment_of_an_old_generation_is_ignored() {
     let mut rig = Rig::new();
     let (leader, follower) = assigning_pair(&mut rig);
     let first = rig.sync(&leader, 1, &[(&leader, "one")]);
@@ -106,7 +106,7 @@ fn sync_in_a_stable_group_gets_the_assignment_again() {
 }
 
 #[test]
-fn sync_is_refused_by_what_is_wrong_with_it() {
+fn invalid_sync_is_rejected_with_a_specific_error() {
     let mut rig = Rig::new();
     let unknown = rig.sync("x", 0, &[]);
     assert_eq!(error(&mut rig, unknown), ErrorCode::UNKNOWN_MEMBER_ID);

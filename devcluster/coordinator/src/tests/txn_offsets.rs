@@ -37,7 +37,7 @@ fn fetch_stable(rig: &mut Rig) -> (i64, ErrorCode) {
 }
 
 #[test]
-fn offset_counts_when_its_transaction_commits() {
+fn offset_takes_effect_when_its_transaction_commits() {
     let mut rig = Rig::new();
     let (member, _) = rig.stable_pair();
     let token = rig.send_as(commit(42, &member, 1), 5);
@@ -66,7 +66,7 @@ fn members_of_other_generations_are_fenced() {
 }
 
 #[test]
-fn unknown_group_is_created_for_a_producer_outside_of_groups_only() {
+fn unknown_group_is_created_only_by_a_commit_without_a_generation() {
     let mut rig = Rig::new();
     for (version, generation, error) in [
         (5, 3, ErrorCode::ILLEGAL_GENERATION),
@@ -80,7 +80,7 @@ fn unknown_group_is_created_for_a_producer_outside_of_groups_only() {
 }
 
 #[test]
-fn deleted_group_does_not_come_back_with_an_open_transaction() {
+fn open_transaction_does_not_restore_a_deleted_group() {
     let mut rig = Rig::new();
     rig.send_as(commit(42, "", -1), 5);
     rig.replicate();

@@ -194,7 +194,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn state_survives_its_record() {
+    fn state_is_restored_from_its_record() {
         let partition = |topic: &str, partition| TopicPartition {
             topic: topic.to_owned(),
             partition: PartitionId(partition),

@@ -129,7 +129,7 @@ fn closed_segments_are_compacted_and_the_active_one_is_not() {
 }
 
 #[test]
-fn clean_log_waits_until_enough_is_dirty_or_too_old() {
+fn compaction_waits_for_the_dirty_ratio_or_the_maximum_lag() {
     let mut solo = start(&[("min.cleanable.dirty.ratio", "1.0")]);
     write(&mut solo, "a", Some("1"));
     write(&mut solo, "a", Some("2"));
@@ -149,7 +149,7 @@ fn clean_log_waits_until_enough_is_dirty_or_too_old() {
 }
 
 #[test]
-fn cleaner_that_is_switched_off_leaves_everything() {
+fn disabled_cleaner_removes_no_records() {
     let mut solo = Solo::start(&[("log.cleaner.enable", "false"), ("log.cleanup.policy", "compact")]);
     crate::queries::created(&mut solo, TOPIC);
     write(&mut solo, "a", Some("1"));

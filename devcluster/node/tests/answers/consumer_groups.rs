@@ -39,7 +39,7 @@ fn prepared() -> Solo {
 }
 
 #[test]
-fn member_gets_the_partitions_of_its_topic_also_new_ones() {
+fn member_is_assigned_existing_and_new_partitions() {
     let mut solo = prepared();
     let orders = metadata(&mut solo, "orders", false).topics[0].topic_id;
     let assigned = |answer: m::ConsumerGroupHeartbeatResponse| {

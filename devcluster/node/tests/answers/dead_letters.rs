@@ -72,7 +72,7 @@ fn rejected_and_undeliverable_records_are_copied_to_the_dead_letter_topic() {
 }
 
 #[test]
-fn group_goes_on_if_it_must_not_use_its_dead_letter_topic() {
+fn rejected_records_are_archived_if_the_topic_does_not_allow_dead_letters() {
     let (mut solo, topic) = prepared_with(&[]);
     // The configs of the topic do not allow dead letters.
     created(&mut solo, TOPIC);

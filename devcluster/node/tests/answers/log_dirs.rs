@@ -90,7 +90,7 @@ fn interrupted_move_continues_after_a_restart() {
 }
 
 #[test]
-fn failed_directory_costs_its_replicas_only() {
+fn failed_directory_affects_only_its_own_replicas() {
     let mut solo = started();
     solo.lose_dir(SECOND);
     solo.run_until("the broker has noticed", |solo| described(solo, "payments").is_empty());

@@ -87,7 +87,7 @@ fn delete_records(solo: &mut Solo, named: &'static str, offset: i64) -> (ErrorCo
 }
 
 #[test]
-fn metadata_tells_the_address_that_was_dialled_and_creates_topics_that_are_asked_for() {
+fn metadata_returns_the_dialled_address_and_auto_creates_topics() {
     let mut solo = Solo::start(&[("num.partitions", "3")]);
     let answer = metadata(&mut solo, "orders", false);
     assert_eq!(answer.topics[0].error_code, ErrorCode::UNKNOWN_TOPIC_OR_PARTITION.0);
@@ -157,7 +157,7 @@ fn offsets_are_found_by_their_timestamps() {
 }
 
 #[test]
-fn deleted_records_move_the_start_of_the_partition() {
+fn delete_records_advances_the_log_start_offset() {
     let mut solo = Solo::start(&[]);
     created(&mut solo, "orders");
     produce(&mut solo, "orders", &[1, 2, 3, 4]);
@@ -251,7 +251,7 @@ fn the_log_directory_is_described_with_its_partitions() {
 }
 
 #[test]
-fn broker_says_nothing_to_clients_before_it_knows_the_metadata_of_its_quorum() {
+fn broker_does_not_answer_clients_until_it_has_the_cluster_metadata() {
     let mut solo = Solo::start(&[]);
     solo.restart_without_quorum();
     let request = RequestKind::Metadata(m::MetadataRequest::default().with_topics(None));
@@ -259,7 +259,7 @@ fn broker_says_nothing_to_clients_before_it_knows_the_metadata_of_its_quorum() {
 }
 
 #[test]
-fn leader_is_named_under_the_host_that_the_fetcher_dialled() {
+fn leader_endpoint_uses_the_host_that_the_fetcher_dialled() {
     let mut solo = Solo::start(&[]);
     created(&mut solo, "orders");
     solo.restart();

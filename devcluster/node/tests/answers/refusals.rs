@@ -92,7 +92,7 @@ fn acls_quotas_and_users_are_stored_and_described() {
 }
 
 #[test]
-fn what_is_empty_without_the_feature_is_answered() {
+fn queries_about_unused_features_return_empty_results() {
     let mut solo = Solo::start(&[]);
     created(&mut solo, "orders");
     let quotas = RequestKind::DescribeClientQuotas(m::DescribeClientQuotasRequest::default());

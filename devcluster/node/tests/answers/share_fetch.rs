@@ -203,7 +203,7 @@ fn fetch_waits_while_the_group_has_no_state() {
 }
 
 #[test]
-fn records_are_released_by_the_end_of_a_session_or_of_their_locks() {
+fn records_are_released_when_the_session_closes_or_their_locks_expire() {
     let (mut solo, topic) = prepared();
     produce(&mut solo, "orders", &[1, 2, 3]);
     let (mut one, mut two) = (Member::new("one", topic), Member::new("two", topic));

@@ -234,7 +234,7 @@ fn committed_records_and_offsets_become_visible_and_aborted_ones_do_not() {
 }
 
 #[test]
-fn partition_that_is_not_in_the_transaction_takes_no_records_of_it() {
+fn write_to_a_partition_outside_the_transaction_is_rejected() {
     let mut solo = prepared();
     let mut producer = Producer::init(&mut solo, OLD);
     assert_eq!(producer.write(&mut solo, "lost"), ErrorCode::TRANSACTION_ABORTABLE);

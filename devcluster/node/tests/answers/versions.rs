@@ -574,7 +574,7 @@ fn unknown_version_of_api_versions_is_answered_in_version_0() {
 }
 
 #[test]
-fn client_that_takes_a_broker_for_another_is_sent_back_to_its_bootstrap_servers() {
+fn client_connected_to_the_wrong_broker_must_rebootstrap() {
     const CLUSTER: &str = "AAAAAAAAAAAAAAAAAAAAZQ";
     let mut solo = Solo::start(&[]);
     let mut error = |listener, cluster: Option<&'static str>, node| {

@@ -74,7 +74,7 @@ fn follower_pauses_when_its_leader_answers_at_once_with_an_error() {
 }
 
 #[test]
-fn follower_requests_only_partitions_that_have_changed_and_not_too_many_at_once() {
+fn follower_fetches_only_changed_partitions_and_limits_their_number() {
     let mut bench = Bench::start();
     let RequestKind::CreateTopics(mut request) = topic("orders") else { panic!("another request") };
     request.topics[0].num_partitions = 3_000;
@@ -96,7 +96,7 @@ fn follower_requests_only_partitions_that_have_changed_and_not_too_many_at_once(
 /// Retention may have deleted all records that the follower shares with the leader. A leader that lost records can then
 /// end below the log start offset of the follower.
 #[test]
-fn follower_begins_below_its_start_when_its_leader_has_less() {
+fn follower_restarts_its_log_if_the_leader_ends_below_its_log_start() {
     let mut bench = Bench::start();
     bench.create_topic(1, "orders");
     let at = |error, start, high_watermark| FetchPartitionResponse {

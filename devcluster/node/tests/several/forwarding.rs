@@ -8,7 +8,7 @@ use kr_wire::message::ResponseKind;
 use super::bench::{Bench, topic};
 
 #[test]
-fn topic_that_was_asked_for_without_a_controller_is_created_as_soon_as_there_is_one() {
+fn create_topics_waits_for_an_active_controller() {
     let mut bench = Bench::start();
     bench.kill(2);
     bench.kill(3);

@@ -57,7 +57,7 @@ fn consumer_is_sent_to_the_replica_in_its_rack() {
 }
 
 #[test]
-fn leader_keeps_all_consumers_by_default() {
+fn consumers_read_from_the_leader_by_default() {
     let mut bench = Bench::start_with(|config| config.rack = Some(format!("rack-{}", config.node_id.0)));
     bench.create_topic(1, TOPIC);
     let leader = partition(&mut bench, 1).leader_id.0;

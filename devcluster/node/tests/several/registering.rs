@@ -7,7 +7,7 @@ use super::bench::{Bench, Fate};
 
 /// Before the registration, the metadata still contains the leaderships of the previous run, whose records may be lost.
 #[test]
-fn restarted_broker_hosts_nothing_before_it_is_registered_anew() {
+fn restarted_broker_hosts_no_partitions_until_it_has_registered() {
     let registration =
         kr_wire::message::request_key(&RequestKind::BrokerRegistration(BrokerRegistrationRequest::default()));
     let mut bench = Bench::start();

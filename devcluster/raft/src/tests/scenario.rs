@@ -280,7 +280,7 @@ fn resignations_follow_their_scenarios() {
 }
 
 #[test]
-fn every_directory_of_scenarios_is_played() {
+fn every_scenario_directory_has_a_test() {
     let known = ["divergence", "election", "prevote", "replication", "resignation", "snapshot"];
     let names: Vec<String> = files("")
         .iter()

@@ -55,7 +55,7 @@ fn is_found(name: &str, mutants: Mutants) {
 }
 
 #[test]
-fn detects_commits_without_a_record_of_the_own_epoch() {
+fn detects_commits_without_a_record_of_the_current_epoch() {
     is_found("hw_ignores_own_epoch", Mutants { hw_ignores_own_epoch: true, ..Mutants::default() });
 }
 

@@ -56,7 +56,7 @@ fn assert_each_partition_has_one_subscriber(members: &[Subscriber], targets: &Ta
 }
 
 #[test]
-fn range_assigns_neighbouring_partitions_and_the_same_ones_of_equal_topics() {
+fn range_assigns_consecutive_partitions_and_aligns_topics_of_equal_size() {
     let members = [member("a", &[1, 2]), member("b", &[1, 2])];
     let targets = assign(Assignor::Range, &members, &cluster(&[3, 3]));
     for topic in [1, 2] {
@@ -95,7 +95,7 @@ fn uniform_moves_no_more_partitions_than_a_new_member_needs() {
 }
 
 #[test]
-fn uniform_evens_out_members_with_different_subscriptions() {
+fn uniform_balances_members_with_different_subscriptions() {
     let partitions = [4, 4, 2];
     let topics = cluster(&partitions);
     let mut members = vec![member("a", &[1, 2, 3]), member("b", &[1]), member("c", &[2])];

@@ -64,7 +64,7 @@ fn members_share_partitions_if_there_are_too_few() {
 }
 
 #[test]
-fn different_subscriptions_are_shared_out_by_topic() {
+fn different_subscriptions_are_assigned_topic_by_topic() {
     let (members, partitions) = (members(&[&[1, 2], &[1], &[2]]), topics(&[2, 3]));
     let targets = assign(&members, &partitions);
     assert_eq!(readers(&targets, &partitions), [1; 5]);
@@ -81,7 +81,7 @@ fn settled_assignment_does_not_change() {
 }
 
 #[test]
-fn every_partition_is_read_whatever_was_assigned_before() {
+fn every_partition_is_assigned_regardless_of_the_previous_assignment() {
     let partitions = topics(&[5, 2]);
     for before in 1..8 {
         for now in 1..8 {

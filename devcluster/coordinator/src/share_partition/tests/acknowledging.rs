@@ -4,7 +4,7 @@ use super::AcknowledgeType::{Accept, Gap, Reject, Release, Renew};
 use super::*;
 
 #[test]
-fn each_type_decides_whether_a_record_is_delivered_again() {
+fn acknowledge_type_determines_redelivery() {
     let mut rig = Rig::new();
     rig.acquire("a", 10);
     let types = [Release, Accept, Accept, Release, Reject, Gap, Accept, Accept, Accept, Accept];
@@ -30,7 +30,7 @@ fn acknowledged_records_are_neither_available_nor_finished_until_saved() {
 }
 
 #[test]
-fn failed_write_gives_the_records_back_to_the_member_while_its_lock_lasts() {
+fn failed_write_keeps_records_acquired_until_the_lock_expires() {
     let mut rig = Rig::new();
     rig.acquire("a", 10);
     rig.acknowledge("a", 0, 9, Accept).unwrap();

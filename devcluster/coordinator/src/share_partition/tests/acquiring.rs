@@ -11,7 +11,7 @@ fn records_are_acquired_in_whole_batches_unless_the_limit_is_strict() {
 }
 
 #[test]
-fn large_responses_are_cut_at_batches_of_the_log() {
+fn large_acquisitions_are_split_at_batch_boundaries() {
     let mut rig = Rig::new();
     let request =
         AcquireRequest { member: "a".into(), mode: AcquireMode::default(), max_records: 50, batch_size: 15 };

@@ -15,7 +15,7 @@ fn letters(first: i64, end: i64, deliveries: i16, cause: DeadLetterCause) -> Dea
 }
 
 #[test]
-fn rejected_records_are_copied_after_that_is_saved_and_archived_after_the_copy() {
+fn rejected_records_are_saved_then_copied_then_archived() {
     let mut rig = rig();
     rig.acquire("a", 10);
     let update = rig.acknowledge("a", 0, 3, Reject).unwrap().unwrap();
@@ -39,7 +39,7 @@ fn rejected_records_are_copied_after_that_is_saved_and_archived_after_the_copy()
 }
 
 #[test]
-fn records_are_copied_after_the_last_delivery_however_it_ends() {
+fn records_are_copied_at_the_delivery_limit() {
     let limit = |first, end| letters(first, end, 2, DeadLetterCause::DeliveryLimit);
     let mut rig = rig();
     rig.acquire("a", 30);

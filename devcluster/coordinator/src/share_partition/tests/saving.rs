@@ -19,7 +19,7 @@ fn writes_follow_each_other_and_never_overlap() {
 }
 
 #[test]
-fn later_change_of_the_same_record_is_a_write_of_its_own() {
+fn second_change_of_a_record_needs_a_separate_write() {
     let mut rig = Rig::new();
     rig.acquire("a", 10);
     rig.pass(Duration::from_secs(30));
@@ -30,7 +30,7 @@ fn later_change_of_the_same_record_is_a_write_of_its_own() {
 }
 
 #[test]
-fn another_leader_delivers_exactly_what_is_not_finished() {
+fn new_leader_delivers_exactly_the_unfinished_records() {
     let batches = [
         saved(12, 14, DeliveryState::Acknowledged, 1),
         saved(14, 20, DeliveryState::Available, 2),
@@ -63,7 +63,7 @@ fn saved_state_outside_the_log_is_ignored() {
 }
 
 #[test]
-fn acknowledgement_of_dropped_records_waits_until_their_end_is_saved() {
+fn acknowledgement_of_deleted_records_waits_until_the_start_offset_is_saved() {
     let mut rig = Rig::new();
     rig.acquire("a", 10);
     rig.partition.log_starts_at(Offset(20));

@@ -3,7 +3,7 @@
 use super::*;
 
 #[test]
-fn leader_and_state_of_an_older_epoch_are_fenced() {
+fn stale_leader_and_state_epochs_are_fenced() {
     let mut rig = Rig::new();
     rig.ask(initialize(2, 0)).expect("accepted");
     rig.read(5);
@@ -21,7 +21,7 @@ fn leader_and_state_of_an_older_epoch_are_fenced() {
 }
 
 #[test]
-fn new_initialization_keeps_the_epoch_of_the_leader() {
+fn old_leader_stays_fenced_after_reinitialization() {
     let mut rig = Rig::new();
     rig.ask(initialize(0, 0)).expect("accepted");
     rig.read(5);

@@ -22,7 +22,7 @@ fn records_before_the_oldest_snapshot_are_deleted() {
 }
 
 #[test]
-fn old_states_are_written_again_until_all_were() {
+fn cold_snapshot_is_written_once_while_nothing_changes() {
     let mut rig = Rig::new();
     rig.ask(initialize(0, 7)).expect("accepted");
     rig.pass(Duration::from_secs(300));
@@ -36,7 +36,7 @@ fn old_states_are_written_again_until_all_were() {
 }
 
 #[test]
-fn state_of_a_deleted_topic_is_deleted_after_the_change_that_is_on_its_way() {
+fn state_of_a_deleted_topic_is_deleted_after_its_pending_change() {
     let mut rig = Rig::new();
     rig.ask(initialize(0, 0)).expect("accepted");
     rig.send(0, write(5, &[]));

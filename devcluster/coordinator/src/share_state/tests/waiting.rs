@@ -30,7 +30,7 @@ fn failed_append_changes_nothing() {
 }
 
 #[test]
-fn request_is_answered_when_its_time_is_up_and_may_take_effect_later() {
+fn timed_out_request_may_still_take_effect() {
     let mut rig = Rig::new();
     rig.ask(initialize(0, 0)).expect("accepted");
     let late = rig.send(0, write(5, &[]));
@@ -44,7 +44,7 @@ fn request_is_answered_when_its_time_is_up_and_may_take_effect_later() {
 }
 
 #[test]
-fn requests_are_refused_while_the_shard_does_not_coordinate() {
+fn inactive_shard_rejects_requests() {
     let mut rig = Rig::new();
     rig.shard = ShareStateShard::new(ShareStateConfig::default());
     assert_eq!(rig.ask(initialize(0, 0)), Err(ErrorCode::COORDINATOR_LOAD_IN_PROGRESS));

@@ -49,7 +49,7 @@ fn writes_are_merged_and_survive_a_change_of_the_coordinator() {
 }
 
 #[test]
-fn start_offset_never_goes_back_and_keeps_its_count() {
+fn stale_write_lowers_neither_start_offset_nor_delivery_complete_count() {
     let mut rig = Rig::new();
     rig.ask(initialize(0, 100)).expect("accepted");
     let at = |start: i64, delivery_complete_count| ShareStateAction::Write {

@@ -33,7 +33,7 @@ fn member_commits_in_its_epoch() {
 }
 
 #[test]
-fn older_epoch_commits_only_partitions_that_the_member_has_had_since() {
+fn commit_with_an_old_epoch_is_accepted_only_for_partitions_owned_since_then() {
     let mut rig = Rig::with_topics();
     rig.heard(Beat::join("a"));
     rig.pass(1000);
@@ -67,7 +67,7 @@ fn commit_of_a_member_that_is_being_removed_is_refused() {
 }
 
 #[test]
-fn members_read_offsets_in_their_epoch_and_others_always() {
+fn offset_fetch_checks_the_epoch_only_for_members() {
     let mut rig = Rig::with_topics();
     rig.heard(Beat::join("a"));
     let mut fetch = |member: Option<&str>, epoch| {

@@ -21,7 +21,7 @@ fn first_member_gets_all_partitions_in_its_first_answer() {
 }
 
 #[test]
-fn quiet_member_is_told_nothing_new_and_nothing_is_written() {
+fn unchanged_heartbeat_returns_no_assignment_and_writes_no_records() {
     let mut rig = Rig::with_topics();
     rig.heard(Beat::join("a"));
     let written = rig.log.len();
@@ -38,7 +38,7 @@ fn member_without_an_id_gets_one_before_version_1() {
 }
 
 #[test]
-fn requests_that_contradict_themselves_are_refused() {
+fn invalid_heartbeats_are_rejected() {
     let mut rig = Rig::with_topics();
     let mut without_timeout = Beat::join("a");
     without_timeout.request.rebalance_timeout_ms = -1;
@@ -62,7 +62,7 @@ fn requests_that_contradict_themselves_are_refused() {
 }
 
 #[test]
-fn full_group_takes_no_new_member() {
+fn full_group_rejects_new_members() {
     let consumer = ConsumerConfig { max_size: 1, ..ConsumerConfig::default() };
     let mut rig = Rig::with(GroupConfig { consumer, ..GroupConfig::default() });
     rig.set_topics(1, &[("t", 4)]);
@@ -72,7 +72,7 @@ fn full_group_takes_no_new_member() {
 }
 
 #[test]
-fn most_members_choose_the_assignor() {
+fn assignor_preferred_by_most_members_is_used() {
     let mut rig = Rig::with_topics();
     rig.heard(Beat::join("a"));
     assert_eq!(rig.describe_consumers().assignor_name.as_str(), "uniform");
@@ -107,7 +107,7 @@ fn group_is_listed_and_described_with_its_members() {
 }
 
 #[test]
-fn description_of_what_is_no_consumer_group_is_refused() {
+fn describe_rejects_groups_that_are_not_consumer_groups() {
     let mut rig = Rig::with_topics();
     for (group, error) in [("", ErrorCode::INVALID_GROUP_ID), ("missing", ErrorCode::GROUP_ID_NOT_FOUND)] {
         let GroupResponse::ConsumerDescribe(described) =
@@ -120,7 +120,7 @@ fn description_of_what_is_no_consumer_group_is_refused() {
 }
 
 #[test]
-fn clock_that_goes_back_delays_no_assignment() {
+fn clock_set_back_does_not_delay_the_assignment() {
     for assignment_interval in [Duration::ZERO, Duration::from_secs(1)] {
         let times = GroupTimes { assignment_interval, ..GroupTimes::default() };
         let consumer = ConsumerConfig { times, ..ConsumerConfig::default() };

@@ -20,7 +20,7 @@ fn partitions_of_a_member_that_leaves_go_to_the_others() {
 }
 
 #[test]
-fn silent_member_is_removed_after_its_session() {
+fn member_without_heartbeats_is_removed_after_its_session_timeout() {
     let mut rig = Rig::with_topics();
     rig.heard(Beat::join("a"));
     rig.pass(44_999);
@@ -31,7 +31,7 @@ fn silent_member_is_removed_after_its_session() {
 }
 
 #[test]
-fn removal_that_cannot_be_written_is_tried_again() {
+fn member_removal_is_retried_after_a_failed_append() {
     let mut rig = Rig::with_topics();
     rig.heard(Beat::join("a"));
     rig.pass(45_000);
@@ -43,7 +43,7 @@ fn removal_that_cannot_be_written_is_tried_again() {
 }
 
 #[test]
-fn static_member_that_comes_back_keeps_its_partitions() {
+fn rejoining_static_member_keeps_its_partitions() {
     let mut rig = Rig::with_topics();
     rig.heard(Beat::join("a").instance("i"));
     rig.pass(1000);
@@ -60,7 +60,7 @@ fn static_member_that_comes_back_keeps_its_partitions() {
 }
 
 #[test]
-fn static_member_that_does_not_come_back_is_removed() {
+fn static_member_that_does_not_rejoin_is_removed() {
     let mut rig = Rig::with_topics();
     rig.heard(Beat::join("a").instance("i"));
     rig.heard(Beat::quiet("a", -2).instance("i"));
@@ -89,7 +89,7 @@ fn group_without_members_can_be_deleted_and_joined_again() {
 }
 
 #[test]
-fn static_member_that_comes_back_under_its_id_has_a_session() {
+fn static_member_that_rejoins_with_the_same_id_has_a_session_timeout() {
     let mut rig = Rig::with_topics();
     rig.heard(Beat::join("a").instance("i"));
     rig.heard(Beat::quiet("a", -2).instance("i"));
@@ -101,7 +101,7 @@ fn static_member_that_comes_back_under_its_id_has_a_session() {
 }
 
 #[test]
-fn static_member_that_left_has_its_whole_session_to_come_back() {
+fn static_member_that_left_has_a_full_session_timeout_to_rejoin() {
     let mut rig = Rig::with_topics();
     let mut join = Beat::join("a").instance("i");
     join.request.rebalance_timeout_ms = 10_000;

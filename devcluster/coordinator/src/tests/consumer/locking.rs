@@ -46,7 +46,7 @@ fn requests_do_not_wait_longer_than_the_commit_timeout() {
 }
 
 #[test]
-fn requests_that_wait_are_sent_away_with_the_coordinator() {
+fn unload_rejects_pending_requests() {
     let mut rig = Rig::with_topics();
     let tokens = [rig.beat(Beat::join("a")), rig.beat(Beat::join("b"))];
     rig.shard.unload();
@@ -57,7 +57,7 @@ fn requests_that_wait_are_sent_away_with_the_coordinator() {
 }
 
 #[test]
-fn heartbeat_in_time_counts_although_it_waits_for_a_slow_write() {
+fn heartbeat_deferred_by_a_slow_write_keeps_the_session_alive() {
     let mut rig = Rig::with_topics();
     rig.heard(Beat::join("a"));
     rig.pass(44_000);
@@ -89,7 +89,7 @@ fn request_that_waits_for_several_writes_has_one_timeout() {
 }
 
 #[test]
-fn write_below_the_high_watermark_counts_although_the_isr_shrank() {
+fn write_below_the_high_watermark_takes_effect_although_the_isr_shrank() {
     let mut rig = Rig::with_topics();
     let token = rig.beat(Beat::join("a"));
     rig.fail(ErrorCode::NOT_ENOUGH_REPLICAS_AFTER_APPEND);

@@ -140,7 +140,7 @@ fn embedded_nothing() -> Vec<u8> {
 }
 
 #[test]
-fn policy_decides_about_migration() {
+fn migration_policy_limits_conversions() {
     let with = |migration| {
         let consumer = ConsumerConfig { migration, ..ConsumerConfig::default() };
         let mut rig = Rig::with(GroupConfig { consumer, ..GroupConfig::default() });
@@ -166,7 +166,7 @@ fn policy_decides_about_migration() {
 }
 
 #[test]
-fn static_member_changes_its_protocol_with_its_restart() {
+fn static_member_can_restart_with_another_protocol() {
     let mut rig = Rig::with_topics();
     rig.heard(Beat::join("new").instance("i"));
     rig.heard(Beat::quiet("new", -2).instance("i"));
@@ -182,7 +182,7 @@ fn static_member_changes_its_protocol_with_its_restart() {
 }
 
 #[test]
-fn consumer_group_of_classic_members_alone_is_rebalanced() {
+fn consumer_group_with_only_classic_members_is_rebalanced() {
     let consumer = ConsumerConfig { migration: MigrationPolicy::Upgrade, ..ConsumerConfig::default() };
     let mut rig = Rig::with(GroupConfig { consumer, ..GroupConfig::default() });
     rig.set_topics(1, &[("t", 4)]);

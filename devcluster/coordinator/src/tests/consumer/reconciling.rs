@@ -15,7 +15,7 @@ fn second_member_joined() -> Rig {
 }
 
 #[test]
-fn partitions_move_when_their_owner_has_given_them_up() {
+fn partitions_move_after_their_owner_has_revoked_them() {
     let mut rig = second_member_joined();
     assert_eq!(rig.consumer_state(), ("Reconciling".to_owned(), 3, 3));
     assert_eq!(rig.told(Beat::quiet("a", 2)), (2, Some(owned(&["t-0", "t-1"]))));
@@ -31,7 +31,7 @@ fn partitions_move_when_their_owner_has_given_them_up() {
 }
 
 #[test]
-fn member_that_does_not_give_up_partitions_is_removed() {
+fn member_that_does_not_revoke_partitions_is_removed() {
     let mut rig = second_member_joined();
     rig.heard(Beat::quiet("a", 2));
     for _ in 0..59 {
@@ -58,7 +58,7 @@ fn member_with_another_epoch_is_fenced_and_rejoins() {
 }
 
 #[test]
-fn member_that_missed_an_answer_may_send_the_epoch_before() {
+fn member_that_missed_a_response_may_send_its_previous_epoch() {
     let mut rig = Rig::with_topics();
     rig.heard(Beat::join("a"));
     rig.set_topics(2, &[("t", 5)]);
@@ -72,7 +72,7 @@ fn member_that_missed_an_answer_may_send_the_epoch_before() {
 }
 
 #[test]
-fn new_coordinator_goes_on_where_the_last_one_was() {
+fn new_coordinator_resumes_the_reconciliation() {
     let mut rig = second_member_joined();
     rig.heard(Beat::quiet("a", 2));
     let described = rig.describe_consumers();
@@ -87,7 +87,7 @@ fn new_coordinator_goes_on_where_the_last_one_was() {
 }
 
 #[test]
-fn member_that_must_give_up_more_stays_in_its_epoch() {
+fn member_that_must_revoke_more_partitions_stays_in_its_epoch() {
     let mut rig = second_member_joined();
     assert_eq!(rig.told(Beat::quiet("a", 2)), (2, Some(owned(&["t-0", "t-1"]))));
     for id in ["c", "d"] {
@@ -101,7 +101,7 @@ fn member_that_must_give_up_more_stays_in_its_epoch() {
 }
 
 #[test]
-fn member_that_misses_two_answers_may_send_the_epoch_before() {
+fn member_that_missed_two_responses_may_send_its_previous_epoch() {
     let mut rig = Rig::with_topics();
     rig.heard(Beat::join("a").topics(&["t", "u"]));
     rig.set_topics(2, &[("t", 5), ("u", 2)]);

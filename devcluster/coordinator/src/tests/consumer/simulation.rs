@@ -368,7 +368,7 @@ fn no_partition_has_two_owners_under_random_faults() {
 }
 
 #[test]
-fn partitions_that_move_too_early_are_noticed() {
+fn detects_partitions_that_move_before_their_revocation() {
     let mutants = Mutants { revocation_not_awaited: true, ..Mutants::default() };
     let is_noticed = |seed| {
         let config = GroupConfig { mutants, ..GroupConfig::default() };

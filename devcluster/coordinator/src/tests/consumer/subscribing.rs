@@ -23,7 +23,7 @@ fn new_partitions_are_assigned_with_the_next_heartbeat() {
 }
 
 #[test]
-fn topic_that_does_not_exist_is_assigned_once_it_does() {
+fn subscribed_topic_is_assigned_once_it_is_created() {
     let mut rig = Rig::with_topics();
     assert_eq!(rig.told(Beat::join("a").topics(&["v"])), (2, Some(owned(&[]))));
     rig.pass(1000);
@@ -35,7 +35,7 @@ fn topic_that_does_not_exist_is_assigned_once_it_does() {
 }
 
 #[test]
-fn changed_subscription_gives_up_a_topic_at_once() {
+fn unsubscribed_topic_is_revoked_immediately() {
     let mut rig = Rig::with_topics();
     rig.heard(Beat::join("a").topics(&["t", "u"]));
     // The next assignment is not due yet, but topics that the member no longer subscribes to are removed immediately.
@@ -63,7 +63,7 @@ fn regular_expression_matches_whole_names_and_new_topics() {
 }
 
 #[test]
-fn group_configuration_comes_before_the_brokers_within_its_bounds() {
+fn group_config_overrides_the_broker_config_within_its_limits() {
     let mut rig = Rig::with_topics();
     let seconds = |seconds| Some(Duration::from_secs(seconds));
     let consumer = GroupTimeOverrides {

@@ -54,7 +54,7 @@ fn group_stays_if_its_state_cannot_be_deleted() {
 }
 
 #[test]
-fn member_that_joins_meanwhile_keeps_the_group() {
+fn deletion_fails_if_a_member_joins_in_the_meantime() {
     let mut rig = Rig::with_topics();
     rig.share_member("a");
     rig.share_told(Beat::quiet("a", -1));
@@ -69,7 +69,7 @@ fn member_that_joins_meanwhile_keeps_the_group() {
 }
 
 #[test]
-fn requests_that_wait_are_sent_away_with_the_coordinator() {
+fn unload_rejects_pending_requests() {
     let mut rig = Rig::with_topics();
     rig.share_member("a");
     rig.share_told(Beat::quiet("a", -1));

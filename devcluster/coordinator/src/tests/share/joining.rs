@@ -39,7 +39,7 @@ fn members_share_the_partitions_and_take_them_over_at_once() {
 }
 
 #[test]
-fn member_that_missed_an_answer_goes_on_and_older_ones_are_fenced() {
+fn previous_member_epoch_is_accepted_and_older_ones_are_fenced() {
     let mut rig = Rig::with_topics();
     let epoch = rig.share_member("a");
     assert_eq!(rig.share_told(Beat::quiet("a", epoch - 1)).0, epoch);
@@ -51,7 +51,7 @@ fn member_that_missed_an_answer_goes_on_and_older_ones_are_fenced() {
 }
 
 #[test]
-fn requests_that_contradict_themselves_are_refused() {
+fn invalid_heartbeats_are_rejected() {
     let mut rig = Rig::with_topics();
     for beat in [Beat::join(" "), Beat::quiet("a", 0), Beat::join("a").topics(&[]), Beat::quiet("a", -2)] {
         let request = beat.0.clone();
@@ -82,7 +82,7 @@ fn member_without_heartbeats_is_removed_and_the_group_stays() {
 }
 
 #[test]
-fn group_takes_no_more_members_than_it_may() {
+fn full_group_rejects_new_members() {
     let share = ShareGroupConfig { max_size: 1, ..ShareGroupConfig::default() };
     let mut rig = Rig::with(GroupConfig { share, ..GroupConfig::default() });
     rig.set_topics(1, &[("t", 1)]);
@@ -114,7 +114,7 @@ fn group_keeps_its_type() {
 }
 
 #[test]
-fn members_go_on_under_a_new_coordinator() {
+fn members_survive_a_coordinator_failover() {
     let mut rig = Rig::with_topics();
     let epoch = rig.share_member("a");
     let before = rig.describe_share();

@@ -79,7 +79,7 @@ fn offsets_of_a_new_group_are_set_for_existing_partitions() {
 }
 
 #[test]
-fn error_of_a_share_coordinator_is_told_for_its_partitions() {
+fn share_coordinator_error_is_returned_per_partition() {
     let mut rig = Rig::with_topics();
     let token = rig.send_as(alter("u", &[7, 8]), 0);
     rig.replicate();
@@ -93,7 +93,7 @@ fn error_of_a_share_coordinator_is_told_for_its_partitions() {
 }
 
 #[test]
-fn offsets_of_a_group_with_members_stay() {
+fn offsets_of_a_group_with_members_cannot_be_changed() {
     let mut rig = Rig::with_topics();
     rig.share_member("a");
     let token = rig.send_as(alter("t", &[0]), 0);
@@ -104,7 +104,7 @@ fn offsets_of_a_group_with_members_stay() {
 }
 
 #[test]
-fn deleted_offsets_are_gone_and_unknown_ones_are_named() {
+fn delete_removes_offsets_and_reports_topics_without_any() {
     let mut rig = Rig::with_topics();
     let token = rig.send_as(delete(&["t"]), 0);
     assert_eq!(ErrorCode(rig.share_offsets_deleted(token).error_code), ErrorCode::GROUP_ID_NOT_FOUND);

@@ -23,7 +23,7 @@ fn failed_initialization_is_repeated_with_the_next_heartbeat() {
 }
 
 #[test]
-fn silent_share_coordinator_is_asked_again_after_the_retry_interval() {
+fn unanswered_initialization_is_repeated_after_the_retry_interval() {
     let mut rig = Rig::with_topics();
     let (epoch, _) = rig.share_told(Beat::join("a"));
     rig.pass(29_999);
@@ -51,7 +51,7 @@ fn new_partitions_are_read_from_their_start() {
 }
 
 #[test]
-fn new_coordinator_asks_again_for_state_that_was_not_confirmed() {
+fn new_coordinator_repeats_unconfirmed_initializations() {
     let mut rig = Rig::with_topics();
     let (epoch, _) = rig.share_told(Beat::join("a"));
     let mut rig = rig.reloaded();
@@ -62,7 +62,7 @@ fn new_coordinator_asks_again_for_state_that_was_not_confirmed() {
 }
 
 #[test]
-fn answer_during_a_change_takes_effect_after_it() {
+fn share_coordinator_response_waits_for_a_pending_change() {
     let mut rig = Rig::with_topics();
     rig.share_told(Beat::join("a"));
     let (id, request) = rig.questions.pop_front().expect("a question");

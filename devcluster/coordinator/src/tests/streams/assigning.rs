@@ -86,7 +86,7 @@ fn restarted_member_gets_the_tasks_whose_state_it_has_on_disk() {
 }
 
 #[test]
-fn endpoints_are_sent_with_the_partitions_behind_them() {
+fn endpoints_are_sent_with_their_partitions() {
     let mut rig = Rig::with_word_count();
     let (response, _) = rig.stream_heard(Beat::join("a").endpoint("one.example"));
     let endpoints = response.partitions_by_user_endpoint.unwrap();

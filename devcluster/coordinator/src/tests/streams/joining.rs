@@ -55,7 +55,7 @@ fn empty_classic_group_becomes_a_streams_group() {
 }
 
 #[test]
-fn topology_of_the_first_member_is_that_of_the_group() {
+fn first_member_sets_the_topology_of_the_group() {
     let mut rig = Rig::with_word_count();
     rig.stream_told(Beat::join("a"));
     let mut other = word_count();

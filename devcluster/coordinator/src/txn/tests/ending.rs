@@ -6,7 +6,7 @@ use kr_wire::ids::ProducerId;
 use super::*;
 
 #[test]
-fn version_1_keeps_the_epoch_and_knows_repeated_requests() {
+fn version_1_keeps_the_epoch_and_recognizes_retries() {
     let mut rig = Rig::new();
     let producer = rig.init();
     assert_eq!(rig.end(producer, 0, Ending::Commit), Err(ErrorCode::INVALID_TXN_STATE), "nothing to commit");
@@ -41,7 +41,7 @@ fn version_2_gives_each_transaction_its_own_epoch() {
 }
 
 #[test]
-fn version_2_aborts_without_partitions_for_the_sake_of_a_new_epoch() {
+fn version_2_abort_without_partitions_bumps_the_epoch() {
     let mut rig = Rig::new();
     let first = rig.init();
     assert_eq!(rig.end(first, 2, Ending::Commit), Err(ErrorCode::INVALID_TXN_STATE));

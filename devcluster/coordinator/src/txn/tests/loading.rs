@@ -21,7 +21,7 @@ fn new_coordinator_writes_the_markers_that_are_missing() {
 }
 
 #[test]
-fn open_transaction_goes_on_under_a_new_coordinator() {
+fn open_transaction_survives_a_coordinator_failover() {
     let mut rig = Rig::new();
     let producer = rig.init();
     rig.add(producer, 0, &[0]).unwrap();
@@ -31,7 +31,7 @@ fn open_transaction_goes_on_under_a_new_coordinator() {
 }
 
 #[test]
-fn lost_leadership_answers_what_waits() {
+fn unload_rejects_pending_requests() {
     let mut rig = Rig::new();
     let producer = rig.init();
     let waiting = rig.send(TxnRequest::Add(addition(producer, 0, &[0])));
@@ -42,7 +42,7 @@ fn lost_leadership_answers_what_waits() {
 }
 
 #[test]
-fn requests_wait_for_the_load() {
+fn loading_shard_rejects_requests() {
     let mut rig = Rig::new();
     rig.shard = TxnShard::new(TxnConfig::default());
     assert_eq!(rig.init_as(None), Err(ErrorCode::COORDINATOR_LOAD_IN_PROGRESS));

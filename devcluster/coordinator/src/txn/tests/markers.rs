@@ -15,7 +15,7 @@ fn committed() -> (Rig, Producer, Markers) {
 }
 
 #[test]
-fn failed_marker_is_written_again_alone() {
+fn only_the_failed_marker_is_retried() {
     let (mut rig, _, markers) = committed();
     assert_eq!(markers.partitions.len(), 2);
     rig.marker(&markers, &partition(0), Ok(()));

@@ -6,7 +6,7 @@ use kr_wire::ids::ProducerId;
 use super::*;
 
 #[test]
-fn new_producer_fences_the_one_before() {
+fn new_producer_fences_the_previous_one() {
     let mut rig = Rig::new();
     let old = rig.init();
     assert_eq!(old, Producer { id: ProducerId(4000), epoch: 0 });
@@ -18,7 +18,7 @@ fn new_producer_fences_the_one_before() {
 }
 
 #[test]
-fn open_transaction_is_aborted_before_a_new_producer_is_let_in() {
+fn open_transaction_is_aborted_before_a_new_producer_is_initialized() {
     for version in [0, 2] {
         let mut rig = Rig::with(TxnConfig { transaction_version: version, ..TxnConfig::default() });
         let old = rig.init();
@@ -34,7 +34,7 @@ fn open_transaction_is_aborted_before_a_new_producer_is_let_in() {
 }
 
 #[test]
-fn producer_goes_on_after_an_error_with_a_new_epoch() {
+fn producer_recovers_from_an_error_with_a_new_epoch() {
     let mut rig = Rig::new();
     let first = rig.init();
     let second = rig.init_as(Some(first)).unwrap();
@@ -61,7 +61,7 @@ fn exhausted_epochs_lead_to_a_new_producer_id() {
 }
 
 #[test]
-fn producer_without_an_id_to_spare_is_told_to_wait() {
+fn init_must_be_retried_if_no_producer_id_is_available() {
     let mut rig = Rig::new();
     let request = InitProducer { transactional_id: ID.to_owned(), timeout_ms: TIMEOUT_MS, expected: None };
     rig.shard.handle(TxnRequest::Init(request), Token(0), &mut None, rig.now);
@@ -87,7 +87,7 @@ fn timeout_and_transactional_id_are_checked() {
 }
 
 #[test]
-fn id_takes_one_change_at_a_time() {
+fn transactional_id_accepts_one_change_at_a_time() {
     let mut rig = Rig::new();
     let producer = rig.init();
     let first = rig.send(TxnRequest::Add(addition(producer, 0, &[0])));
@@ -99,7 +99,7 @@ fn id_takes_one_change_at_a_time() {
 }
 
 #[test]
-fn change_that_is_not_written_leaves_the_state_before() {
+fn failed_append_keeps_the_previous_state() {
     let mut rig = Rig::new();
     let producer = rig.init();
     let token = rig.send(TxnRequest::Add(addition(producer, 0, &[0])));

@@ -27,7 +27,7 @@ fn transaction_that_takes_too_long_is_aborted_and_its_producer_fenced() {
 }
 
 #[test]
-fn abort_of_a_late_transaction_is_tried_until_it_is_written() {
+fn abort_of_a_timed_out_transaction_is_retried_until_it_is_written() {
     let mut rig = Rig::new();
     let producer = rig.init();
     rig.add(producer, 2, &[0]).unwrap();

@@ -257,7 +257,7 @@ fn unreadable_producer_snapshot_is_replaced_by_the_log() {
 }
 
 #[test]
-fn leftovers_are_removed_and_orphaned_indexes_too() {
+fn leftover_files_and_orphaned_indexes_are_removed() {
     let disk = MemDisk::new(0);
     let mut log = open(&disk, small());
     fill(&mut log, 3);
