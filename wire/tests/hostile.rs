@@ -1,7 +1,7 @@
-//! Bytes from a hostile peer: nothing panics, and nothing reserves far more than was sent.
+//! Tests that malformed frames cause no panic and no allocation far above their size.
 //!
-//! Recorded frames are cut short, flipped and made to claim huge lengths; an allocator that counts watches how
-//! much memory their decoding holds at once. Everything is in one test, because the count is the process's.
+//! Recorded frames are truncated, corrupted and given huge length fields. A counting allocator measures the peak memory
+//! of decoding them. All cases are in one test, because the allocator is shared by the whole process.
 
 mod recording;
 
@@ -43,15 +43,15 @@ unsafe impl GlobalAlloc for Counting {
 #[global_allocator]
 static ALLOCATOR: Counting = Counting;
 
-/// Most that a frame of `length` bytes may hold while it is decoded: what [`MemoryBudget`] grants, and as much
-/// again as the frame for what is not in arrays.
+/// Returns the memory limit for decoding a frame of `length` bytes: its [`MemoryBudget`], plus the size of the frame
+/// for data outside arrays.
 ///
 /// [`MemoryBudget`]: kr_wire::primitives::MemoryBudget
 fn allowed(length: usize) -> usize {
     1024 * 1024 + 17 * length + 4096
 }
 
-/// Bytes that `work` holds at once beyond what was in use before.
+/// Returns the peak number of additional bytes that `work` allocates.
 fn peak_of(work: impl FnOnce()) -> usize {
     let before = USED.load(Ordering::Relaxed);
     PEAK.store(before, Ordering::Relaxed);
@@ -59,7 +59,7 @@ fn peak_of(work: impl FnOnce()) -> usize {
     PEAK.load(Ordering::Relaxed) - before
 }
 
-/// A request or a response, and what it says it is.
+/// API key, version and direction of a frame.
 #[derive(Clone, Copy, Debug)]
 struct Kind {
     key: i16,
@@ -68,7 +68,7 @@ struct Kind {
 }
 
 impl Kind {
-    /// Decodes in every way there is; the result does not matter, the way to it does.
+    /// Runs all decoders on a frame and ignores their results.
     fn decode(self, frame: &Bytes) {
         let Self { key, version, is_request } = self;
         if is_request {
@@ -102,7 +102,7 @@ fn frames() -> Vec<(Kind, Bytes)> {
     frames.flatten().collect()
 }
 
-/// Lengths and counts that a frame does not bring: four bytes, and varints of five and three.
+/// Invalid lengths and counts, encoded as four bytes or as varints.
 const LIES: [&[u8]; 6] = [
     &[0x7f, 0xff, 0xff, 0xff],
     &[0, 0x10, 0, 0],

@@ -1,5 +1,5 @@
-//! Bytes from peers and disks that lie: every reader of stored formats answers with a value or an error, never with
-//! a panic, and decompression never takes more memory than its limit says.
+//! Tests with corrupt data from peers and disks: decoders of stored formats never panic, and decompression stays within
+//! its memory limit.
 
 use std::io::Write;
 
@@ -19,7 +19,7 @@ use proptest::prop_assert_eq;
 
 const SMALL: Limit = Limit { max_bytes: 1 << 20, max_ratio: 100 };
 
-/// Walks whatever is there to its end, as a log that opens the bytes would.
+/// Reads all batches and records in the data, as a log does when it is opened.
 fn walk(bytes: &[u8]) {
     let mut walk = Batches::new(bytes);
     for batch in walk.by_ref() {
@@ -50,7 +50,7 @@ fn valid_batch(codec: Codec) -> Vec<u8> {
     builder.build().to_vec()
 }
 
-/// A valid batch with some of its bytes changed and its end cut off, its CRC as if nothing had happened.
+/// Generates a batch with up to five changed bytes, which may also be truncated. The CRC is not recomputed.
 fn damaged_batch() -> impl Strategy<Value = Vec<u8>> {
     let codec = prop::sample::select(Codec::ALL.to_vec());
     let changes = vec((any::<prop::sample::Index>(), any::<u8>()), 0..6);
@@ -67,7 +67,7 @@ fn damaged_batch() -> impl Strategy<Value = Vec<u8>> {
     })
 }
 
-/// Arbitrary bytes, and arbitrary bytes behind a plausible beginning.
+/// Generates arbitrary bytes, with or without a plausible header.
 fn record_bytes() -> impl Strategy<Value = Vec<u8>> {
     let metadata = (0u8..30, 0u8..4, vec(any::<u8>(), 0..200))
         .prop_map(|(type_id, version, body)| [vec![1, type_id, version], body].concat());
@@ -148,7 +148,7 @@ fn decompression_bombs_are_rejected_with_bounded_memory() {
     assert!(grown < 100 << 10, "decompressing to 16 MiB took {grown} KiB");
 }
 
-/// The most memory this process has had resident so far.
+/// Returns the peak resident memory of this process.
 fn peak_kib() -> u64 {
     let status = std::fs::read_to_string("/proc/self/status").unwrap_or_default();
     let line = status.lines().find_map(|line| line.strip_prefix("VmHWM:"));

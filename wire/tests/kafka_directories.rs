@@ -1,8 +1,8 @@
-//! Every stored format against the data directories of a real Kafka 4.1.2: what it wrote reads, and writes again
-//! to the same bytes.
+//! Tests of all stored formats with data directories of Apache Kafka 4.1.2: the files decode, and encode again to the
+//! same bytes.
 //!
 //! The archive holds three nodes after one session: metadata log and snapshots, topics with all codecs, classic and
-//! consumer groups, a completed transaction. Index files are the log crate's business.
+//! consumer groups, a completed transaction. The log crate tests the index files.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -49,7 +49,7 @@ fn with_suffix(suffix: &str) -> impl Iterator<Item = (&'static str, &'static [u8
         .map(|(name, content)| (name.as_str(), content.as_slice()))
 }
 
-/// All batches of logs whose directory starts with `topic`, and of snapshots if it is the metadata log's.
+/// Returns all batches of logs whose directory starts with `topic`. Includes the snapshots of the metadata log.
 fn batches(topic: &str) -> Vec<(&'static str, Batch<'static>)> {
     let mut found = Vec::new();
     for (name, content) in with_suffix(".log").chain(with_suffix(".checkpoint")) {
@@ -67,7 +67,7 @@ fn batches(topic: &str) -> Vec<(&'static str, Batch<'static>)> {
     found
 }
 
-/// Calls back with key and value of each record, and whether its batch is one of control records.
+/// Calls a function with the key and value of each record, and a flag for control records.
 fn each_record(topic: &str, mut check: impl FnMut(&str, bool, Option<&[u8]>, Option<&[u8]>)) {
     for (name, batch) in batches(topic) {
         let payload = batch.payload(Limit::default()).unwrap();

@@ -18,7 +18,7 @@ impl Exchange {
         format!("{} v{}", api::row(self.key).map_or("?", |row| row.name), self.version)
     }
 
-    /// Whether the version is one that Kafka itself refused when this was recorded: newer than its ApiVersions.
+    /// Returns true if the recorded broker rejected the request because its version was too new.
     fn is_refused(&self) -> bool {
         const API_VERSIONS: i16 = 18;
         self.key == API_VERSIONS && self.version > 4
@@ -30,7 +30,7 @@ impl Exchange {
         (header, self.request.slice(length..))
     }
 
-    /// The version the response is in, its correlation id and its body.
+    /// Returns the version, correlation id and body of the response.
     fn answer(&self) -> Option<(i16, i32, Bytes)> {
         // A version of ApiVersions that the broker does not know is answered in version 0 (KIP-511).
         let version = if self.is_refused() { 0 } else { self.version };
@@ -41,7 +41,7 @@ impl Exchange {
     }
 }
 
-/// Joins the pieces of a frame and takes its length off, having checked it.
+/// Joins the pieces of a frame, then checks and removes its length field.
 fn unframed(frame: &[Bytes]) -> Bytes {
     let bytes = Bytes::from(frame.concat());
     let (length, frame) = bytes.split_first_chunk::<4>().expect("a frame starts with its length");

@@ -29,8 +29,8 @@ const STATUS_SETTLE: Duration = Duration::from_millis(100);
 const READY_POLL: Duration = Duration::from_millis(1);
 /// Maximum interval between two such checks.
 const READY_POLL_MAX: Duration = Duration::from_millis(100);
-/// Part of the elapsed time after which readiness is checked again. A check takes the time of every node, which a cluster
-/// with many partitions needs for its start.
+/// Fraction of the elapsed time after which readiness is checked again. Each check keeps every node busy, which slows
+/// the start of a cluster with many partitions.
 const READY_POLL_PART: u32 = 50;
 /// Maximum time that a role may be vacant before a target with that role fails, and the pause between two checks.
 const ROLE_PATIENCE: Duration = Duration::from_secs(5);
@@ -39,7 +39,7 @@ const ROLE_POLL: Duration = Duration::from_millis(20);
 /// start.
 const DOWN_PATIENCE: Duration = Duration::from_secs(10);
 
-/// Interval between two checks if the cluster's directory still exists.
+/// Interval between two checks that the cluster's directory still exists.
 const DIRECTORY_POLL: Duration = Duration::from_millis(100);
 
 /// Reason why a cluster ended.

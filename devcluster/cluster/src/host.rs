@@ -193,7 +193,7 @@ impl fmt::Debug for Host {
 /// Locks and formats the directories of a node, and starts it.
 fn start_node(config: NodeConfig, disk: RealDisk, now: Now) -> Result<LockedNode, String> {
     let mut locks = vec![lock(&disk, &config.log_dir)?];
-    // The node starts without a further directory that does not work.
+    // If an additional log directory is unusable, the node starts without it.
     for dir in config.more_log_dirs.iter().filter(|dir| std::fs::create_dir_all(dir).is_ok()) {
         locks.push(lock(&disk, dir)?);
     }
@@ -204,7 +204,7 @@ fn start_node(config: NodeConfig, disk: RealDisk, now: Now) -> Result<LockedNode
     Ok(LockedNode { node, locks })
 }
 
-/// Makes a directory and takes Kafka's lock of it.
+/// Creates a directory and locks it as Kafka does.
 fn lock(disk: &RealDisk, dir: &Path) -> Result<DirLock, String> {
     let at = |error: io::Error| format!("{}: {error}", dir.display());
     std::fs::create_dir_all(dir).map_err(at)?;

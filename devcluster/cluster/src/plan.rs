@@ -22,7 +22,7 @@ const BLOCK: u16 = 100;
 const FIRST_CONTROLLER_ID: i32 = 101;
 const DEFAULT_NODES: u32 = 3;
 const DEFAULT_CONTROLLERS: u32 = 3;
-/// Most log directories of a broker.
+/// Maximum number of log directories per broker.
 const MAX_LOG_DIRS: u32 = 10;
 
 /// Rule that selects the port of a node.
@@ -116,13 +116,13 @@ pub enum PlanError {
         /// Name of the cluster.
         name: String,
     },
-    /// Metadata is there already.
+    /// A metadata snapshot was given, but the cluster already exists.
     #[error("cluster \"{name}\" exists; only a new cluster can begin with other metadata")]
     Metadata {
         /// Name of the cluster.
         name: String,
     },
-    /// The brokers are those of the metadata.
+    /// An option conflicts with the brokers in the metadata snapshot.
     #[error("the metadata says which brokers there are; leave out {0}")]
     BrokersOfMetadata(&'static str),
     /// A property that Kafka does not have.
@@ -189,8 +189,8 @@ pub fn check(spec: &Spec) -> Result<(), PlanError> {
     properties::check(&spec.properties)
 }
 
-/// Plans a cluster that [`check`] accepts; with a seed, a new one with its brokers. `taken` holds the ports that stay
-/// with other clusters; `new_id` is used for a new one.
+/// Plans a cluster whose options passed [`check`]. With a seed, plans a new cluster with the seed's brokers. `taken`
+/// contains the ports reserved for other clusters. `new_id` becomes the id of a new cluster.
 pub fn plan(
     spec: &Spec,
     seed: Option<&Seed>,
@@ -255,7 +255,7 @@ fn plan_new(spec: &Spec, taken: &BTreeSet<u16>, new_id: String) -> Result<Plan, 
     Ok(Plan { state, nodes })
 }
 
-/// A new cluster whose brokers have the ids and racks of a seed.
+/// Plans a new cluster whose brokers have the ids and racks of a seed.
 fn plan_seeded(spec: &Spec, seed: &Seed, taken: &BTreeSet<u16>, new_id: String) -> Result<Plan, PlanError> {
     if spec.nodes.is_some() {
         return Err(PlanError::BrokersOfMetadata("--nodes"));

@@ -1,6 +1,6 @@
 //! State that a cluster keeps between runs: `cluster.json` in its directory.
 //!
-//! The lock tells if the cluster is running, not this file. The `pid` is only for information.
+//! This file does not show if the cluster is running; only the lock does. The `pid` is for information.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -71,7 +71,7 @@ impl NodeState {
         format!("node-{}", self.id)
     }
 
-    /// Names of its log directories within the cluster's, the first of which is [`Self::dir_name`].
+    /// Returns the names of the node's log directories within the cluster directory. The first is [`Self::dir_name`].
     pub fn log_dir_names(&self, number: u32) -> Vec<String> {
         let more = (2..=number).filter(|_| self.roles.is_broker());
         [self.dir_name()]
@@ -81,7 +81,7 @@ impl NodeState {
     }
 }
 
-/// Number of log directories of a broker in files that do not name it.
+/// Default number of log directories, for state files without this field.
 fn one() -> u32 {
     1
 }

@@ -162,19 +162,19 @@ pub struct NodeReport {
     pub error: Option<String>,
 }
 
-/// A fault of a node, or the heal of one.
+/// Action that injects a fault into a node, or undoes one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, JsonSchema, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Action {
-    /// Ends it at once: nothing flushed, nobody told. Healed by `start`.
+    /// Kills the node without flushing its logs or notifying other nodes. Undone by `start`.
     Kill,
-    /// Controlled shutdown. Healed by `start`.
+    /// Controlled shutdown. Undone by `start`.
     Stop,
-    /// Starts one that is down.
+    /// Starts a node that is down.
     Start,
-    /// Freezes it with its sockets open. Healed by `resume`.
+    /// Freezes the node and keeps its sockets open. Undone by `resume`.
     Pause,
-    /// Lets a frozen one go on.
+    /// Resumes a paused node.
     Resume,
 }
 

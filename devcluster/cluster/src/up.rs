@@ -81,7 +81,7 @@ pub async fn up(root: &Path, spec: &Spec) -> Result<Up, UpError> {
     Ok(Up::Started(started?))
 }
 
-/// Reads the metadata that a cluster is to begin with.
+/// Reads the initial metadata of a cluster.
 fn seed(path: &Path) -> Result<Arc<Seed>, UpError> {
     let bytes = std::fs::read(path).map_err(|source| UpError::disk("read", path, source))?;
     let why =
@@ -89,7 +89,7 @@ fn seed(path: &Path) -> Result<Arc<Seed>, UpError> {
     Seed::read(&bytes).map(Arc::new).map_err(why)
 }
 
-/// What is known before a cluster is planned.
+/// Inputs that are collected before a cluster is planned.
 struct Begun {
     seed: Option<Arc<Seed>>,
     observed: Option<State>,

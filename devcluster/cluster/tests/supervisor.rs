@@ -1,4 +1,4 @@
-//! Whole clusters through the supervisor: life, faults, and what stands in the way of a start.
+//! Tests of whole clusters through the supervisor: life cycle, faults and startup errors.
 
 use std::fs;
 use std::io;
@@ -260,7 +260,7 @@ async fn ephemeral_cluster_that_crashed_is_not_resumed() {
     let ephemeral = Spec { ephemeral: true, ..spec() };
     let cluster = start(root.path(), &ephemeral).await;
     let old = cluster.state().cluster_id.clone();
-    // As the death of the process: nobody cleans up.
+    // Nothing is cleaned up, as if the process had died.
     drop(cluster);
     let cluster = start(root.path(), &ephemeral).await;
     assert_ne!(cluster.state().cluster_id, old);
@@ -285,7 +285,7 @@ async fn isolated_controller_is_replaced_and_rejoins_when_links_are_restored() {
     let old = cluster.status().await.controller.expect("one is active");
     cluster.partition(&[targets(&["@controller"])]).await.expect("there are others");
     let began = Instant::now();
-    // The old one goes on believing for a while: the others must agree on a new one in a higher epoch.
+    // The old controller considers itself active for a while, so wait for a new one with a higher epoch.
     let new = loop {
         let status = cluster.status().await;
         let others = status.nodes.iter().filter(|node| node.id != old);

@@ -35,7 +35,7 @@ pub(crate) enum Deferred {
         token: Token,
     },
     Timer(Timer),
-    /// An answer of the share coordinators.
+    /// Response of the share coordinators.
     ShareState(ShareCallId, ShareStateResults),
 }
 

@@ -45,7 +45,7 @@ impl Effects {
         self.output(Output::Reply { token, response });
     }
 
-    /// Hands out what the driver is to do.
+    /// Queues an output for the driver.
     pub(crate) fn output(&mut self, output: Output) {
         self.outputs.push_back(output);
     }

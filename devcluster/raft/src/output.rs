@@ -98,7 +98,7 @@ pub enum Output {
     },
     /// Append the bytes of the current FetchSnapshot response to the partial snapshot file.
     ///
-    /// If `position` is 0, create the file anew.
+    /// If `position` is 0, start with an empty file.
     AppendSnapshot {
         /// Id of the request.
         call: CallId,

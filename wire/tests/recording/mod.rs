@@ -1,4 +1,4 @@
-//! What Apache Kafka 4.1.2 and 3.9.2 sent and received; see `data/README.md`.
+//! Recorded requests and responses of Apache Kafka 4.1.2 and 3.9.2; see `data/README.md`.
 
 use std::io::Read;
 

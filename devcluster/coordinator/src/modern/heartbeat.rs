@@ -1,4 +1,4 @@
-//! Members that send heartbeats: who they are, and whether they may join, stay or leave.
+//! Finds the member that sent a heartbeat, and checks that it may join, stay or leave.
 
 use std::sync::Arc;
 

@@ -242,7 +242,7 @@ impl<P: ModernProtocol> ModernGroup<P> {
                 self.target.remove(key.member_id.as_str());
             }
             ModernRecord::Assignment(key, Some(assigned)) => {
-                // The newest record of the group can be lost with the power of all nodes. Its epoch is not used again.
+                // A power failure of all nodes can lose the group's latest record. Its epoch must not be reused.
                 self.epoch = self.epoch.max(assigned.epoch);
                 self.change_member(&key.member_id, |member| {
                     let metadata = std::mem::take(&mut member.metadata);

@@ -47,7 +47,7 @@ impl GroupShard {
         Some(Draft { expired: vec![member.clone()], ..draft })
     }
 
-    /// Returns what the rules of a group depend on.
+    /// Returns the time, configs and topics that the rules of a group depend on.
     pub(crate) fn surroundings<S>(&self, settings: S, now: Now) -> Surroundings<S> {
         Surroundings { cluster: Arc::clone(&self.cluster), settings, now }
     }

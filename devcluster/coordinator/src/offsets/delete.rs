@@ -45,7 +45,7 @@ impl GroupShard {
         }
     }
 
-    /// Deletes what the log has of an empty group.
+    /// Writes the tombstones of an empty group and its offsets.
     pub(crate) fn delete_group_records(&mut self, id: &GroupId, token: Token, now: Now) {
         let error = match self.groups.get(id.as_str()) {
             None => ErrorCode::GROUP_ID_NOT_FOUND,

@@ -132,7 +132,7 @@ fn exists(partition: &AlterShareGroupOffsetsRequestPartition, topic: &TopicMetad
     (0..topic.partition_count()).contains(&partition.partition_index)
 }
 
-/// Creates the response for a topic in case that the share coordinators succeed.
+/// Builds the response for a topic, assuming that the share coordinators succeed.
 fn response(
     topic: &AlterShareGroupOffsetsRequestTopic,
     known: Option<&TopicMetadata>,

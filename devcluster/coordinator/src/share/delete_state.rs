@@ -132,7 +132,7 @@ fn delete_requests(id: &str, doomed: &Partitions) -> Vec<ShareStateRequest> {
     all.map(|(topic, at)| request(id, topic, at, ShareStateAction::Delete)).collect()
 }
 
-/// Creates the response for a topic in case that the share coordinators succeed.
+/// Builds the response for a topic, assuming that the share coordinators succeed.
 fn response(
     name: &TopicName,
     known: Option<&TopicMetadata>,

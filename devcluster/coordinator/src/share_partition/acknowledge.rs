@@ -12,7 +12,7 @@ use super::state::{Change, DeliveryState, Update, UpdateId};
 use super::{ShareConfig, SharePartition};
 use crate::mutants::mutant;
 
-/// What a member says of a record (Kafka: `AcknowledgeType`).
+/// Type of an acknowledgement (Kafka: `AcknowledgeType`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum AcknowledgeType {
     /// There is no record with this offset.
@@ -28,7 +28,7 @@ pub enum AcknowledgeType {
 }
 
 impl AcknowledgeType {
-    /// The type for a value of the protocol.
+    /// Converts the number in a request.
     pub fn from_wire(value: i8) -> Option<Self> {
         Some(match value {
             0 => Self::Gap,
@@ -41,7 +41,7 @@ impl AcknowledgeType {
     }
 }
 
-/// Acknowledgement of neighbouring offsets.
+/// Acknowledgement of consecutive offsets.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Acknowledgement {
     /// First offset.
@@ -71,16 +71,16 @@ impl Acknowledgement {
     }
 }
 
-/// Reason for which no acknowledgement of a request took effect.
+/// Reason why the acknowledgements of a request were rejected.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum AcknowledgeError {
     /// The member never acquired some of the offsets.
     #[error("some offsets are past the acquired records")]
     PastAcquired,
-    /// The member does not have some of the records, or not any more.
+    /// Some of the records are not currently acquired by the member.
     #[error("some records are not acquired by the member")]
     NotAcquired,
-    /// The group does not allow to renew locks.
+    /// The group does not allow lock renewal.
     #[error("the group does not allow members to renew record locks")]
     NoRenewal,
 }
@@ -115,7 +115,7 @@ impl SharePartition {
     /// They are final when [`written`](Self::written) returns the id. `None` means that there is nothing to wait for.
     ///
     /// # Errors
-    /// If the member does not have all of the records. Then nothing has changed.
+    /// Fails if the member has not acquired all of the records. The state is then unchanged.
     pub fn acknowledge(
         &mut self,
         member: &str,

@@ -1,4 +1,4 @@
-//! Acquiring records for a member: which, how many, and in which ranges they are returned.
+//! Acquisition of records for a member: selection, limits, and the ranges in the response.
 
 use std::sync::Arc;
 
@@ -12,10 +12,10 @@ use crate::mutants::mutant;
 /// Meaning of the maximum number of records (KIP-1206).
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum AcquireMode {
-    /// Batches of the log stay together, so there may be a few more records.
+    /// Record batches are not split, so the maximum may be exceeded.
     #[default]
     BatchOptimized,
-    /// There are never more.
+    /// The maximum is strict.
     RecordLimit,
 }
 
@@ -28,7 +28,7 @@ pub struct AcquireRequest {
     pub mode: AcquireMode,
     /// Maximum number of records.
     pub max_records: i64,
-    /// Number of records from which on a new range begins with the next batch of the log.
+    /// Preferred number of records per range. Once it is reached, the next record batch starts a new range.
     pub batch_size: i64,
 }
 
@@ -50,7 +50,7 @@ pub struct AcquiredRecords {
     pub first: Offset,
     /// Offset after the last one.
     pub end: Offset,
-    /// Number of deliveries, with this one.
+    /// Delivery count, including this delivery.
     pub deliveries: i16,
 }
 
@@ -62,7 +62,7 @@ struct Acquisition<'a> {
     /// Records from this offset on are not acquired.
     below: Offset,
     max_records: i64,
-    /// Forbids to exceed `max_records`.
+    /// True if `max_records` is a strict limit.
     is_exact: bool,
     is_throttled: bool,
     count: i64,
@@ -138,7 +138,7 @@ impl SharePartition {
         })
     }
 
-    /// Archives records that are not there or that the group must not see.
+    /// Archives records that are missing from the log or that the group must not see.
     fn skip(&mut self, first: Offset, end: Offset) {
         if first >= end {
             return;
@@ -216,7 +216,7 @@ impl Acquisition<'_> {
         if self.is_exact { end.min(Offset(first.0 + self.max_records - self.count)) } else { end }
     }
 
-    /// Limits the acquisition if these records have failed often. Returns false if they must wait for another one.
+    /// Limits the acquisition if these records have failed often. Returns false if they must wait for a later one.
     fn throttle(&mut self, deliveries: i16, batch_len: i64, range_end: Offset) -> bool {
         let Some(limit) = self.config.throttled(deliveries, batch_len) else { return true };
         if self.is_throttled {

@@ -39,7 +39,7 @@ impl Default for ShareConfig {
 }
 
 impl ShareConfig {
-    /// State of a record that a member gives back after this many deliveries.
+    /// Returns the state of a record that is released after this many deliveries.
     pub(super) fn released(&self, deliveries: i16) -> DeliveryState {
         let is_last = deliveries >= self.delivery_limit || mutant!(self, share_release_loses_records);
         if is_last { self.given_up(DeadLetterCause::DeliveryLimit) } else { DeliveryState::Available }

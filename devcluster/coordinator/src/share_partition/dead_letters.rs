@@ -1,7 +1,7 @@
-//! Dead letters: records that a group gives up and that are copied to its dead-letter topic (KIP-1191).
+//! Dead letters: rejected or undeliverable records, which are copied to the group's dead-letter topic (KIP-1191).
 //!
-//! The share coordinator saves that a record is to be archived before the copy begins, and again after its end. So a new
-//! leader repeats a copy that was interrupted, and never delivers the record again.
+//! The share coordinator saves the state of a record before and after the copy. A new leader therefore repeats an
+//! interrupted copy, and never delivers the record again.
 //!
 //! ```text
 //!            rejected, or                         copied,
@@ -15,16 +15,16 @@ use super::SharePartition;
 use super::records::RecordState;
 use super::state::{Change, DeliveryState, Update};
 
-/// Reason for which a group gives up a record.
+/// Reason why a record became a dead letter.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum DeadLetterCause {
     /// A member has rejected it.
     Rejected,
-    /// It was delivered as often as allowed.
+    /// It has reached the delivery limit.
     DeliveryLimit,
 }
 
-/// Neighbouring records to be copied to the dead-letter topic.
+/// Consecutive records to copy to the dead-letter topic.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct DeadLetters {
     /// First offset.

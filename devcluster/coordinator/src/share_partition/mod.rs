@@ -1,8 +1,8 @@
-//! One partition as its leader shares it among the members of a share group (KIP-932, Kafka: `SharePartition`).
+//! Delivery state of one partition for a share group, kept by the partition leader (KIP-932, Kafka: `SharePartition`).
 //!
-//! Knows which records are in flight, who has locked them and until when, and how often they were delivered. Reads no
-//! log and sends nothing: the broker passes in the batches that it has read, and carries out the [`StateWrite`]s that
-//! keep the state with the share coordinator. An acknowledgement takes effect after it has been written there.
+//! Tracks the records in flight, their locks and their delivery counts. It performs no I/O: the broker passes in the
+//! batches that it has read, and sends each [`StateWrite`] to the share coordinator. An acknowledgement takes effect
+//! after it has been written there.
 //!
 //! ```text
 //!        acquire              acknowledge                    written
@@ -46,7 +46,7 @@ use state::{Change, Update};
 pub struct SharePartition {
     /// Offset below which all records are finished.
     start: Offset,
-    /// Offset from which on no record was delivered.
+    /// First offset that was never delivered.
     end: Offset,
     /// Ranges in flight by their first offset.
     records: BTreeMap<Offset, RecordRange>,
@@ -54,19 +54,19 @@ pub struct SharePartition {
     next_expiry: Option<Mono>,
     /// Changes that are not part of a write yet.
     unwritten: VecDeque<Update>,
-    /// Changes in the write that is under way, and its start offset.
+    /// Changes and start offset of the pending write.
     writing: Option<(Vec<Update>, Offset)>,
     /// Start offset that the share coordinator has saved. A new leader continues there.
     saved_start: Offset,
     next_update: u64,
     /// Records whose copy to the dead-letter topic can begin.
     dead_letters: Vec<DeadLetters>,
-    /// False until the start offset of a new group is written: another leader would choose another one.
+    /// False until the start offset of a new group is saved, because a new leader could choose a different offset.
     is_ready: bool,
 }
 
 impl SharePartition {
-    /// Continues with the state that the share coordinator has saved.
+    /// Restores the state that the share coordinator has saved.
     ///
     /// `saved_start` is `None` for a new group, which begins at `initial`. `log` is the range of offsets in the log.
     pub fn load(
@@ -116,7 +116,7 @@ impl SharePartition {
         available.map_or(self.end, |(first, _)| *first)
     }
 
-    /// Returns true if the limit of records in flight allows to acquire more.
+    /// Returns true if more records can be acquired within the limit of records in flight.
     pub fn can_acquire(&self, config: &ShareConfig) -> bool {
         self.is_ready
             && (self.next_fetch_offset() < self.end || self.end.0 - self.start.0 < config.max_record_locks)

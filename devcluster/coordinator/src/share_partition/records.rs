@@ -9,7 +9,7 @@ use kr_wire::time::Mono;
 use super::state::{Change, DeliveryState, UpdateId};
 use super::{ShareConfig, SharePartition};
 
-/// Neighbouring records in the same state.
+/// Consecutive records in the same state.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct RecordRange {
     /// Offset after the last record.
@@ -25,7 +25,7 @@ pub(super) struct RecordRange {
 pub(super) enum RecordState {
     Available,
     Acquired(Lock),
-    /// Acknowledged in some way, but the share coordinator has not confirmed it.
+    /// Acknowledged by the member, but not saved by the share coordinator yet.
     Settling {
         lock: Lock,
         to: DeliveryState,
@@ -37,7 +37,7 @@ pub(super) enum RecordState {
     Archived,
 }
 
-/// The right of a member to process records.
+/// Acquisition lock of a member.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Lock {
     pub(super) member: Arc<str>,
@@ -61,7 +61,7 @@ impl RecordRange {
         matches!(self.state, RecordState::Acknowledged | RecordState::Archived)
     }
 
-    /// The same, or about to be so.
+    /// Returns true if the records are finished or about to be finished.
     fn is_finishing(&self) -> bool {
         match &self.state {
             RecordState::Settling { to, .. } => {
@@ -73,7 +73,7 @@ impl RecordRange {
 }
 
 impl SharePartition {
-    /// Makes a range begin at this offset if one contains it.
+    /// Splits the range that contains this offset, so that a range starts there.
     pub(super) fn split_at(&mut self, offset: Offset) {
         let Some((first, range)) = self.records.range_mut(..=offset).next_back() else { return };
         if *first == offset || range.end <= offset {
@@ -84,7 +84,7 @@ impl SharePartition {
         self.records.insert(offset, rest);
     }
 
-    /// The ranges between two offsets, split so that they lie inside.
+    /// Returns the ranges between two offsets, after splitting those that cross either offset.
     pub(super) fn between(
         &mut self,
         first: Offset,
@@ -104,7 +104,7 @@ impl SharePartition {
         }
     }
 
-    /// Finishes the records at the beginning, so that the partition starts with the first unfinished one.
+    /// Advances the start offset to the first unfinished record.
     pub(super) fn advance_start(&mut self) {
         while let Some(first) = self.records.first_entry() {
             if !first.get().is_finished() {
@@ -121,7 +121,7 @@ impl SharePartition {
         i32::try_from(count).unwrap_or(i32::MAX)
     }
 
-    /// Takes over a batch of the saved state. What lies between the batches was in flight and is delivered again.
+    /// Restores a batch of the saved state. Records between the batches were in flight and are delivered again.
     pub(super) fn restore(&mut self, batch: &StateBatch, log_end: Offset, config: &ShareConfig) {
         let first = batch.first_offset.max(self.end).min(log_end);
         let end = Offset(batch.last_offset.0.saturating_add(1)).min(log_end);

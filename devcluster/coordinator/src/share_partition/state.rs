@@ -1,6 +1,6 @@
-//! The state that is kept with the share coordinator, so that another leader can continue.
+//! State that the share coordinator stores, so that a new leader can restore it.
 //!
-//! A partition has at most one write under way: a write that overtook another one could undo it.
+//! A partition has at most one pending write, because reordered writes could undo each other.
 
 use kr_wire::ids::Offset;
 use kr_wire::share_records::StateBatch;
@@ -22,12 +22,12 @@ pub(super) enum DeliveryState {
     Acknowledged,
     /// It will be archived after a copy to the dead-letter topic.
     Archiving(DeadLetterCause),
-    /// It was rejected, delivered too often, or is no record of an application.
+    /// It was rejected, reached the delivery limit, or is not an application record.
     Archived,
 }
 
 impl DeliveryState {
-    /// The state for a value of the protocol; `None` for an unknown one.
+    /// Converts the number in the protocol. Returns `None` if it is unknown.
     ///
     /// The cause of a dead letter is not saved, so it follows from the number of deliveries (as in Kafka).
     pub(super) fn from_wire(value: i8, deliveries: i16, config: &ShareConfig) -> Option<Self> {
@@ -53,7 +53,7 @@ impl DeliveryState {
     }
 }
 
-/// New state of neighbouring records.
+/// New state of consecutive records.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Change {
     pub(super) first: Offset,
@@ -85,27 +85,27 @@ pub struct StateWrite {
     pub batches: Vec<StateBatch>,
 }
 
-/// Names acknowledgements that wait until they are saved.
+/// Id of acknowledgements that wait until they are saved.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct UpdateId(u64);
 
 /// Changes that are saved together.
 #[derive(Clone, Debug)]
 pub(super) struct Update {
-    /// `None` if nobody waits for it.
+    /// `None` if no request waits for these changes.
     pub(super) id: Option<UpdateId>,
     pub(super) changes: Vec<Change>,
 }
 
 impl SharePartition {
-    /// Names the next changes that somebody waits for.
+    /// Returns a new id for changes that a request waits for.
     pub(super) fn new_update(&mut self) -> UpdateId {
         let id = UpdateId(self.next_update);
         self.next_update += 1;
         id
     }
 
-    /// The next write, if there is something to save and no write is under way.
+    /// Returns the next write if there are unsaved changes and no write is pending.
     pub fn next_write(&mut self) -> Option<StateWrite> {
         if self.writing.is_some() || self.unwritten.is_empty() {
             return None;
@@ -126,12 +126,12 @@ impl SharePartition {
         Some(StateWrite { start: self.start, delivery_complete_count, batches: merged(changes) })
     }
 
-    /// Returns true if a write is under way or due.
+    /// Returns true if a write is pending or due.
     pub fn has_unsaved_changes(&self) -> bool {
         self.writing.is_some() || !self.unwritten.is_empty()
     }
 
-    /// The write that was under way has succeeded or failed. Returns the acknowledgements that it decides.
+    /// Handles the result of the pending write. Returns the acknowledgements that waited for it.
     pub fn written(&mut self, is_saved: bool, config: &ShareConfig, now: Mono) -> Vec<UpdateId> {
         let Some((updates, start)) = self.writing.take() else { return Vec::new() };
         if is_saved {
@@ -165,7 +165,7 @@ fn overlap(changes: &[Change], others: &[Change]) -> bool {
         .any(|other| changes.iter().any(|change| change.first < other.end && other.first < change.end))
 }
 
-/// Sorts changes, and joins neighbours with the same state.
+/// Sorts changes, and merges adjacent ones with the same state.
 fn merged(mut changes: Vec<Change>) -> Vec<StateBatch> {
     changes.sort_by_key(|change| change.first);
     let mut merged: Vec<Change> = Vec::with_capacity(changes.len());

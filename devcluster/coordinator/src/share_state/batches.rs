@@ -5,13 +5,13 @@ use std::collections::BTreeMap;
 use kr_wire::ids::Offset;
 use kr_wire::share_records::StateBatch;
 
-/// Decides between batches with the same offset: the highest one is in force.
+/// Priority of a batch. If batches overlap, the highest priority wins.
 type Priority = (i16, i8);
 
-/// Merges two lists of batches into one without overlaps, and drops what is before the start offset.
+/// Merges two lists of batches into one without overlaps, and drops offsets below the start offset.
 ///
-/// Of several batches with an offset, the one with the most delivery attempts counts, and among those the one with the
-/// highest delivery state. Neighbours with the same state become one batch.
+/// If batches overlap, the highest delivery count wins, then the highest delivery state. Adjacent batches with the same
+/// state are merged.
 pub(super) fn merge(old: &[StateBatch], new: &[StateBatch], start: Option<Offset>) -> Vec<StateBatch> {
     let start = start.unwrap_or(Offset(i64::MIN));
     let batches = old.iter().chain(new).filter(|batch| batch.last_offset >= start);
@@ -49,7 +49,7 @@ pub(super) fn merge(old: &[StateBatch], new: &[StateBatch], start: Option<Offset
     merged
 }
 
-/// Adds the offsets from `first` to before `end`, to the last batch if that has the same state.
+/// Adds the offsets `first..end`. Extends the last batch if it has the same state.
 fn push(
     merged: &mut Vec<StateBatch>,
     first: Offset,
@@ -120,7 +120,7 @@ mod tests {
         check(&[(100, 109, 2, 1)], &[(120, 125, 0, 1)], 105, &[(105, 109, 2, 1), (120, 125, 0, 1)]);
     }
 
-    /// Compares with the obvious way to do it: offset by offset.
+    /// Compares the result with a naive merge, offset by offset.
     #[test]
     fn merge_matches_a_per_offset_model() {
         let mut seed = 7u64;

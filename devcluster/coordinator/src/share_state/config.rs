@@ -1,4 +1,4 @@
-//! Settings of the share coordinator, by the names Kafka gives them.
+//! Configs of the share coordinator, each with its Kafka name.
 
 use std::time::Duration;
 
@@ -9,8 +9,8 @@ pub struct ShareStateConfig {
     pub updates_per_snapshot: i32,
     /// `share.coordinator.write.timeout.ms`: time that a request may wait for its answer.
     pub write_timeout: Duration,
-    /// `share.coordinator.cold.partition.snapshot.interval.ms`: age at which a state that nobody changes gets a new
-    /// snapshot, so that the records before it can be deleted.
+    /// `share.coordinator.cold.partition.snapshot.interval.ms`: age at which an idle state gets a new snapshot, so that
+    /// older records can be deleted.
     pub cold_snapshot_interval: Duration,
     /// `share.coordinator.state.topic.prune.interval.ms`: time between two deletions of records that newer snapshots
     /// replace.

@@ -1,4 +1,4 @@
-//! Replay of records, from the log or after they are replicated, and the end of a shard.
+//! Loading and unloading of a shard, and replay of replicated records.
 
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::Offset;
@@ -11,10 +11,10 @@ use super::state::PartitionState;
 use crate::shard::{Life, Replayed};
 
 impl ShareStateShard {
-    /// Takes the record of the partition at an offset, in log order. Types it does not know are skipped.
+    /// Applies the record at an offset of the partition, in log order. Unknown types are skipped.
     ///
     /// # Errors
-    /// A malformed record, which changes nothing.
+    /// Returns an error if the record is malformed. The state is then unchanged.
     pub fn replay(&mut self, record: Replayed<'_>, at: Offset) -> Result<(), DecodeError> {
         if let Some(record) = ShareRecord::decode(record.key, record.value)? {
             self.apply(record, at);
@@ -22,14 +22,14 @@ impl ShareStateShard {
         Ok(())
     }
 
-    /// Starts to coordinate after all records are replayed.
+    /// Activates the shard after all records were replayed.
     pub fn loaded(&mut self, now: Now) {
         self.life = Life::Active;
         self.schedule_maintenance(now);
     }
 
-    /// Another broker coordinates from now on: answers everything that waits, and whatever still comes, with
-    /// NOT_COORDINATOR.
+    /// Deactivates the shard because another broker has become the coordinator. Pending and further requests are
+    /// answered with NOT_COORDINATOR.
     pub fn unload(&mut self) {
         self.life = Life::Unloaded;
         for mut entry in std::mem::take(&mut self.entries).into_values() {
@@ -40,7 +40,7 @@ impl ShareStateShard {
         self.timers.clear();
     }
 
-    /// Lets a replicated record take effect.
+    /// Applies a replicated record.
     pub(super) fn apply(&mut self, record: ShareRecord, at: Offset) {
         let key = key_of(&record).clone();
         let entry = self.entries.entry(key.clone()).or_default();
@@ -65,7 +65,7 @@ impl ShareStateShard {
         }
     }
 
-    /// Notes a new snapshot, and from which offset on records are needed with it.
+    /// Registers a new snapshot, and updates the first offset that is still needed.
     fn snapshot_written(&mut self, key: SharePartitionKey, before: Option<Offset>, at: Offset) {
         if let Some(before) = before {
             self.snapshots.remove(&(before, key.clone()));

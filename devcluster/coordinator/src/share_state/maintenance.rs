@@ -1,5 +1,4 @@
-//! Upkeep of the log: new snapshots of states that nobody changes, deletion of records that newer ones replace, and the
-//! end of states whose topic is deleted.
+//! Maintenance of the log: snapshots of idle states, pruning of obsolete records, and removal of deleted topics.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -10,13 +9,13 @@ use kr_wire::time::Now;
 
 use super::shard::{Entry, ShareStateShard, ShareStateTimer, Work};
 
-/// Most snapshots in one batch.
+/// Maximum number of snapshots per batch.
 const SNAPSHOTS_PER_APPEND: usize = 1000;
-/// Shortest pause between two runs of the same kind.
+/// Minimum interval between two runs of the same task.
 const MIN_INTERVAL: Duration = Duration::from_millis(10);
 
 impl ShareStateShard {
-    /// The topics of which share partitions have a state.
+    /// Returns the topics that have a share partition with state.
     pub fn topics(&self) -> BTreeSet<TopicId> {
         self.entries.keys().map(|key| key.topic_id).collect()
     }
@@ -38,8 +37,8 @@ impl ShareStateShard {
         self.timers.set(ShareStateTimer::Prune, now.mono + self.config.prune_interval.max(MIN_INTERVAL));
     }
 
-    /// Writes the old states again, unless each was written again already: otherwise they would keep all records that
-    /// came after them.
+    /// Writes new snapshots of idle states, because an old snapshot prevents pruning of all later records. Does nothing
+    /// if every state already has such a snapshot.
     pub(super) fn snapshot_cold_states(&mut self, now: Now) {
         let interval = self.config.cold_snapshot_interval.max(MIN_INTERVAL);
         self.timers.set(ShareStateTimer::ColdSnapshots, now.mono + interval);

@@ -1,10 +1,10 @@
-//! Delivery state of share groups as a replicated state machine (KIP-932): what the leader of one
-//! `__share_group_state` partition decides. Kafka: `ShareCoordinatorShard`.
+//! Share coordinator as a replicated state machine (KIP-932). A shard manages the delivery state in one
+//! `__share_group_state` partition. Kafka: `ShareCoordinatorShard`.
 //!
 //! For each share partition (group, topic, partition) it keeps the start offset and the delivery state of the offsets
-//! after it. A snapshot record holds the whole state, and an update record what changed since. A change is appended
-//! first and takes effect when it is replicated; requests about the same share partition wait for it. Authorization and
-//! splitting a request over share partitions are the broker's business.
+//! after it. A snapshot record holds the whole state, and an update record holds later changes. A change takes effect
+//! after it is replicated; requests for the same share partition wait for it. The broker authorizes requests and splits
+//! them by share partition.
 
 mod batches;
 mod config;

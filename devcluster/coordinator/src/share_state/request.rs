@@ -1,6 +1,6 @@
-//! Requests to a share coordinator and its answers, one share partition each.
+//! Requests to a share coordinator and their responses, each for one share partition.
 //!
-//! The broker splits the requests of the protocol, and joins the answers.
+//! The broker splits API requests and combines the responses.
 
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::Offset;
@@ -11,11 +11,11 @@ use kr_wire::share_records::{SharePartitionKey, StateBatch};
 pub struct ShareStateRequest {
     /// The share partition.
     pub key: SharePartitionKey,
-    /// What to do with its state.
+    /// Operation on its state.
     pub action: ShareStateAction,
 }
 
-/// One of the requests InitializeShareGroupState to ReadShareGroupStateSummary.
+/// Operation on the state of a share partition, with one case per API.
 ///
 /// Epochs are as in the protocol: the coordinator rejects negative ones.
 #[derive(Clone, Debug, PartialEq)]
@@ -47,22 +47,22 @@ pub enum ShareStateAction {
     },
     /// Deletes the state, if there is any.
     Delete,
-    /// Returns the state without its batches. It fences nobody.
+    /// Returns the state without its batches. Does not fence older leaders.
     ReadSummary,
 }
 
-/// Answer of a share coordinator.
+/// Response of a share coordinator.
 #[derive(Clone, Debug, PartialEq)]
 pub enum ShareStateResponse {
-    /// To `Initialize`, `Write` and `Delete`: the change is replicated.
+    /// Response to `Initialize`, `Write` and `Delete`: the change is replicated.
     Done,
-    /// To `Read`.
+    /// Response to `Read`.
     State(ShareState),
-    /// To `ReadSummary`.
+    /// Response to `ReadSummary`.
     Summary(ShareStateSummary),
 }
 
-/// An answer, or the error that a request was refused with.
+/// Response, or the error code of a rejected request.
 pub type ShareStateResult = Result<ShareStateResponse, ErrorCode>;
 
 /// State of a share partition, as its leader reads it.

@@ -1,4 +1,4 @@
-//! Decisions about one share partition: a request becomes an answer, and a record if it changes the state.
+//! Rules for one share partition. Each request produces a response, and a record if it changes the state.
 
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::{LeaderEpoch, Offset};
@@ -10,7 +10,7 @@ use super::request::{
 };
 use super::state::PartitionState;
 
-/// Answer to a request, and the record to be replicated before it is given.
+/// Response to a request, and the record that must be replicated before it is sent.
 pub(super) type Decision = (ShareStateResponse, Option<ShareRecord>);
 
 /// Facts that a decision depends on besides the state.
@@ -24,7 +24,7 @@ pub(super) struct Facts {
     pub(super) updates_per_snapshot: i32,
 }
 
-/// Decides a request.
+/// Computes the response and the record for a request.
 pub(super) fn decide(
     state: Option<&PartitionState>,
     request: &ShareStateRequest,
@@ -82,7 +82,7 @@ pub(super) fn decide(
     })
 }
 
-/// The first state of a share partition. `None` if it exists and is used.
+/// Builds the record that initializes a share partition. Returns `None` for a late retry if the state is in use.
 fn initialize(
     key: &SharePartitionKey,
     state: Option<&PartitionState>,
@@ -90,7 +90,7 @@ fn initialize(
     start_offset: Option<Offset>,
     facts: Facts,
 ) -> Option<ShareRecord> {
-    // A late repetition by an outdated group coordinator. Apache Kafka would forget which records are finished.
+    // A late retry by a former group coordinator. Apache Kafka would forget which records are finished.
     let is_late = |state: &PartitionState| {
         start_offset.is_none() && state_epoch == state.state_epoch && state.current.start_offset.is_some()
     };
@@ -123,7 +123,7 @@ fn check_numbers(request: &ShareStateRequest) -> Result<(), ErrorCode> {
     }
 }
 
-/// Rejects leaders and states that newer ones have replaced, and leaders that use a state before it is initialized.
+/// Rejects stale leader and state epochs, and access to a state that is not initialized.
 fn check_epochs<'a>(
     state: Option<&'a PartitionState>,
     action: &ShareStateAction,

@@ -1,5 +1,5 @@
-//! The share coordinator of one `__share_group_state` partition: its contract, and the order in which requests and
-//! changes take effect. The rules are elsewhere.
+//! Share coordinator of one `__share_group_state` partition: public interface, and ordering of requests and changes.
+//! Other files contain the rules.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
@@ -18,20 +18,20 @@ use crate::effects::append_error;
 use crate::shard::{Life, Token};
 use crate::timers::Timers;
 
-/// Effects that a shard asks for, in this order.
+/// Effect that the driver performs, in order.
 #[derive(Clone, Debug, PartialEq)]
 pub enum ShareStateOutput {
     /// Answer a request; each token is answered exactly once.
     Reply {
-        /// The request.
+        /// Id of the request.
         token: Token,
-        /// Its answer.
+        /// Response to send.
         result: ShareStateResult,
     },
-    /// Append records to the partition as one batch, after those handed out before, and tell
-    /// [`ShareStateShard::appended`] the outcome.
+    /// Append records to the partition as one batch, after all earlier ones, and report the result to
+    /// [`ShareStateShard::appended`].
     Append {
-        /// Names the append.
+        /// Id of the append.
         id: AppendId,
         /// Keys and values, at least one.
         records: Vec<KeyValue>,
@@ -48,7 +48,7 @@ pub enum ShareStateOutput {
 pub(super) enum ShareStateTimer {
     /// A request has waited too long.
     Request(Token, SharePartitionKey),
-    /// Time to write new snapshots of states that nobody changes.
+    /// Time to write new snapshots of idle states.
     ColdSnapshots,
     /// Time to delete records that newer ones replace.
     Prune,
@@ -58,34 +58,35 @@ pub(super) enum ShareStateTimer {
 #[derive(Debug, Default)]
 pub(super) struct Entry {
     pub(super) state: Option<PartitionState>,
-    /// The change on its way to the log.
+    /// Change that is not replicated yet.
     pub(super) change: Option<Change>,
-    /// What waits for the change, in order.
+    /// Work that waits for the change, oldest first.
     pub(super) waiting: VecDeque<Work>,
 }
 
-/// A record on its way to the log, with the answer in case it is replicated.
+/// Record that is not replicated yet, with the response to send afterwards.
 #[derive(Debug, Default)]
 pub(super) struct Change {
     answer: Option<(Token, ShareStateResponse)>,
 }
 
-/// Something to be done with a share partition.
+/// Queued work for a share partition.
 #[derive(Debug)]
 pub(super) enum Work {
     /// A request, with the number of partitions of its topic.
     Request { token: Token, request: Box<ShareStateRequest>, partitions: i32 },
-    /// The topic is gone, and the state with it.
+    /// Deletion of the state, because its topic was deleted.
     Purge,
 }
 
 /// The share coordinator of one partition of `__share_group_state`.
 ///
-/// Its driver makes one when the broker becomes the partition's leader, and replays the partition up to the high
-/// watermark ([`replay`](Self::replay), then [`loaded`](Self::loaded)). From then on every
-/// [`handle`](Self::handle) is answered by exactly one [`ShareStateOutput::Reply`]. After each call the driver drains
-/// [`poll_output`](Self::poll_output) and arms [`next_deadline`](Self::next_deadline) for [`tick`](Self::tick).
-/// When leadership is lost, [`unload`](Self::unload) answers what still waits; the shard is then dropped.
+/// The driver creates a shard when the broker becomes the leader of the partition. It replays the partition up to the
+/// high watermark with [`replay`](Self::replay), then calls [`loaded`](Self::loaded). From then on, each
+/// [`handle`](Self::handle) leads to exactly one [`ShareStateOutput::Reply`]. After each call, the driver performs all
+/// outputs of [`poll_output`](Self::poll_output) and calls [`tick`](Self::tick) at
+/// [`next_deadline`](Self::next_deadline). When the broker is no longer the leader, [`unload`](Self::unload) rejects
+/// all pending requests, and the driver drops the shard.
 #[derive(Debug)]
 pub struct ShareStateShard {
     pub(super) life: Life,
@@ -96,15 +97,16 @@ pub struct ShareStateShard {
     next_append: u64,
     /// Offset of the last snapshot of each share partition.
     pub(super) snapshots: BTreeSet<(Offset, SharePartitionKey)>,
-    /// Records before it are replaced by newer ones.
+    /// Records below this offset are obsolete.
     pub(super) needed_from: Offset,
-    /// Records before it are deleted.
+    /// Records below this offset are deleted.
     pub(super) pruned_to: Offset,
     outputs: VecDeque<ShareStateOutput>,
 }
 
 impl ShareStateShard {
-    /// A shard that loads; until [`loaded`](Self::loaded) it refuses everything with COORDINATOR_LOAD_IN_PROGRESS.
+    /// Creates a shard in the loading state. Until [`loaded`](Self::loaded) is called, it rejects all requests with
+    /// COORDINATOR_LOAD_IN_PROGRESS.
     pub fn new(config: ShareStateConfig) -> Self {
         Self {
             life: Life::Loading,
@@ -120,7 +122,7 @@ impl ShareStateShard {
         }
     }
 
-    /// Takes a request. `partitions` is the number of partitions of its topic, 0 if the topic does not exist.
+    /// Handles a request. `partitions` is the number of partitions of its topic, 0 if the topic does not exist.
     pub fn handle(&mut self, request: ShareStateRequest, partitions: i32, token: Token, now: Now) {
         match self.life {
             Life::Loading => return self.reply(token, Err(ErrorCode::COORDINATOR_LOAD_IN_PROGRESS)),
@@ -134,13 +136,13 @@ impl ShareStateShard {
         self.run(&key, now);
     }
 
-    /// The next thing to do, oldest first.
+    /// Returns the next effect to perform, oldest first.
     pub fn poll_output(&mut self) -> Option<ShareStateOutput> {
         self.outputs.pop_front()
     }
 
-    /// Tells the outcome of an append: the offset of its first record once the high watermark has passed it, or an
-    /// error if it is not in the log. An append that may yet be replicated has no outcome.
+    /// Reports the result of an append: the offset of its first record after the high watermark has passed it, or an
+    /// error if it is not in the log. Must not be called while the append may still be replicated.
     pub fn appended(&mut self, id: AppendId, result: Result<Offset, ErrorCode>, now: Now) {
         let Some(records) = self.appends.remove(&id) else { return };
         let mut at = result.unwrap_or_default();
@@ -159,7 +161,7 @@ impl ShareStateShard {
         }
     }
 
-    /// Lets deadlines up to `now` take effect.
+    /// Handles all timers that expired up to `now`.
     pub fn tick(&mut self, now: Now) {
         while let Some(timer) = self.timers.pop_due(now.mono) {
             match timer {
@@ -170,12 +172,12 @@ impl ShareStateShard {
         }
     }
 
-    /// When [`tick`](Self::tick) is due.
+    /// Returns the time at which [`tick`](Self::tick) must be called next.
     pub fn next_deadline(&self) -> Option<Mono> {
         self.timers.next_deadline()
     }
 
-    /// Does what waits for a share partition until a change is on its way.
+    /// Processes the queued work of a share partition until a change is pending.
     pub(super) fn run(&mut self, key: &SharePartitionKey, now: Now) {
         while let Some(entry) = self.entries.get_mut(key)
             && entry.change.is_none()
@@ -210,7 +212,7 @@ impl ShareStateShard {
         }
     }
 
-    /// Hands out the next records of share partitions of which no change is on its way.
+    /// Emits an append with records of share partitions that have no pending change.
     pub(super) fn append(&mut self, records: Vec<ShareRecord>) {
         for record in &records {
             self.entries.entry(key_of(record).clone()).or_default().change = Some(Change::default());
@@ -226,7 +228,7 @@ impl ShareStateShard {
         self.outputs.push_back(ShareStateOutput::DeleteRecords { before });
     }
 
-    /// Answers a request that has waited too long. A change that is on its way may still take effect.
+    /// Rejects a request that has timed out. Its pending change may still take effect.
     fn give_up(&mut self, token: Token, key: &SharePartitionKey) {
         if let Some(entry) = self.entries.get_mut(key) {
             entry

@@ -8,7 +8,7 @@ use super::batches;
 /// Replicated state of a share partition.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct PartitionState {
-    /// The state as its next snapshot would have it.
+    /// Current state, in the form of a snapshot.
     pub(crate) current: ShareSnapshotValue,
     /// Highest leader epoch of all records; older leaders are fenced.
     pub(crate) leader_epoch: i32,
@@ -16,7 +16,7 @@ pub(crate) struct PartitionState {
     pub(crate) state_epoch: i32,
     /// Updates that count towards the next snapshot.
     pub(crate) updates: i32,
-    /// Offset of the last snapshot in the log, before which nothing of this state is needed.
+    /// Offset of the last snapshot in the log. Earlier records of this state are obsolete.
     pub(crate) snapshot_at: Option<Offset>,
 }
 
@@ -33,7 +33,7 @@ impl PartitionState {
         Self {
             leader_epoch: epochs.0.max(snapshot.leader_epoch.0),
             state_epoch: epochs.1.max(snapshot.state_epoch),
-            // A snapshot that came early, from an initialization, leaves the count as it is.
+            // An early snapshot, written by an initialization, does not reset the count.
             updates: if updates >= updates_per_snapshot { 0 } else { updates },
             snapshot_at: Some(at),
             current: snapshot,

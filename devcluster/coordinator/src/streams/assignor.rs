@@ -67,7 +67,7 @@ impl Quota {
         Self { tasks, members, per_member: tasks.div_ceil(members.max(1)) }
     }
 
-    /// A member has `count` tasks now. If that is its share, the others share the rest.
+    /// Records that a member now has `count` tasks. If that fills its quota, recomputes the quota of the others.
     fn took(&mut self, count: usize) {
         if count == self.per_member && self.members > 0 {
             *self = Self::new(self.tasks.saturating_sub(count), self.members - 1);
@@ -210,7 +210,8 @@ impl Balance {
         }
     }
 
-    /// The first member with state of a task, unless another one has a lower load, both itself and its process.
+    /// Returns the first member with state of a task, unless another one has both a lower member load and a lower
+    /// process load.
     fn least_loaded_with_state(&self, task: &TaskId, in_other_process: bool) -> Option<usize> {
         let mut best: Option<(usize, f64, usize)> = None;
         for &member in self.previous_standby.get(task)? {

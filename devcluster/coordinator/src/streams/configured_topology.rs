@@ -14,7 +14,7 @@ use super::topology::{inputs, internal_topics};
 use crate::cluster_metadata::ClusterMetadata;
 use crate::modern::Refusal;
 
-/// Most topic names in a status.
+/// Maximum number of topic names in a status.
 const MAX_NAMES: usize = 3;
 
 /// Condition of the topics for which members must wait. Heartbeat responses report it as a status.

@@ -3,7 +3,7 @@
 //!
 //! Works like a [consumer group](crate::consumer), but with tasks in place of partitions.
 //!
-//! Kafka 4.4 has warm-up tasks in its protocol and its records, but assigns none. So does this module.
+//! Warm-up tasks exist in the protocol and the records, but are never assigned, as in Kafka 4.4.
 
 mod assignor;
 mod config;

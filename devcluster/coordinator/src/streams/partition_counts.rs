@@ -133,7 +133,7 @@ impl<'a> PartitionCounts<'a> {
         Ok(())
     }
 
-    /// The number of partitions of topics that must all have the same.
+    /// Returns the common partition count of copartitioned topics.
     fn common_count<'t>(&self, topics: impl Iterator<Item = &'t str>) -> Result<Option<i32>, TopicProblem> {
         let counts: Vec<(&str, i32)> = topics.filter_map(|topic| Some((topic, self.of(topic)?))).collect();
         if counts.windows(2).all(|pair| pair[0].1 == pair[1].1) {

@@ -78,7 +78,7 @@ impl Reconciliation<'_> {
         revoked.standby.retain(|task| !target.standby.contains(task) && !is_kept(task, &target.warmup));
         revoked.warmup.retain(|task| !target.warmup.contains(task) && !is_kept(task, &target.standby));
 
-        // State that the member has already can change its role at once.
+        // A task whose state the member already has can change its role immediately.
         let has_state = |task: &&TaskId| had.standby.contains(*task) || had.warmup.contains(*task);
         let was_active = |task: &&TaskId| had.active.contains_key(*task);
         let standby = target.standby.iter().filter(|task| was_active(task) || has_state(task));
@@ -127,7 +127,7 @@ impl Reconciliation<'_> {
         is_complete
     }
 
-    /// Keeps standby and warm-up tasks that will become active until they are.
+    /// Keeps standby and warm-up tasks until their promotion to active tasks.
     fn keep_until_active(&self, had: &AssignedTasks, next: &mut StreamsMember) {
         let active = &next.assigned.active;
         let waits = |task: &&TaskId| self.target.active.contains(*task) && !active.contains_key(*task);

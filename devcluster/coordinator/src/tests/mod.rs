@@ -47,7 +47,7 @@ struct Rig {
     appends: VecDeque<(AppendId, Vec<KeyValue>)>,
     /// All emitted records, except those of failed appends.
     log: Vec<KeyValue>,
-    /// Questions to the share coordinators that are not answered.
+    /// Pending requests to the share coordinators.
     questions: VecDeque<(ShareCallId, Vec<ShareStateRequest>)>,
 }
 

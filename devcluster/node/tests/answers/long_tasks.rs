@@ -1,5 +1,5 @@
-//! Work for many partitions is split into turns, or avoided. A node that handled the partitions of a large cluster in one
-//! turn would answer nobody in the meantime, and the quorum would elect another leader.
+//! Tests that work for many partitions is split into turns, or avoided. A node that handled all partitions of a large
+//! cluster in one turn would stop responding, and the quorum would elect another leader.
 
 use kr_node::{Listener, Seed};
 use kr_wire::error_code::ErrorCode;

@@ -18,7 +18,7 @@ use crate::solo::Solo;
 const ACCEPT: i8 = 1;
 pub const RELEASE: i8 = 2;
 
-/// First and last offset of acquired records, and the number of their delivery.
+/// First offset, last offset and delivery count of acquired records.
 type Acquired = Vec<(i64, i64, i16)>;
 
 /// A member of the group `workers` with a share session.
@@ -28,19 +28,19 @@ pub struct Member {
     topic: Uuid,
 }
 
-/// A node with the topic `orders` and a share group that begins with its first record.
+/// Starts a node with topic `orders` and a share group that reads it from the beginning.
 fn prepared() -> (Solo, Uuid) {
     prepared_with(&[])
 }
 
-/// The same, with other properties of the broker.
+/// Like [`prepared`], with other broker properties.
 pub fn prepared_with(properties: &[(&str, &str)]) -> (Solo, Uuid) {
     let (mut solo, topic) = without_state(properties);
     solo.run_until("the state is initialized", |solo| is_initialized(solo, topic));
     (solo, topic)
 }
 
-/// The same, but the share coordinator does not know the group.
+/// Like [`prepared_with`], but the share coordinator has no state for the group.
 fn without_state(properties: &[(&str, &str)]) -> (Solo, Uuid) {
     let own = [
         ("share.coordinator.state.topic.replication.factor", "1"),
@@ -69,7 +69,7 @@ pub fn set_group_config(solo: &mut Solo, key: &'static str, value: &'static str)
     assert_eq!(answer.responses[0].error_code, 0, "{key}");
 }
 
-/// Does what the group coordinator does for a member that subscribes to the topic.
+/// Initializes the state, as the group coordinator does when a member subscribes to the topic.
 fn is_initialized(solo: &mut Solo, topic: Uuid) -> bool {
     let key = StrBytes::from_string(format!("workers:{}:0", uuid_text(topic)));
     let coordinator = m::FindCoordinatorRequest::default().with_key_type(2).with_coordinator_keys(vec![key]);
@@ -90,7 +90,7 @@ impl Member {
         Self { id, epoch: 0, topic }
     }
 
-    /// Fetches, and acknowledges a range of offsets with it.
+    /// Sends a fetch that also acknowledges a range of offsets.
     fn fetch(&mut self, solo: &mut Solo, what: Option<(i64, i64, i8)>) -> m::ShareFetchResponse {
         let batches = what.into_iter().map(|(first, last, what)| {
             fetch::AcknowledgementBatch::default()
@@ -183,7 +183,7 @@ fn accepted_records_are_never_delivered_again() {
     assert_eq!(one.acknowledge(&mut solo, one.epoch, (2, 2, RELEASE)), (0, vec![0]));
     assert_eq!(two.acquire(&mut solo), [(2, 2, 2)]);
 
-    // The locks are gone with the leader, the accepted records are not.
+    // A restart of the leader releases the locks, but accepted records stay accepted.
     solo.restart();
     let mut three = Member::new("three", topic);
     assert_eq!(three.acquire(&mut solo), [(2, 2, 2), (3, 4, 1)]);

@@ -117,7 +117,7 @@ fn offsets_are_altered_and_deleted_with_the_group() {
     let ResponseKind::DeleteGroups(answer) = answer else { panic!("unexpected answer") };
     assert_eq!(answer.results[0].error_code, 0);
     assert_eq!(offsets(&mut solo), None);
-    // A new group of this name does not continue where the old one was.
+    // A new group with the same name does not inherit the old offsets.
     assigned(&mut solo);
     assert_eq!(offsets(&mut solo), Some((-1, -1)));
 }

@@ -34,7 +34,7 @@ pub(super) fn assign(members: &[Subscriber], topics: &BTreeMap<TopicId, i32>) ->
                 free.push(at);
             }
         }
-        // It does not need one more, and there are enough others that may.
+        // The member does not have an extra partition yet, and enough members remain to take the extra ones.
         if has_one_more && quota > 0 && members.len() - index > with_one_more {
             quota -= 1;
         } else if has_one_more {

@@ -1,4 +1,4 @@
-//! The assignor `simple`: every partition is read, members have equal shares, and partitions stay where they were.
+//! Tests of the `simple` assignor: all partitions are assigned, loads are even, and members keep their partitions.
 
 use kr_wire::ids::{PartitionId, TopicId, Uuid};
 
@@ -22,7 +22,7 @@ fn members(subscriptions: &[&[u128]]) -> Vec<Subscriber> {
     subscriptions.iter().enumerate().map(member).collect()
 }
 
-/// The members as they are after an assignment.
+/// Returns the members with their new target assignment as the previous one.
 fn after(members: &[Subscriber], targets: &Targets) -> Vec<Subscriber> {
     let with = |member: &Subscriber| Subscriber {
         previous: targets.get(&member.id).cloned().unwrap_or_default(),

@@ -1,4 +1,4 @@
-//! Acknowledgements: their types, who may send them, and when they take effect.
+//! Tests of acknowledgements: types, validation, and the time at which they take effect.
 
 use super::AcknowledgeType::{Accept, Gap, Reject, Release, Renew};
 use super::*;

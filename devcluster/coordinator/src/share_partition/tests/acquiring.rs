@@ -85,7 +85,7 @@ fn records_that_fail_often_are_delivered_in_smaller_and_smaller_parts() {
         delivered.push(acquired);
         rig.settle("a", 0, last, AcknowledgeType::Release);
     }
-    // Halved from the fourth delivery on, and alone at the last one.
+    // The number of records is halved from the fourth delivery on. The last delivery has a single record.
     let expected = [vec![(0, 10, 1)], vec![(0, 10, 2)], vec![(0, 10, 3)], vec![(0, 5, 4)], vec![(0, 1, 5)]];
     assert_eq!(delivered, expected);
     assert_eq!(rig.partition.start(), Offset(1), "the first record has reached the delivery limit");
@@ -118,7 +118,7 @@ fn retention_drops_records_in_flight() {
     assert_eq!(rig.acquire("a", 10), [(50, 60, 1)]);
 }
 
-/// The locks expire after the broker has read the log, so what it read begins after the records that are available again.
+/// The locks expire after the broker has read the log, so the fetched batches start after the released records.
 #[test]
 fn records_whose_locks_expire_during_a_read_are_delivered_later() {
     let mut rig = Rig::new();

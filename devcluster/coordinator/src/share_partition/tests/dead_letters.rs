@@ -1,4 +1,4 @@
-//! Dead letters: which records are copied before they are archived, when, and after a change of leader.
+//! Tests of dead letters: records are copied before they are archived, even after a leader change.
 
 use super::AcknowledgeType::{Gap, Reject, Release};
 use super::*;

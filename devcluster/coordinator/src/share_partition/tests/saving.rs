@@ -1,4 +1,4 @@
-//! The saved state: what is written, in which order, and how another leader continues with it.
+//! Tests of the saved state: content and order of writes, and recovery by a new leader.
 
 use super::*;
 

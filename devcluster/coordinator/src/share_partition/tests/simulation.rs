@@ -1,7 +1,7 @@
 //! A share partition under random members, a random log, failing writes and changes of leader.
 //!
-//! Throughout, no record is locked by two members, and no accepted record is delivered again. At the end, a member has
-//! processed every record, or it was delivered as often as allowed. Then it was copied to the dead-letter topic, if the
+//! At any time, no record is locked by two members, and no accepted record is delivered again. At the end, each record
+//! was processed or has reached the delivery limit. In the latter case it was copied to the dead-letter topic, if the
 //! group has one.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -54,9 +54,9 @@ struct World {
     /// Locks as the members see them: owner and end.
     locks: BTreeMap<i64, (&'static str, Mono)>,
     waiting: BTreeMap<UpdateId, Vec<i64>>,
-    /// Records whose members know that they are accepted.
+    /// Records whose acceptance was confirmed to the member.
     accepted: BTreeSet<i64>,
-    /// Records for which a member has sent that it accepts them.
+    /// Records that a member has accepted, with or without a confirmation.
     processed: BTreeSet<i64>,
     /// Highest number of deliveries.
     delivered: BTreeMap<i64, i16>,
@@ -162,7 +162,7 @@ impl World {
 
     fn write(&mut self, succeeds: bool) {
         let Some(write) = self.rig.partition.next_write() else { return };
-        // A write may have failed only for the leader.
+        // The leader may see an error although the write was saved.
         if succeeds || self.below(2) == 0 {
             self.coordinator.write(&write);
         }

@@ -1,4 +1,4 @@
-//! Deletion of records and states that nobody needs.
+//! Tests of the deletion of obsolete records and states.
 
 use super::*;
 

@@ -1,4 +1,4 @@
-//! Tests of whole rules, through the shard's own interface; and the rig they stand in.
+//! Test fixture and tests of the rules through the interface of the shard.
 
 mod epochs;
 mod maintenance;
@@ -23,7 +23,7 @@ const TOPIC: TopicId = TopicId(Uuid::from_u128(5));
 const PARTITIONS: i32 = 4;
 const NOW_MS: i64 = 1_700_000_000_000;
 
-/// A shard with a clock, and a log that replicates when it is told to.
+/// Shard with a simulated clock and a log whose replication the test controls.
 struct Rig {
     shard: ShareStateShard,
     config: ShareStateConfig,
@@ -56,7 +56,7 @@ impl Rig {
         rig
     }
 
-    /// The same log under a new coordinator.
+    /// Loads a new coordinator from the log.
     fn reloaded(mut self) -> Self {
         self.shard = ShareStateShard::new(self.config.clone());
         let start = self.deleted_to.last().map_or(0, |offset| offset.0);
@@ -98,7 +98,7 @@ impl Rig {
         self.drain();
     }
 
-    /// Replicates everything that is on its way, and what follows from it.
+    /// Replicates all pending appends and those that result from them.
     fn replicate(&mut self) {
         while !self.appends.is_empty() {
             self.replicate_one();

@@ -1,4 +1,4 @@
-//! DeleteGroups: the state goes first, then the group.
+//! Tests of DeleteGroups, which deletes the state before the group.
 
 use kr_wire::error_code::ErrorCode;
 use kr_wire::group_records::GroupRecord;

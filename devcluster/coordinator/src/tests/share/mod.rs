@@ -54,7 +54,7 @@ impl Rig {
         }
     }
 
-    /// Sends a heartbeat, replicates what it changes, and returns the member epoch and the partitions if it is told any.
+    /// Sends a heartbeat, replicates the changes, and returns the member epoch and the assignment in the response.
     fn share_told(&mut self, beat: Beat) -> (i32, Option<Owned>) {
         let token = self.share_beat(beat);
         self.replicate();
@@ -68,13 +68,13 @@ impl Rig {
         (response.member_epoch, assignment)
     }
 
-    /// The error that refuses a heartbeat at once.
+    /// Sends a heartbeat that must be rejected immediately, and returns the error.
     fn share_refused(&mut self, beat: Beat) -> ErrorCode {
         let token = self.share_beat(beat);
         ErrorCode(self.share_beaten(token).error_code)
     }
 
-    /// Answers all questions to the share coordinators with `code`, and returns how many there were.
+    /// Answers all requests to the share coordinators with `code`, and returns their number.
     fn share_coordinators_answer(&mut self, code: ErrorCode) -> usize {
         let mut count = 0;
         while let Some((id, request)) = self.questions.pop_front() {
@@ -87,7 +87,7 @@ impl Rig {
         count
     }
 
-    /// A member that joined and has all partitions of topic `t`; returns its epoch.
+    /// Adds a member that gets all partitions of topic `t`. Returns its epoch.
     fn share_member(&mut self, member: &str) -> i32 {
         let (epoch, assigned) = self.share_told(Beat::join(member));
         assert_eq!(assigned, Some(Owned::new()), "no partition has state");

@@ -16,7 +16,7 @@ use super::{Beat, all_but_first_fail, every_partition};
 use crate::tests::offsets::offset_delete;
 use crate::{GroupRequest, GroupResponse, Token};
 
-/// Asks to start topic `topic` at these offsets, partition by partition.
+/// Builds a request that sets the start offsets of a topic, one per partition.
 fn alter(topic: &str, offsets: &[i64]) -> GroupRequest {
     let partitions = (0..).zip(offsets).map(|(index, offset)| {
         AlterShareGroupOffsetsRequestPartition::default()
@@ -72,7 +72,7 @@ fn offsets_of_a_new_group_are_set_for_existing_partitions() {
     let expected = [ErrorCode::NONE, ErrorCode::NONE, ErrorCode::UNKNOWN_TOPIC_OR_PARTITION];
     assert_eq!(codes(&rig.altered(token)), expected);
     assert_eq!(rig.share_partitions(), owned(&["u-0", "u-1"]));
-    // The group is there, and its first member gets the partitions at once.
+    // The group exists, and its first member gets the partitions immediately.
     let group = rig.describe_share();
     assert_eq!((group.group_state.as_str(), group.group_epoch, group.assignment_epoch), ("Empty", 1, 1));
     assert_eq!(rig.share_told(Beat::join("a").topics(&["u"])).1, Some(owned(&["u-0", "u-1"])));

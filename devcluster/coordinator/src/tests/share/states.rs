@@ -1,4 +1,4 @@
-//! Subscribed partitions get state, whatever happens to the share coordinators.
+//! Tests that subscribed partitions get state despite failures of the share coordinators.
 
 use kr_wire::error_code::ErrorCode;
 
@@ -86,7 +86,7 @@ fn deleted_topic_is_forgotten() {
     rig.drain();
     rig.replicate();
     assert!(rig.share_partitions().is_empty());
-    // A topic of the same name starts anew, and members lose the partitions of the old one.
+    // A recreated topic gets new state, and members lose the partitions of the old one.
     let mut rig = Rig::with_topics();
     assert_eq!(rig.share_member("a"), epoch);
     rig.set_topics(2, &[("u", 2)]);

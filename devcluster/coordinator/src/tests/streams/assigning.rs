@@ -36,7 +36,7 @@ fn standby_tasks_run_in_other_processes() {
     let (active, standby) = rig.stream_told(Beat::join("a").process("one")).tasks.unwrap();
     assert_eq!((active.len(), standby.len()), (4, 0), "there is no second process");
     rig.stream_told(Beat::join("b").process("two"));
-    // The members confirm what they have until nothing changes any more.
+    // The members confirm their tasks until the assignment is stable.
     let mut members = [("a", 2, active, standby), ("b", 3, Vec::new(), Vec::new())];
     for _ in 0..4 {
         for (member, epoch, active, standby) in &mut members {

@@ -65,7 +65,7 @@ fn new_coordinator_knows_the_group_and_deletion_leaves_nothing() {
     rig.stream_told(Beat::join("a").endpoint("one.example"));
     rig.stream_told(Beat::join("b"));
     let mut again = rig.reloaded();
-    // Only the number of partitions of the internal topics is computed anew with the next heartbeat.
+    // Only the partition counts of the internal topics are recomputed with the next heartbeat.
     let without_topology = |rig: &mut Rig| rig.describe_streams().with_topology(None);
     assert_eq!(without_topology(&mut again), without_topology(&mut rig));
 
