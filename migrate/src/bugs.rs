@@ -1,19 +1,19 @@
-//! Bugs of Apache Kafka that harm a migration, by release; the table is `data/bugs.tsv`.
+//! Bugs of Apache Kafka that affect a migration, by release; the table is `data/bugs.tsv`.
 
 use crate::release::Release;
 
 const TABLE: &str = include_str!("../data/bugs.tsv");
-/// Lines of releases that can migrate and have columns, in their order.
+/// Release lines that support the migration, in the order of the table's columns.
 const LINES: [(u16, u16); 5] = [(3, 5), (3, 6), (3, 7), (3, 8), (3, 9)];
 
 /// Release that fixes a bug, per release line.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Fix {
-    /// The line never had it, or has the fix from the beginning.
+    /// No release of the line has the bug.
     Never,
-    /// From this release on.
+    /// Fixed since this release.
     Since(Release),
-    /// Nowhere on the line.
+    /// No release of the line has the fix.
     Missing,
 }
 
@@ -28,7 +28,7 @@ pub struct Bug {
 }
 
 impl Bug {
-    /// Returns true if a release has it. Releases older than the table have all, newer ones none.
+    /// Returns true if a release has the bug. Releases older than the table have all bugs, and newer ones have none.
     pub fn affects(&self, release: Release) -> bool {
         let Some(line) = LINES.iter().position(|line| *line == release.line()) else {
             return release.line() < LINES[0];
@@ -40,7 +40,7 @@ impl Bug {
         }
     }
 
-    /// The oldest release above this one that does not have it; `None` when there is none yet.
+    /// Returns the first later release without the bug; `None` if there is none yet.
     pub fn fixed_in(&self, release: Release) -> Option<Release> {
         let lines = LINES.into_iter().zip(self.fixes).filter(|(line, _)| *line >= release.line());
         lines

@@ -1,7 +1,6 @@
-//! The corners of Java's standard library that decide what a migration accepts and what stops it.
+//! Behaviour of Java's standard library that determines which input a migration accepts.
 //!
-//! Kafka's migration reads numbers, names and credentials with these; a tree that Rust would read differently must
-//! still be read as Kafka reads it.
+//! Kafka parses numbers, names and credentials with these methods. Where Rust's parsers differ, Java's result applies.
 
 use base64::Engine;
 use base64::alphabet;
@@ -37,7 +36,7 @@ pub(crate) fn parse_double(text: &str) -> Option<f64> {
             let digits = number.strip_suffix(['d', 'D', 'f', 'F']).unwrap_or(number);
             match number.strip_prefix("0x").or_else(|| number.strip_prefix("0X")) {
                 Some(hex) => hex_double(hex)?,
-                // Rust reads the rest alike, but also words and signs.
+                // Rust parses the rest in the same way, but would also accept words and signs.
                 None if digits.starts_with(|c: char| c.is_ascii_digit() || c == '.') => {
                     digits.parse().ok()?
                 }
@@ -48,7 +47,7 @@ pub(crate) fn parse_double(text: &str) -> Option<f64> {
     Some(if negative { -value } else { value })
 }
 
-/// A hexadecimal number after its `0x`: digits, maybe a point, and an exponent of two that must be there.
+/// Parses a hexadecimal number after `0x`: digits, an optional point and a required binary exponent.
 fn hex_double(text: &str) -> Option<f64> {
     let text =
         text.strip_suffix(['d', 'D', 'f', 'F']).filter(|rest| rest.contains(['p', 'P'])).unwrap_or(text);

@@ -4,7 +4,7 @@
 //! keyFactoryAlgorithm:PBKDF2WithHmacSHA512,cipherAlgorithm:AES/CBC/PKCS5Padding,keyLength:128,iterations:4096,
 //! salt:<base64>,initializationVector:<base64>,encryptedPassword:<base64>,passwordLength:8        (in any order)
 //! ```
-//! The key is made of `password.encoder.secret`; a wrong one is told by the padding and the length (Kafka:
+//! The key is derived from `password.encoder.secret`. A wrong secret is detected by the padding and the length (Kafka:
 //! `EncryptingPasswordEncoder`). Ciphers: AES in CBC and GCM.
 
 use std::collections::BTreeMap;
@@ -18,7 +18,7 @@ use ring::pbkdf2;
 
 use crate::java;
 
-/// More rounds than anybody sets; more would be a way to keep a reader busy.
+/// Limit for the iteration count, far above real values, so that bad input cannot stall the reader.
 const MAX_ITERATIONS: u32 = 10_000_000;
 
 /// Returns true if a key of a broker's or topic's configuration is a password (Kafka: `DynamicBrokerConfig`).
@@ -35,7 +35,7 @@ pub fn is_password(key: &str) -> bool {
     ENDINGS.iter().any(|ending| key.ends_with(ending))
 }
 
-/// Why a password cannot be decoded. Nothing of it is in the message.
+/// Reason why a password cannot be decoded. Messages never contain any part of it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum PasswordError {
     /// It is not an encoded password.
@@ -52,7 +52,7 @@ pub enum PasswordError {
 /// Decrypts a password as it is stored in ZooKeeper.
 ///
 /// # Errors
-/// What is no encrypted password, another cipher, another secret.
+/// The value is not an encrypted password, the cipher is unsupported, or the secret is wrong.
 pub fn decode(encoded: &str, secret: &Secret) -> Result<String, PasswordError> {
     let fields = encoded.split(',').map(|field| field.rsplit_once(':').ok_or(PasswordError::Form));
     let fields: BTreeMap<&str, &str> =

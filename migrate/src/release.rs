@@ -32,7 +32,7 @@ impl fmt::Display for Release {
     }
 }
 
-/// A text that names no release.
+/// Error for a malformed release.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{0:?} is not a release such as 3.9.2")]
 pub struct NoRelease(String);
@@ -40,7 +40,7 @@ pub struct NoRelease(String);
 impl FromStr for Release {
     type Err = NoRelease;
 
-    /// Reads `3.9.2`, and what vendors write behind it: `3.9.2-ccs`.
+    /// Parses `3.9.2`, with an optional vendor suffix: `3.9.2-ccs`.
     fn from_str(text: &str) -> Result<Self, NoRelease> {
         let digits = text.trim().split(['-', '_', ' ']).next().unwrap_or_default();
         let mut numbers = digits.split('.').map(|number| number.parse().ok());

@@ -1,4 +1,4 @@
-//! Secrets are never shown: a mark stands in for each, equal for equal ones and only within one run.
+//! Replaces secrets with fingerprints. Equal secrets have equal fingerprints, but only within one run.
 
 use std::borrow::Cow;
 use std::hash::{BuildHasher, RandomState};
@@ -6,7 +6,7 @@ use std::hash::{BuildHasher, RandomState};
 use crate::checks::is_known;
 use crate::source::properties::Properties;
 
-/// Parts of the names of settings whose values are secrets. Certificates are passwords to Kafka, too.
+/// Parts of the names of settings whose values are secrets. Kafka treats certificates as passwords, too.
 const NAMES: [&str; 10] = [
     "password",
     "passphrase",
@@ -19,7 +19,7 @@ const NAMES: [&str; 10] = [
     "certificate.chain",
     "truststore.certificates",
 ];
-/// Settings about secrets that are none.
+/// Password encoder settings that are not secret.
 const ENCODER: &str = "password.encoder.";
 
 /// Settings of Kafka's authorizers, which Kafka itself does not know.
@@ -34,12 +34,12 @@ pub fn is_secret(key: &str) -> bool {
     }
 }
 
-/// Makes marks, with a salt of its own that is nowhere kept.
+/// Creates fingerprints with a salt that is never stored.
 #[derive(Clone, Debug, Default)]
 pub struct Mask(RandomState);
 
 impl Mask {
-    /// A mark for a secret.
+    /// Returns the placeholder for a secret.
     pub fn mark(&self, secret: &str) -> String {
         format!("<secret {:08x}>", self.0.hash_one(secret) >> 32)
     }
@@ -49,14 +49,14 @@ impl Mask {
         format!("secret:{:08x}", self.0.hash_one(secret) >> 32)
     }
 
-    /// A setting's value as it may be shown. Nobody knows what is in a setting that Kafka does not know: Kafka hides
-    /// it, too.
+    /// Returns a setting's value for display. As in Kafka, unknown settings are masked, because they may contain
+    /// secrets.
     pub fn value<'a>(&self, key: &str, value: &'a str) -> Cow<'a, str> {
         let is_hidden = is_secret(key) || !is_known(key) && !OPEN.contains(&key);
         if is_hidden && !value.is_empty() { self.mark(value).into() } else { self.without_logins(value) }
     }
 
-    /// Hides what stands before the host in URLs: `http://user:password@host/`.
+    /// Hides the credentials in URLs: `http://user:password@host/`.
     fn without_logins<'a>(&self, value: &'a str) -> Cow<'a, str> {
         const SCHEME: &str = "://";
         let mut shown = String::new();
@@ -74,14 +74,14 @@ impl Mask {
         if shown.is_empty() { value.into() } else { (shown + rest).into() }
     }
 
-    /// A file's text as it may be shown. Settings behind a comment's sign are masked, too.
+    /// Returns a file's text for display. Commented-out settings are masked too.
     pub fn text(&self, properties: &Properties) -> String {
         let mut text = String::new();
         for (line, entry) in properties.lines() {
             let commented = entry.is_none().then(|| line.trim_start_matches(['#', '!', ' ', '\t']));
             let behind = commented.map(|line| Properties::parse("", line.as_bytes()));
             let hidden = behind.as_ref().and_then(|behind| behind.entries().next());
-            // What stands behind a comment's sign is a setting only when it looks like one.
+            // A comment is only treated as a setting if it looks like one.
             let is_setting = |key: &str| is_secret(key) || key.contains('.') && line.contains('=');
             let (sign, found) = match entry {
                 Some(entry) => ("", Some(entry)),

@@ -1,15 +1,15 @@
 //! A ZooKeeper tree in memory: znodes with data, stat and ACL, found by path.
 //!
-//! The difference between null and empty data is kept: Kafka treats them differently. What the nodes mean is
-//! [`model`](crate::model)'s; this file knows no Kafka.
+//! The difference between null and empty data is kept: Kafka treats them differently. [`model`](crate::model)
+//! interprets the nodes; nothing here is specific to Kafka.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
-/// Most nodes of a tree: ten times the largest clusters known; a source that claims more is damaged or hostile.
+/// Maximum number of nodes: ten times the largest clusters known; a source that claims more is damaged or hostile.
 const MAX_NODES: usize = 20_000_000;
-/// Most memory of a tree, as it is counted here: a million partitions have about 700 MB.
+/// Maximum estimated memory of a tree. A million partitions take about 700 MB.
 const MAX_BYTES: usize = 4 << 30;
 /// Memory of a node besides its data and name.
 const NODE_BYTES: usize = size_of::<Node>() + 64;
@@ -59,7 +59,7 @@ pub struct Stat {
 }
 
 impl Stat {
-    /// Returns true if the node outlives every session. A document without stats does not tell: false.
+    /// Returns true if the node is persistent. Returns false for a dump without stats.
     pub fn is_persistent(&self) -> bool {
         self.ephemeral_owner == 0 && self.czxid != 0
     }
@@ -76,7 +76,7 @@ pub struct Node {
     children: BTreeMap<Box<str>, u32>,
 }
 
-/// Why a node cannot be put where it should go.
+/// Reason why a change to the tree failed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum TreeError {
     /// The path does not begin with `/`, ends with it, or has an empty part.
@@ -85,10 +85,10 @@ pub enum TreeError {
     /// There is no such node.
     #[error("does not exist")]
     NoNode,
-    /// Its parent is not there.
+    /// The parent does not exist.
     #[error("has no parent")]
     NoParent,
-    /// It is there already.
+    /// The node already exists.
     #[error("already exists")]
     Exists,
     /// It has children.
@@ -99,7 +99,7 @@ pub enum TreeError {
     Full,
 }
 
-/// A tree of znodes; the root is always there.
+/// A tree of znodes; the root always exists.
 #[derive(Clone, Debug)]
 pub struct Tree {
     nodes: Vec<Node>,
@@ -152,12 +152,12 @@ impl Tree {
         self.get(path).into_iter().flat_map(|node| node.children.keys().map(|name| &**name))
     }
 
-    /// Paths of nodes that are there and could not be read; they are not among the nodes, nor is what is below them.
+    /// Paths of nodes that exist but could not be read. The tree contains neither them nor their descendants.
     pub fn unreadable(&self) -> &BTreeSet<String> {
         &self.unreadable
     }
 
-    /// Takes note of a node that is there and cannot be read.
+    /// Records that a node exists but cannot be read.
     pub fn mark_unreadable(&mut self, path: String) {
         self.remove(&path);
         self.unreadable.insert(path);
@@ -197,7 +197,7 @@ impl Tree {
             Node { data, stat: node.stat, acl: node.acl, children }
         };
         tree.nodes = vec![take(top)];
-        // Nodes come one after the other, and with them their children's new places.
+        // Nodes are moved one by one, and their children get new indexes.
         let mut at = 0;
         while at < tree.nodes.len() {
             let mut children = std::mem::take(&mut tree.nodes[at].children);
@@ -215,7 +215,7 @@ impl Tree {
     /// Puts a node under its parent, leaving the parent's stat as it is.
     ///
     /// # Errors
-    /// A path that is none, a missing parent, a node that exists, a full tree.
+    /// The path is invalid, the parent is missing, the node exists, or the tree is full.
     pub fn create(
         &mut self,
         path: &str,
@@ -250,10 +250,10 @@ impl Tree {
         Ok(())
     }
 
-    /// Takes a node away, leaving the parent's stat as it is.
+    /// Deletes a node, leaving the parent's stat as it is.
     ///
     /// # Errors
-    /// A path that is none or the root, a node that is not there or has children.
+    /// The path is invalid or the root, or the node does not exist or has children.
     pub fn delete(&mut self, path: &str) -> Result<(), TreeError> {
         split(path)?;
         if !self.get(path).ok_or(TreeError::NoNode)?.children.is_empty() {
@@ -263,7 +263,7 @@ impl Tree {
         Ok(())
     }
 
-    /// Takes a node away with all below it; nothing happens when there is none, or for the root.
+    /// Deletes a node and its descendants. Does nothing for a missing node or the root.
     pub fn remove(&mut self, path: &str) {
         let Ok((parent, name)) = split(path) else { return };
         let Some(parent) = self.find(parent) else { return };
@@ -278,7 +278,7 @@ impl Tree {
         }
     }
 
-    /// Sets a node's data, and gives the node so that its stat can follow.
+    /// Sets a node's data and returns the node, so that the caller can update its stat.
     ///
     /// # Errors
     /// There is no such node, or the tree would take too much memory.
@@ -300,7 +300,7 @@ impl Tree {
         self.find(path).map(|index| &mut self.nodes[index as usize].stat)
     }
 
-    /// Gives a node another access control list.
+    /// Replaces the access control list of a node.
     ///
     /// # Errors
     /// There is no such node.
@@ -331,7 +331,7 @@ impl Tree {
     }
 }
 
-/// Parts a path into its parent's path and its own name.
+/// Splits a path into its parent's path and its own name.
 pub(crate) fn split(path: &str) -> Result<(&str, &str), TreeError> {
     let (parent, name) = path.rsplit_once('/').ok_or(TreeError::Path)?;
     if name.is_empty() || !path.starts_with('/') || path.contains("//") {
@@ -376,7 +376,7 @@ mod tests {
     fn a_deleted_node_is_gone_and_its_place_is_used_again() {
         let mut tree = tree(&["/a", "/a/b"]);
         assert_eq!(tree.delete("/a"), Err(TreeError::NotEmpty));
-        tree.delete("/a/b").expect("it is there");
+        tree.delete("/a/b").expect("it exists");
         assert_eq!(tree.delete("/a/b"), Err(TreeError::NoNode));
         assert_eq!(tree.len(), 2);
         tree.create("/c", None, Acl::open(), Stat::default()).expect("room");
@@ -388,7 +388,7 @@ mod tests {
     fn a_node_is_removed_with_all_below_it() {
         let mut tree = tree(&["/a", "/a/b", "/a/b/c", "/d"]);
         let before = self::tree(&["/d"]).bytes;
-        tree.set_data("/a/b", Some(vec![7; 1000].into())).expect("it is there");
+        tree.set_data("/a/b", Some(vec![7; 1000].into())).expect("it exists");
         tree.remove("/a");
         tree.remove("/none/such");
         tree.remove("/");
@@ -401,14 +401,14 @@ mod tests {
         tree.mark_unreadable("/k/a".to_owned());
         tree.mark_unreadable("/kk".to_owned());
         assert!(tree.get("/k/a").is_none());
-        let below = tree.below("/k").expect("it is there");
+        let below = tree.below("/k").expect("it exists");
         assert_eq!(below.unreadable().iter().collect::<Vec<_>>(), ["/a"]);
     }
 
     #[test]
     fn a_chroot_is_a_tree_of_its_own() {
         let tree = tree(&["/k", "/k/brokers", "/k/brokers/ids", "/other"]);
-        let below = tree.clone().below("/k/").expect("it is there");
+        let below = tree.clone().below("/k/").expect("it exists");
         assert_eq!(below.walk().map(|(path, _)| path).collect::<Vec<_>>(), ["/", "/brokers", "/brokers/ids"]);
         assert_eq!(below.get("/brokers").expect("copied").data.as_deref(), Some(&b"/k/brokers"[..]));
         assert!(tree.below("/none").is_none());

@@ -1,8 +1,8 @@
-//! Whether ZooKeeper and the metadata log say the same, at one point of the log.
+//! Compares ZooKeeper with the metadata log at one offset.
 //!
-//! While both are written, `/migration` holds the offset up to which ZooKeeper agrees. The log replayed to exactly
-//! that offset and the tree that holds the node are a consistent cut: what differs there is no race but a fault.
-//! ZooKeeper's side is what Kafka's own migration would make of the tree, so both are the same kind of picture.
+//! During dual write, `/migration` contains the last offset written to ZooKeeper. The tree and the log replayed to
+//! exactly that offset form a consistent cut, so any difference is a fault and not a race. The tree is converted as in
+//! Kafka's migration, so that both sides are metadata images.
 //!
 //! Not compared: directories, registrations of brokers, ids of ACLs, and the epochs of partitions. An epoch is the
 //! version of the partition's node at first. Later one write may hold several changes, and an active controller that
@@ -26,16 +26,16 @@ pub use brokers::Told;
 /// A point of the metadata log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Cut {
-    /// The last offset that ZooKeeper agrees with.
+    /// Last offset that was written to ZooKeeper.
     pub offset: Offset,
     /// Its epoch.
     pub epoch: LeaderEpoch,
 }
 
-/// Why there is nothing to compare.
+/// Reason why no comparison is possible.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum VerifyError {
-    /// ZooKeeper does not say how far it agrees.
+    /// ZooKeeper records no offset of the log.
     #[error("/migration {why}: nothing can be compared")]
     NoCut {
         /// Problem of the node, as a predicate.
@@ -68,17 +68,17 @@ pub enum VerifyError {
     Replay(#[from] ReplayError),
 }
 
-/// Way to write to ZooKeeper what dual write has missed: a controller that takes over compares everything. Dual write
-/// loses changes when it fails, for example when the last quota of a client id or an IP address is deleted.
+/// Remedy for changes that dual write has missed: a new active controller synchronises everything. Dual write loses
+/// changes when it fails, for example when the last quota of a client id or an IP address is deleted.
 pub const REPAIR: &str =
     "restart the active controller: the next one writes everything that is missing to ZooKeeper";
 
-/// Something that is not the same on both sides.
+/// Difference between the two sides.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Difference {
     /// `topic`, `partition`, `broker config`, ...
     pub kind: &'static str,
-    /// Which one.
+    /// Name of the object.
     pub name: String,
     /// Name of the field; empty if the whole object is missing on one side.
     pub field: String,
@@ -108,14 +108,14 @@ pub struct Comparison {
     pub brokers: BTreeSet<Difference>,
     /// Descriptions of parts that could not be compared.
     pub open: Vec<String>,
-    /// Number of things that were compared, by kind.
+    /// Number of objects that were compared, by kind.
     pub compared: BTreeMap<&'static str, usize>,
 }
 
 /// The point up to which ZooKeeper agrees with the log.
 ///
 /// # Errors
-/// The node is not there, cannot be read, or the copy has not been made.
+/// The node does not exist, cannot be read, or the copy has not been made.
 pub fn cut(model: &Model) -> Result<Cut, VerifyError> {
     let no_cut = |why: &str| VerifyError::NoCut { why: why.to_owned() };
     let node = model.migration.as_ref().ok_or_else(|| no_cut("does not exist"))?;
@@ -126,7 +126,7 @@ pub fn cut(model: &Model) -> Result<Cut, VerifyError> {
     Ok(Cut { offset: Offset(node.metadata_offset), epoch: LeaderEpoch(node.metadata_epoch) })
 }
 
-/// Compares a tree with the log at the point that the tree names.
+/// Compares a tree with the log at the offset in `/migration`.
 ///
 /// # Errors
 /// There is no such point, or the log does not have it.
@@ -218,7 +218,7 @@ fn facts(image: &Image) -> BTreeMap<Key, String> {
     topics.chain(configs).chain(quotas).chain(credentials).chain(acls).chain(tokens).collect()
 }
 
-/// Whom a quota is for, in words.
+/// Describes the entity of a quota.
 fn quota_entity<'a>(entity: impl Iterator<Item = (&'a String, &'a Option<String>)>) -> String {
     let part = |(kind, name): (&String, &Option<String>)| {
         format!("{kind} {}", name.as_deref().filter(|name| !name.is_empty()).unwrap_or("<default>"))
@@ -235,7 +235,7 @@ fn mechanism(number: i8) -> &'static str {
 const CREDENTIAL: &str = "scram credential";
 
 impl Comparison {
-    /// Adds whether the controllers are of the cluster that is in ZooKeeper, when they have told its id.
+    /// Compares the cluster id of the controllers, if known, with the one in ZooKeeper.
     pub fn with_cluster(&mut self, model: &Model, controllers: Option<&str>) {
         let (Some(Ok(zookeeper)), Some(controllers)) = (&model.cluster_id, controllers) else { return };
         self.compared.insert("cluster", 1);
@@ -303,7 +303,7 @@ impl Comparison {
         }
     }
 
-    /// The node has the last block that was given out, or, once KRaft writes it, the next one.
+    /// The node has the last block that was allocated, or, once KRaft writes it, the next one.
     fn producer_ids(&mut self, model: &Model, kraft: &Image) {
         let next = kraft.next_producer_id().0;
         let block = model.producer_ids.as_ref().and_then(|block| block.as_ref().ok());

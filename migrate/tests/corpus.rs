@@ -1,4 +1,4 @@
-//! What Apache Kafka 3.9.2 made of trees, ordinary and nasty, against what `convert` makes of them.
+//! Compares `convert` with recorded migrations of valid and malformed trees by Apache Kafka 3.9.2.
 //!
 //! Each case was recorded by `tests/interop/migrate/record`: the ensemble's files, the metadata log, and what the
 //! driver logged. The order among siblings is the driver's hash order, so records are compared section by section,
@@ -19,13 +19,13 @@ use kr_wire::metadata_records::{
     BeginTransactionRecord, EndTransactionRecord, MetadataRecord, ZkMigrationStateRecord,
 };
 
-/// How a case ended.
+/// Outcome of a case.
 #[derive(Clone, Copy, Debug, PartialEq)]
 enum Ended {
     Complete,
     /// The copy was aborted because of this node.
     Aborted(&'static str),
-    /// The driver went on waiting because of this node.
+    /// The driver kept waiting because of this node.
     Waiting(&'static str),
     /// The copy was made, and one of these nodes could not be written back.
     NotSynchronised(&'static [&'static str]),
@@ -106,7 +106,7 @@ fn unpack(name: &str) -> Case {
     }
 }
 
-/// The last transaction before the driver noted that the copy is done: the tree was still as it had read it.
+/// Returns the last transaction before the driver marked the copy as done, when the tree was still unchanged.
 fn before_the_copy_was_done(files: &ZkFiles) -> i64 {
     let mut last = i64::MAX;
     let done = |change: &Change| match change {
@@ -172,7 +172,7 @@ fn section(record: &MetadataRecord) -> u8 {
     }
 }
 
-/// Records in a form that two sides can be compared in: sections in order, sorted inside, ids of ACLs left out.
+/// Normalizes records for comparison: keeps the order of sections, sorts each one and removes ACL ids.
 fn comparable(records: &[MetadataRecord]) -> Vec<String> {
     let mut lines: Vec<(u8, String)> = Vec::new();
     let mut sections = Vec::new();
@@ -241,11 +241,11 @@ fn a_conversion_ends_as_the_driver_ended() {
     }
 }
 
-/// Whoever reads `kr migrate check` is told of every tree that stops the driver, and of no other.
+/// `kr migrate check` reports exactly the trees that stop the driver.
 #[test]
 fn the_checks_judge_a_tree_as_the_driver_did() {
-    // The driver takes two topics with one id, and KRaft makes one topic of them. It takes a quota of "2048.0", at
-    // which brokers in ZooKeeper mode end when they start.
+    // The driver accepts two topics with one id, which KRaft merges. It also accepts a quota of "2048.0", with which
+    // brokers in ZooKeeper mode fail to start.
     const HARMS_LATER: [&str; 2] = ["same-topic-id", "quotas"];
     for (name, ended) in CASES {
         let case = unpack(name);

@@ -1,5 +1,5 @@
-//! A whole migration of Apache Kafka 3.9.2, looked at after every transaction of its ZooKeeper server: the phases come
-//! in their order, none is missed, and there is never a false alarm.
+//! A whole migration of Apache Kafka 3.9.2, checked after every transaction of its ZooKeeper server: the phases come in
+//! their order, none is missed, and there is never a false alarm.
 //!
 //! `testdata/phases` has the server's files and the metadata log of the controller that led, both from the end.
 
@@ -11,7 +11,7 @@ use kr_migrate::phase::{Facts, LogFacts, Phase, Urgency, ZooKeeper, stand};
 use kr_migrate::source::metadata_log::MetadataLog;
 use kr_migrate::source::zk_files::ZkFiles;
 
-/// Where the cluster is in ZooKeeper.
+/// Chroot of the cluster.
 const CHROOT: &str = "/kafka";
 
 #[test]

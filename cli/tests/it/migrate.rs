@@ -8,11 +8,11 @@ use serde_json::Value;
 use super::recorded::recorded;
 use super::{Ran, kr};
 
-#[expect(dead_code, reason = "it is made for the tests of the reader, which need more of it")]
+#[expect(dead_code, reason = "shared with the tests of the reader, which use all of it")]
 #[path = "../../../migrate/tests/zookeeper/server.rs"]
 mod server;
 
-/// A verb on a recorded server's files.
+/// Runs a subcommand on the files of a recorded server.
 fn migrate(verb: &str, case: &str, more: &[&str]) -> Ran {
     let directory = recorded(case);
     let path = directory.path().display().to_string();

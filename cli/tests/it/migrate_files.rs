@@ -48,7 +48,7 @@ fn config_writes_a_file_for_each_node_and_phase() {
     ] {
         for id in ids {
             let path = out.join(format!("{phase}/{role}-{id}.properties"));
-            let text = fs::read_to_string(&path).unwrap_or_else(|_| panic!("{} is there", path.display()));
+            let text = fs::read_to_string(&path).unwrap_or_else(|_| panic!("{} exists", path.display()));
             assert!(text.starts_with("# Broker "), "{text}");
         }
     }
@@ -70,8 +70,10 @@ fn json_output_of_config_contains_the_changes() {
     let ran = migrate(&["config"], brokers.path(), &["--voters", "7@c:1", "-o", "json"]);
     let document: Value = serde_json::from_str(&ran.stdout).expect("a document");
     let made = document["items"].as_array().expect("items");
-    let kraft =
-        made.iter().find(|made| made["file"] == "F-dual-write/broker-2.properties").expect("it is made");
+    let kraft = made
+        .iter()
+        .find(|made| made["file"] == "F-dual-write/broker-2.properties")
+        .expect("the file is generated");
     let change =
         kraft["changes"].as_array().expect("changes").iter().find(|change| change["key"] == "process.roles");
     assert_eq!(change.expect("it is changed")["after"], "broker");
@@ -202,7 +204,7 @@ fn the_page_for_those_who_decide_has_the_verdict_and_the_ways_back() {
     );
     // Three brokers restart once in this phase, for ten minutes each.
     let phases = brief["phases"].as_array().expect("a list");
-    let dual_write = phases.iter().find(|phase| phase["phase"] == "F dual-write").expect("it is there");
+    let dual_write = phases.iter().find(|phase| phase["phase"] == "F dual-write").expect("it exists");
     assert_eq!(dual_write["minutes"], 30, "{brief}");
 }
 
@@ -218,12 +220,11 @@ fn a_night_is_compared_with_the_one_before() {
     };
     let first = news(&run());
     assert!(!first.is_empty() && first.iter().all(|news| news == "new"), "{first:?}");
-    let night =
-        fs::read_dir(nights.path()).expect("it is there").next().expect("a folder").expect("it").path();
+    let night = fs::read_dir(nights.path()).expect("it exists").next().expect("a folder").expect("it").path();
     for file in ["zookeeper.json.gz", "check.xml", "check.md"] {
         assert!(night.join(file).is_file(), "{file}");
     }
-    // A night whose findings are gone today.
+    // An earlier run with a finding that no longer exists.
     let gone = r#"[{"check":"T01","severity":"blocker","subject":"gone","evidence":"no topic id"}]"#;
     fs::write(night.join("findings.json"), gone).expect("a file");
     fs::rename(&night, nights.path().join("2020-01-01T000000Z")).expect("it moves");

@@ -1,4 +1,4 @@
-//! Groups B and C as far as the tree tells: brokers' configurations, quotas, credentials, ACLs, tokens, ids.
+//! Checks of groups B and C that read the ZooKeeper tree: broker configs, quotas, credentials, ACLs, tokens and ids.
 
 use std::net::Ipv6Addr;
 
@@ -194,7 +194,7 @@ pub(super) const CHECKS: &[Check] = &[
     },
 ];
 
-/// Passwords in brokers' configurations, by node: keys and what is stored.
+/// Returns the keys and stored values of passwords in broker configs, by node.
 fn stored_passwords<'a>(facts: &Facts<'a>) -> Vec<(String, Vec<(&'a String, &'a String)>)> {
     let brokers = facts.model().configs.brokers.iter();
     let stored = brokers.map(|(name, config)| {
@@ -214,7 +214,7 @@ fn passwords(facts: &Facts<'_>) -> Vec<Symptom> {
     let mut secrets: Vec<(String, Option<Secret>)> =
         controllers.map(|node| (node.name.clone(), node.get(KEY).map(Secret::new))).collect();
     if secrets.is_empty() {
-        // The files of the brokers are those that controllers are made from.
+        // Controller files are generated from the broker files.
         let brokers = facts.properties.iter().filter_map(|node| Some((node.name.clone(), node.get(KEY)?)));
         secrets.extend(brokers.map(|(name, secret)| (name, Some(Secret::new(secret)))));
     }
@@ -257,7 +257,8 @@ fn listeners(facts: &Facts<'_>) -> Vec<Symptom> {
     set.collect()
 }
 
-/// Values that the brokers ignore. Passwords are encrypted, and releases differ in the smallest size of a segment.
+/// Finds invalid values, which brokers ignore. Skips passwords, which are encrypted, and the segment size, whose
+/// minimum depends on the release.
 fn ignored_values(facts: &Facts<'_>) -> Vec<Symptom> {
     let brokers = facts.model().configs.brokers.iter();
     let entries = brokers.flat_map(|(name, config)| {
@@ -301,7 +302,7 @@ fn quotas(facts: &Facts<'_>) -> Vec<Symptom> {
     found
 }
 
-/// The node matters, not what is in it: brokers resolve the name in either case.
+/// Brokers resolve the name of every node, even if it contains no quota.
 fn unresolved(facts: &Facts<'_>) -> Vec<Symptom> {
     let names = facts.model().configs.ips.keys().filter(|name| *name != DEFAULT_ENTITY);
     let found = names.filter_map(|name| {

@@ -1,4 +1,4 @@
-//! Group F, and what else the nodes' log directories tell.
+//! Group F and other checks of the nodes' log directories.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -142,7 +142,7 @@ fn no_exec(facts: &Facts<'_>) -> Vec<Symptom> {
     refused.then(|| Symptom::of("/tmp", "is mounted with noexec")).into_iter().collect()
 }
 
-/// One symptom for the directories of a disk that are in some way.
+/// Returns one symptom for all directories of a disk that match a condition.
 fn dirs(disk: &Disk, is_odd: impl Fn(&PartitionDir) -> bool) -> Option<Symptom> {
     let odd: Vec<&String> = disk.partitions.iter().filter(|dir| is_odd(dir)).map(|dir| &dir.name).collect();
     (!odd.is_empty()).then(|| Symptom::of(disk.path.display().to_string(), some(odd)))
@@ -220,7 +220,7 @@ fn old_log(facts: &Facts<'_>) -> Vec<Symptom> {
         node.get("metadata.log.dir").or(first).map(Path::new)
     });
     let metadata_dirs: Vec<&Path> = metadata_dirs.collect();
-    // Brokers follow the controllers' log from the moment on in which they are in migration mode.
+    // Brokers replicate the metadata log as soon as they are in migration mode.
     let is_under_way = facts.zookeeper.is_some_and(|(_, model)| model.is_led_by_kraft());
     let log = facts.metadata_log.map(LogFacts::of).unwrap_or_default();
     let is_in_use = |disk: &&Disk| {

@@ -1,13 +1,13 @@
-//! What ZooKeeper's servers say of themselves: releases, health, sessions.
+//! Checks of the status that ZooKeeper servers report: releases, health and sessions.
 
 use super::{Check, Facts, Input, Severity, Step, Symptom};
 use crate::source::zk_servers::ZkServer;
 
-/// Answers that take longer on average are a burden on every change, in milliseconds.
+/// Average latency in milliseconds above which a server counts as slow.
 const SLOW_MS: f64 = 50.0;
-/// Requests that wait in a server.
+/// Limit for the outstanding requests of a healthy server.
 const MANY_WAITING: f64 = 100.0;
-/// Elections in an hour beyond which an ensemble is not stable.
+/// Elections per hour above which an ensemble counts as unstable.
 const ELECTIONS_AN_HOUR: f64 = 1.0;
 const HOUR_MS: f64 = 3_600_000.0;
 
@@ -64,7 +64,7 @@ fn unhealthy(facts: &Facts<'_>) -> Vec<Symptom> {
             add(format!("{} outstanding requests", number("zk_outstanding_requests")));
         }
         let (elections, up_ms) = (number("zk_cnt_election_time"), number("zk_uptime"));
-        // The first election is the start.
+        // The election at startup does not count.
         let hours = (up_ms / HOUR_MS).max(1.0);
         if (elections - 1.0) / hours > ELECTIONS_AN_HOUR {
             add(format!("{elections} elections in {hours:.0} hours"));

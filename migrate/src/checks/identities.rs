@@ -1,4 +1,4 @@
-//! Who nodes are to each other and to ZooKeeper: principals, credentials, certificates.
+//! Checks of authentication between nodes and to ZooKeeper: principals, credentials and certificates.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -79,7 +79,7 @@ fn mechanism(node: &Properties) -> String {
     node.get("sasl.mechanism.inter.broker.protocol").unwrap_or("GSSAPI").to_lowercase()
 }
 
-/// The key of the login at a listener.
+/// Returns the JAAS config key of a listener.
 fn login_key(listener: &str, mechanism: &str) -> String {
     format!("listener.name.{}.{mechanism}.sasl.jaas.config", listener.to_lowercase())
 }
@@ -94,7 +94,7 @@ fn no_credentials(facts: &Facts<'_>) -> Vec<Symptom> {
     let has = |node: &Properties, key: &str| node.get(key).or_else(|| node.get(&own(key))).is_some();
     for node in facts.controller_files() {
         let login = login_key(listener, &mechanism(broker));
-        // A login that is in no broker's file is in a file of Java's, which is not seen here.
+        // If no broker's properties contain the login, it is in a JAAS file, which is not read here.
         if protocol.starts_with("SASL_") && broker.get(&login).is_some() && node.get(&login).is_none() {
             found.push(Symptom::of(&node.name, format!("no {login}")));
         }
@@ -126,7 +126,7 @@ fn admits(node: &Properties, principal: &str) -> bool {
         || node.get("authorizer.class.name").is_none()
 }
 
-/// Principals that some nodes are not admitted as by others; those that cannot be told are for people to look at.
+/// Finds principals that are not super users on other nodes. Unknown principals are reported for a manual check.
 fn refused<'a>(
     who: impl Iterator<Item = &'a Properties>,
     by: impl Iterator<Item = &'a Properties> + Clone,
@@ -158,7 +158,7 @@ fn brokers_refused(facts: &Facts<'_>) -> Vec<Symptom> {
     let listener = names.first().copied().unwrap_or("CONTROLLER");
     let used = controller.get("sasl.mechanism.controller.protocol").unwrap_or("GSSAPI").to_lowercase();
     refused(facts.broker_files(), facts.controller_files(), |broker| {
-        // A broker that is not prepared yet will be on that listener who it is among brokers.
+        // A broker that is not configured yet will use its inter-broker principal on that listener.
         principal(broker, listener, &used)
             .or_else(|| principal(broker, broker.inter_broker_listener(), &mechanism(broker)))
     })

@@ -1,7 +1,7 @@
-//! Numbered checks: what stands in the way of a migration, with what was seen.
+//! Numbered checks that find obstacles to a migration and report the evidence.
 //!
-//! A check is a row of a table and a pure function of [`Facts`]. It runs when everything it needs was given, and says
-//! so when not. Numbers never change their meaning; they are those of `docs/migration.md`.
+//! A check is a row of a table and a pure function of [`Facts`]. If an input is missing, the check reports that instead
+//! of running. Numbers never change their meaning; they are those of `docs/migration.md`.
 
 use std::collections::BTreeSet;
 
@@ -111,9 +111,9 @@ pub enum Input {
     ZooKeeper,
     /// The metadata log of the controllers.
     MetadataLog,
-    /// The nodes' files of settings.
+    /// Properties files of the nodes.
     Properties,
-    /// Those of planned controllers among them.
+    /// Properties files of planned controllers.
     ControllerProperties,
     /// The tree or the files.
     ZooKeeperOrProperties,
@@ -125,15 +125,15 @@ pub enum Input {
     DisksOrControllers,
     /// Log directories on a disk.
     Disks,
-    /// Log directories, on a disk or as a broker tells them.
+    /// Log directories, on a disk or as reported by a broker.
     DisksOrNodes,
     /// Mounted file systems of a broker's machine.
     Mounts,
     /// Kafka's nodes.
     Nodes,
-    /// Which release the nodes run, in whatever way it is known.
+    /// Release of the nodes, from any source.
     Release,
-    /// Which patch release they run.
+    /// Exact patch release of the nodes.
     PatchRelease,
     /// ZooKeeper's servers.
     ZkServers,
@@ -170,7 +170,7 @@ impl Input {
         }
     }
 
-    /// The options of `kr migrate check` that give it.
+    /// The options of `kr migrate check` that provide this input.
     pub fn options(self) -> &'static str {
         match self {
             Self::ZooKeeper => "--zookeeper or --zk-data",
@@ -193,10 +193,10 @@ impl Input {
     }
 }
 
-/// Everything that was given.
+/// Inputs of the checks.
 #[derive(Clone, Copy, Debug)]
 pub struct Facts<'a> {
-    /// The tree below the chroot, and what it means.
+    /// The tree below the chroot, and its parsed model.
     pub zookeeper: Option<(&'a Tree, &'a Model)>,
     /// The controllers' log.
     pub metadata_log: Option<&'a MetadataLog>,
@@ -206,7 +206,7 @@ pub struct Facts<'a> {
     pub nodes: &'a [KafkaNode],
     /// Log directories.
     pub disks: &'a [Disk],
-    /// The table of mounts of a broker's machine, as `/proc/mounts` has it.
+    /// Mount table of a broker's machine, in the format of `/proc/mounts`.
     pub mounts: Option<&'a str>,
     /// ZooKeeper's servers; one without a version did not answer.
     pub zk_servers: &'a [ZkServer],
@@ -216,18 +216,18 @@ pub struct Facts<'a> {
     pub texts: &'a [Text],
     /// Certificates of controllers.
     pub certificates: &'a [Certificate],
-    /// The release that all nodes run, when it was told.
+    /// The release that all nodes run, if specified.
     pub release: Option<Release>,
-    /// The `metadata.version` aimed at, and the driver's settings.
+    /// The target `metadata.version`, and the driver's settings.
     pub settings: &'a Settings,
     /// Looks up a host name, as brokers would.
     pub look_up: fn(&str) -> Lookup,
-    /// Now, milliseconds since 1970.
+    /// Current time in milliseconds since 1970.
     pub now_ms: i64,
 }
 
 impl<'a> Facts<'a> {
-    /// Nothing given yet.
+    /// Creates facts without any input.
     pub fn new(settings: &'a Settings, now_ms: i64) -> Self {
         Self {
             zookeeper: None,
@@ -309,7 +309,7 @@ pub struct Check {
     pub severity: Severity,
     /// Title of its findings.
     pub title: &'static str,
-    /// The step before which it must be clean.
+    /// The step before which the check must pass.
     pub step: Step,
     /// Required input.
     pub needs: &'static [Input],
@@ -344,7 +344,7 @@ impl Symptom {
 /// Result of a check.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Answer {
-    /// It looked; nothing means clean.
+    /// The check ran. An empty list means that it passed.
     Looked(Vec<Symptom>),
     /// These inputs were not given.
     Missing(Vec<Input>),
@@ -387,8 +387,8 @@ impl std::fmt::Display for Finding {
     }
 }
 
-/// Returns what stops the migration before or in a step. The dry run, the status, the plan and the gates judge a
-/// cluster by this list, as `kr migrate check` does.
+/// Returns the findings that block the migration up to and including a step. The dry run, the status, the plan and the
+/// gates judge a cluster by this list, as `kr migrate check` does.
 pub fn blockers(facts: &Facts<'_>, last: Step) -> Vec<Finding> {
     let mut found = findings(facts, last);
     found.retain(|finding| finding.severity() == Severity::Blocker);
@@ -441,7 +441,7 @@ pub fn all() -> impl Iterator<Item = &'static Check> {
     all.into_iter()
 }
 
-/// A list for a message, cut after some items.
+/// Formats a list for a message, truncated after a few items.
 fn some<T: ToString>(items: impl IntoIterator<Item = T>) -> String {
     const SHOWN: usize = 10;
     let all: Vec<String> = items.into_iter().map(|item| item.to_string()).collect();
@@ -450,7 +450,7 @@ fn some<T: ToString>(items: impl IntoIterator<Item = T>) -> String {
     if more == 0 { shown } else { format!("{shown} and {more} more") }
 }
 
-/// A time in milliseconds since 1970, as people read it.
+/// Formats milliseconds since 1970 as a timestamp.
 pub(crate) fn time(ms: i64) -> String {
     let time = jiff::Timestamp::from_millisecond(ms).and_then(|time| time.round(jiff::Unit::Second));
     time.map_or_else(|_| format!("{ms} ms after 1970"), |time| time.to_string())

@@ -12,13 +12,13 @@ use crate::verify::{Difference, REPAIR, verify};
 
 /// ZooKeeper's default `jute.maxbuffer`, in bytes.
 const MAX_BUFFER_BYTES: usize = 1_048_575;
-/// Share of it, in percent, from which it is worth telling.
+/// Percentage of that limit at which a node is reported.
 const NEAR_PERCENT: usize = 75;
 /// `ZkMigrationStateRecord` while every change is written to both sides.
 const DUAL_WRITE: i8 = 1;
-/// Types of resources whose configurations ZooKeeper has no place for: client metrics and groups.
+/// Types of resources whose configurations ZooKeeper cannot store: client metrics and groups.
 const ONLY_KRAFT: [(i8, &str); 2] = [(16, "client metrics"), (32, "group")];
-/// Tools and options that ask ZooKeeper instead of Kafka.
+/// Tools and options that connect to ZooKeeper instead of Kafka.
 const OLD_TOOLS: [&str; 6] = [
     "--zookeeper",
     "zookeeper-shell",
@@ -231,7 +231,7 @@ fn strangers(facts: &Facts<'_>) -> Vec<Symptom> {
     found
 }
 
-/// The first places of some words in the texts, one symptom a text.
+/// Finds the first occurrence of each word. Returns one symptom per text.
 fn words(facts: &Facts<'_>, words: &[&str]) -> Vec<Symptom> {
     let found = facts.texts.iter().map(|text| (text, text.find(words)));
     let some_found = found.filter(|(_, places)| !places.is_empty());
@@ -297,7 +297,7 @@ fn lost_changes(facts: &Facts<'_>) -> Vec<Symptom> {
     if LogFacts::of(facts.log()).migration != Some(Migration::Under) {
         return Vec::new();
     }
-    // Where there is nothing to compare, other checks say why.
+    // If no comparison is possible, other checks report the reason.
     let compared = verify(facts.model(), facts.log(), facts.settings, &Mask::default());
     let differences = compared.into_iter().flat_map(|comparison| comparison.differences);
     let symptom = |difference: Difference| {

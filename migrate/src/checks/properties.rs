@@ -1,4 +1,4 @@
-//! Group B, and what groups Q and S know from the nodes' files: the settings of brokers and controllers.
+//! Checks of the properties files of brokers and controllers: group B and parts of groups Q and S.
 //!
 //! A file whose `process.roles` has `controller` is a controller's, any other is a broker's. Secrets are compared and
 //! never shown.
@@ -13,7 +13,7 @@ use crate::source::properties::Properties;
 const NEEDS: &[Input] = &[Input::Properties];
 /// Input of checks that need the file of at least one controller.
 const OF_CONTROLLERS: &[Input] = &[Input::ControllerProperties];
-/// Kafka's authorizer before AclAuthorizer, which is gone since 3.0.
+/// Predecessor of AclAuthorizer, removed in Kafka 3.0.
 const SIMPLE_AUTHORIZER: &str = "kafka.security.auth.SimpleAclAuthorizer";
 
 use Severity::{Blocker, Error, Warning};
@@ -252,7 +252,7 @@ pub(super) const CHECKS: &[Check] = &[
     },
 ];
 
-/// One symptom when a key has several values among nodes; what is not set counts as `default`.
+/// Returns one symptom if a key differs between nodes. An unset key counts as `default`.
 fn differing<'a>(
     nodes: impl Iterator<Item = &'a Properties>,
     key: &'static str,
@@ -307,7 +307,7 @@ fn unflagged(facts: &Facts<'_>) -> Vec<Symptom> {
 }
 
 fn quorum(facts: &Facts<'_>) -> Vec<Symptom> {
-    // Brokers that are still to be prepared name no quorum.
+    // Brokers that are not configured for the migration yet have no quorum settings.
     ["controller.quorum.voters", "controller.quorum.bootstrap.servers"]
         .into_iter()
         .filter_map(|key| differing(facts.properties.iter().filter(|node| node.get(key).is_some()), key, ""))
@@ -370,7 +370,7 @@ fn controller_listener(facts: &Facts<'_>) -> Vec<Symptom> {
 
 fn between_brokers(facts: &Facts<'_>) -> Vec<Symptom> {
     let keys = [("inter.broker.listener.name", ""), ("security.inter.broker.protocol", "PLAINTEXT")];
-    // Where the listener is named the protocol does not count.
+    // The listener name takes precedence over the protocol.
     let is_named = facts.properties.iter().any(|node| node.get(keys[0].0).is_some());
     let (key, default) = keys[usize::from(!is_named)];
     let mut found: Vec<Symptom> = differing(facts.properties.iter(), key, default).into_iter().collect();
@@ -437,7 +437,7 @@ fn plugins(facts: &Facts<'_>) -> Vec<Symptom> {
 fn secrets(facts: &Facts<'_>) -> Vec<Symptom> {
     let token = ["delegation.token.secret.key", "delegation.token.master.key"];
     let mut found = Vec::new();
-    // What encodes passwords is only for nodes that read them in ZooKeeper.
+    // Only nodes that read passwords from ZooKeeper need the password encoder.
     let all = |_: &&Properties| true;
     let with_zookeeper =
         |node: &&Properties| node.get("zookeeper.connect").is_some() || node.get("process.roles").is_none();

@@ -1,11 +1,11 @@
-//! Group Q: the controllers and the nodes that say who controls what.
+//! Group Q: the controllers, and the ZooKeeper nodes that record the controller and migration state.
 
 use super::{Check, Facts, Input, Severity, Step, Symptom, time};
 use crate::model::{Controller, MIGRATION};
 use crate::phase::{LogFacts, Mark, Migration};
 use crate::release::Release;
 
-/// Notifications beyond this number mean that nobody takes them.
+/// Number of pending notifications above which they count as no longer processed.
 const MANY_NOTIFICATIONS: usize = 1000;
 /// First release that replaces a `/migration` without data.
 const REPLACES_NULL: Release = Release::new(3, 9, 2);
@@ -116,7 +116,7 @@ fn born_without(facts: &Facts<'_>) -> Vec<Symptom> {
     let log = LogFacts::of(facts.log());
     match log.migration {
         Some(Migration::None) => vec![Symptom::of("metadata log", "its migration state is NONE")],
-        // A log without any record was never a controller's.
+        // A log without records was never used by a controller.
         None if log.metadata_version.is_some() => {
             vec![Symptom::of("metadata log", "it contains no migration state")]
         }
@@ -146,7 +146,7 @@ fn leftover(facts: &Facts<'_>) -> Vec<Symptom> {
             };
             vec![Symptom::of(MIGRATION, format!("{seen}, but {controller}"))]
         }
-        // Without the log it may be a migration that is well on its way.
+        // Without the log, the node may belong to a healthy running migration.
         Some(Mark::Unknown) => {
             let evidence = match facts.metadata_log {
                 None => {
@@ -177,7 +177,7 @@ fn persistent_controller(facts: &Facts<'_>) -> Vec<Symptom> {
         Some(Ok(controller)) if controller.is_kraft() => {
             let seen = format!("KRaft controller {} in epoch {}", controller.id, controller.kraft_epoch);
             match mark(facts).unwrap_or_else(|| copy_mark(facts, controller)) {
-                // Who deletes the node of a migration under way gives the cluster two controllers.
+                // Deleting the node during a migration would give the cluster two controllers.
                 Mark::UnderWay => Vec::new(),
                 Mark::Unknown => {
                     let evidence = format!("{seen}; this is correct during a migration");
@@ -208,7 +208,7 @@ fn no_controller(facts: &Facts<'_>) -> Vec<Symptom> {
     let model = facts.model();
     let mut found = Vec::new();
     if model.controller.is_none() {
-        // Between two controllers there is none for a moment, and a KRaft controller creates the node.
+        // The node is briefly missing during a failover, and a KRaft controller creates it.
         found.push(Symptom::of("/controller", "does not exist").at(Severity::Error));
     }
     match &model.controller_epoch {

@@ -1,7 +1,7 @@
 //! Registrations of brokers in ZooKeeper that stop the migration or other brokers.
 //!
 //! Controllers wait for every node in `/brokers/ids`. A broker in ZooKeeper mode reads all of them when it starts, and
-//! ends when it cannot read one or finds its own address there.
+//! exits if it cannot read one or finds its own address there.
 
 use std::collections::BTreeMap;
 

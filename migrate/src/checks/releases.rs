@@ -1,4 +1,4 @@
-//! Group V, what depends on the software that runs: releases of Kafka and Java, bugs, clients.
+//! Checks of group V for the running software: Kafka and Java releases, known bugs and clients.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -9,9 +9,9 @@ use crate::source::kafka::{KafkaNode, Mode};
 
 /// The first release that can migrate.
 const FIRST: Release = Release::new(3, 4, 0);
-/// The one to migrate with.
+/// Recommended release for the migration.
 const BRIDGE: Release = Release::new(3, 9, 2);
-/// Java that 4.0's servers need.
+/// Java version that Kafka 4.0 servers require.
 const JAVA: u32 = 17;
 
 pub(super) const CHECKS: &[Check] = &[
@@ -67,7 +67,7 @@ pub(super) const CHECKS: &[Check] = &[
     },
 ];
 
-/// Releases that are known to the patch, with who runs them.
+/// Returns the known patch releases and the nodes that run them.
 pub(super) fn exact(facts: &Facts<'_>) -> BTreeMap<Release, Vec<String>> {
     let mut found: BTreeMap<Release, Vec<String>> = BTreeMap::new();
     if let Some(release) = facts.release {
@@ -111,7 +111,7 @@ fn known_bugs(facts: &Facts<'_>) -> Vec<Symptom> {
     let mut found = Vec::new();
     for release in exact(facts).into_keys() {
         for bug in bugs::all().filter(|bug| bug.affects(release)) {
-            // What no release has fixed has a check of its own.
+            // Bugs without a fix in any release have their own checks.
             if let Some(fixed) = bug.fixed_in(release) {
                 let evidence = format!("{}; {release} has this bug, {fixed} does not", bug.harm);
                 found.push(Symptom::of(bug.issues, evidence));

@@ -1,4 +1,4 @@
-//! Group S: who may read and write the nodes.
+//! Group S: access control of the ZooKeeper nodes.
 
 use super::{Check, Facts, Input, Severity, Step, Symptom, some};
 

@@ -1,4 +1,4 @@
-//! What single settings mean for a migration: versions, plugins, addresses, timeouts, and keys that nobody knows.
+//! Checks of individual settings: versions, plugins, addresses, timeouts and unknown keys.
 
 use super::{Check, Facts, Input, Severity, Step, Symptom, releases, some};
 use crate::release::Release;
@@ -6,13 +6,13 @@ use crate::source::properties::Properties;
 
 /// First level of `metadata.version` with several log directories (3.7-IV2).
 const DIRECTORIES: i16 = 17;
-/// First level of `metadata.version` with which dynamic quorums go (3.9-IV0).
+/// First level of `metadata.version` that supports dynamic quorums (3.9-IV0).
 const DYNAMIC_QUORUM: i16 = 21;
 /// ZooKeeper's session timeout in Kafka, in milliseconds (`zookeeper.session.timeout.ms`).
 const ZOOKEEPER_SESSION_MS: i64 = 18_000;
-/// The one that takes its place (`broker.session.timeout.ms`).
+/// Session timeout that replaces it in KRaft (`broker.session.timeout.ms`).
 const BROKER_SESSION_MS: i64 = 9_000;
-/// The first release whose controllers take `advertised.listeners` (KAFKA-18281 says how).
+/// First release whose controllers accept `advertised.listeners` (see KAFKA-18281).
 const ADVERTISES: Release = Release::new(3, 9, 0);
 /// Prefixes of settings that belong to plugins or vendors.
 const FOREIGN: [&str; 6] = [
@@ -130,7 +130,7 @@ fn several_directories(facts: &Facts<'_>) -> Vec<Symptom> {
     old.collect()
 }
 
-/// Nodes on which a key is set to something else than a default.
+/// Finds nodes that set a key to a non-default value.
 fn set(facts: &Facts<'_>, key: &str, default: &str) -> Vec<Symptom> {
     let nodes = facts.properties.iter().filter_map(|node| Some((node, node.get(key)?)));
     let own = nodes.filter(|(_, value)| !value.is_empty() && *value != default);
@@ -173,13 +173,13 @@ fn plain(key: &str) -> &str {
     }
 }
 
-/// Returns true if a setting is one of Kafka 3.9's, maybe for a listener.
+/// Returns true if Kafka 3.9 knows a setting, with or without a listener prefix.
 pub(crate) fn is_known(key: &str) -> bool {
     let key = plain(key);
     KEYS.lines().any(|line| line.split(' ').next() == Some(key))
 }
 
-/// Returns true if a setting is one of Kafka 3.9's that 4.0 does not have any more.
+/// Returns true if a setting of Kafka 3.9 was removed in 4.0.
 pub(crate) fn is_removed(key: &str) -> bool {
     KEYS.lines().any(|line| line.split_once(' ').is_some_and(|(known, _)| known == key))
 }

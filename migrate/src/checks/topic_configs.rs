@@ -1,7 +1,7 @@
-//! Configurations of topics as Kafka 3.9 takes them: the release that migrates, not the one that follows.
+//! Validates topic configs by the rules of Kafka 3.9, which runs the migration, rather than those of 4.0.
 //!
-//! Brokers read the configurations of their topics when they start, in both modes, and end at a value that they cannot
-//! take. A key that they do not know is passed over until somebody changes the topic.
+//! In both modes, brokers read the configs of their topics at startup and exit on an invalid value. Unknown keys are
+//! ignored until the topic is altered.
 
 use kr_metadata::configs;
 
@@ -46,14 +46,14 @@ pub(super) const CHECKS: &[Check] = &[
     },
 ];
 
-/// A topic's key as Kafka 3.9 sees it.
+/// Result of validating a topic config for Kafka 3.9.
 enum Verdict {
     Good,
     Unknown,
     Bad(String),
 }
 
-/// Judges a key and its value. Keys that 4.0 removed or restricted have rules of their own here.
+/// Validates a key and its value. Keys that 4.0 removed or restricted have rules of their own here.
 fn judge(key: &str, value: &str) -> Verdict {
     let number = || java::parse_long(value.trim());
     let is_boolean = || ["true", "false"].contains(&value.trim().to_lowercase().as_str());

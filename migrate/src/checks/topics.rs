@@ -234,7 +234,7 @@ fn absent_brokers(facts: &Facts<'_>) -> Vec<Symptom> {
         return Vec::new();
     }
     let brokers = registered(facts.model());
-    // A backup of an ensemble whose brokers were stopped: who will run is not known.
+    // In a backup taken while the brokers were stopped, it is unknown which brokers will run.
     let severity = if brokers.is_empty() { Warning } else { Blocker };
     let mut absent: BTreeMap<NodeId, BTreeSet<String>> = BTreeMap::new();
     for (name, number, assignment) in partitions(facts.model()) {

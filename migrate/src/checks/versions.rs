@@ -1,4 +1,4 @@
-//! Group V: releases and versions, as far as the tree and the log tell.
+//! Group V: releases and versions according to the ZooKeeper tree and the metadata log.
 
 use std::collections::BTreeMap;
 
@@ -12,7 +12,7 @@ use crate::source::kafka::Mode;
 const FIRST: i16 = 8;
 /// Level of 3.6-IV1, the first with transactions.
 const TRANSACTIONS: i16 = 13;
-/// The brokers' key.
+/// Broker setting for the protocol version.
 const PROTOCOL: &str = "inter.broker.protocol.version";
 
 pub(super) const CHECKS: &[Check] = &[
@@ -87,7 +87,7 @@ fn protocol_of_files(facts: &Facts<'_>) -> Vec<Symptom> {
     let nodes = facts.nodes.iter().filter(|node| node.mode() == Mode::ZooKeeper);
     let nodes = nodes
         .filter_map(|node| Some((node.name(), node.settings.as_ref()?.get(PROTOCOL).map(String::as_str))));
-    // A file that does not say it means what its broker says.
+    // If a file does not set the version, use the one that its broker reports.
     let mut found = protocol_of(files);
     found.extend(protocol_of(nodes));
     found
@@ -96,7 +96,7 @@ fn protocol_of_files(facts: &Facts<'_>) -> Vec<Symptom> {
 fn protocol_of<'a>(told: impl IntoIterator<Item = (String, Option<&'a str>)>) -> Vec<Symptom> {
     let mut versions: BTreeMap<Option<&str>, Vec<String>> = BTreeMap::new();
     for (name, version) in told {
-        // 3.9 is another word for 3.9-IV0.
+        // 3.9 is an alias for 3.9-IV0.
         let full = version.and_then(version_level).and_then(version_name);
         versions.entry(full.or(version)).or_default().push(name);
     }

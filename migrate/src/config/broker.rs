@@ -9,7 +9,7 @@ const RESERVED_ID: i32 = 1000;
 const MAP: &str = "listener.security.protocol.map";
 const NO_ZOOKEEPER: &str = "KRaft nodes do not use ZooKeeper";
 
-/// Settings that only a broker in ZooKeeper mode takes, or that have no effect without ZooKeeper, and why they go.
+/// Settings that are invalid or have no effect in KRaft, with the reason for removing each.
 const OLD: [(&str, &str); 8] = [
     ("inter.broker.protocol.version", "replaced by metadata.version"),
     ("control.plane.listener.name", "KRaft rejects it"),
@@ -74,7 +74,7 @@ pub(super) fn kraft(broker: &Properties, id: i32) -> Draft {
     draft
 }
 
-/// Removes what only makes sense with ZooKeeper.
+/// Removes the settings that only apply with ZooKeeper.
 pub(super) fn leave_zookeeper(draft: &mut Draft) {
     draft.remove_all("zookeeper.", NO_ZOOKEEPER);
     draft.remove_all("authorizer.zookeeper.", NO_ZOOKEEPER);
@@ -85,7 +85,7 @@ pub(super) fn leave_zookeeper(draft: &mut Draft) {
     authorize(draft);
 }
 
-/// Changes ZooKeeper's authorizer for the one that reads the metadata log.
+/// Replaces the ZooKeeper authorizer with the one that reads the metadata log.
 pub(super) fn authorize(draft: &mut Draft) {
     if draft.get("authorizer.class.name") == Some(ACL_AUTHORIZER) {
         let why = "AclAuthorizer uses ZooKeeper, StandardAuthorizer uses the metadata log";
@@ -93,7 +93,7 @@ pub(super) fn authorize(draft: &mut Draft) {
     }
 }
 
-/// Back in ZooKeeper mode: as it was before the migration, with its id. Takes out what step 2 brought.
+/// Rollback: the settings from before the migration, with an explicit id. Removes the settings that step 2 added.
 pub(super) fn restored(broker: &Properties, id: i32, cluster: &Cluster) -> Draft {
     const WHY: &str = "the migration is over for this node";
     let mut draft = Draft::of(broker);

@@ -1,29 +1,29 @@
-//! How nodes talk to the controllers: as brokers talk to each other, as far as controllers can.
+//! Settings of the controller listener. They match the inter-broker listener where possible.
 //!
-//! SCRAM is the exception: its credentials are in the very log that a controller cannot read before it is connected
-//! (KIP-900). The same users and passwords are used with PLAIN then.
+//! SCRAM is the exception: its credentials are in the metadata log, which a controller cannot read before it connects
+//! (KIP-900). PLAIN is used instead, with the same users and passwords.
 
 use crate::source::properties::Properties;
 
-/// The listener's name unless a broker has one of that name.
+/// Candidate names for the listener. The first that no broker uses is chosen.
 const NAMES: [&str; 2] = ["CONTROLLER", "KRAFT_CONTROLLER"];
 const MAP: &str = "listener.security.protocol.map";
 
-/// The controllers' listener, as every node must know it.
+/// Controller listener, which every node must configure.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Channel {
     /// Its name.
     pub(super) name: String,
     /// Its security protocol.
     pub(super) protocol: String,
-    /// Keys, values and reasons of what it needs beside.
+    /// Additional settings, as key, value and reason.
     pub(super) settings: Vec<(String, String, &'static str)>,
     /// Missing settings that the files do not contain.
     pub(super) missing: Option<String>,
 }
 
 impl Channel {
-    /// Made like the listener between brokers, or as files of planned controllers have it.
+    /// Derives the listener from the inter-broker listener, or from the files of planned controllers.
     pub(super) fn of(brokers: &[&Properties], controllers: &[&Properties]) -> Self {
         let broker = brokers[0];
         let all = brokers.iter().chain(controllers);
@@ -36,7 +36,7 @@ impl Channel {
         let mapped = all.clone().find_map(|node| node.protocol(&name));
         let protocol = mapped.or_else(|| broker.protocol(between)).unwrap_or("PLAINTEXT").to_owned();
         let mut channel = Self { name, protocol, settings: Vec::new(), missing: None };
-        // Whoever has set it up has thought of it.
+        // Keep the security settings if the user has already configured them.
         let is_set_up = all.into_iter().any(|node| node.get("sasl.mechanism.controller.protocol").is_some());
         if !is_set_up {
             channel.secure(broker, between);
@@ -94,14 +94,14 @@ impl Channel {
     }
 }
 
-/// A login with PLAIN that has the user and the password of one with SCRAM, and accepts that user.
+/// Converts a SCRAM login to a PLAIN login that uses and accepts the same user and password.
 fn plain_login(scram: &str) -> Option<String> {
     let (user, password) = (option(scram, "username")?, option(scram, "password")?);
     let module = "org.apache.kafka.common.security.plain.PlainLoginModule";
     Some(format!("{module} required username=\"{user}\" password=\"{password}\" user_{user}=\"{password}\";"))
 }
 
-/// The text between the quotes of an option of a login, with its escapes.
+/// Returns the quoted value of a JAAS option without unescaping it.
 pub(crate) fn option<'a>(login: &'a str, name: &str) -> Option<&'a str> {
     let begin = format!("{name}=\"");
     let (at, _) = login.match_indices(&begin).find(|(at, _)| login[..*at].ends_with(char::is_whitespace))?;

@@ -1,14 +1,15 @@
-//! A controller's settings: made from a broker's, because most of them must match, or completed where a file is given.
+//! Settings of a controller. They are derived from a broker's, because most must match. If the controller has a file,
+//! only missing settings are added.
 
 use super::broker::{authorize, know_controllers, leave_zookeeper};
 use super::draft::Draft;
 use super::{Cluster, FLAG, Voter};
 use crate::source::properties::Properties;
 
-/// Kafka's directory for those who name none.
+/// Kafka's default log directory.
 const DEFAULT_DIRECTORY: &str = "/tmp/kafka-logs";
 
-/// Settings of a broker that a controller has no use for, or refuses.
+/// Settings of a broker that a controller ignores or rejects.
 const OF_BROKERS: [&str; 9] = [
     "broker.rack",
     "early.start.listeners",
@@ -74,7 +75,7 @@ pub(super) fn planned(broker: &Properties, voter: &Voter, cluster: &Cluster) -> 
 
 fn listen(draft: &mut Draft, broker: &Properties, voter: &Voter, cluster: &Cluster) {
     let name = &cluster.channel.name;
-    // As the broker does: on one address, or on all of the machine.
+    // Bind like the broker: to one address or to all interfaces.
     let is_bound = broker.listeners("listeners").iter().any(|listener| listener.is_one_address());
     let host = if is_bound { voter.host.as_str() } else { "" };
     let own = format!("{name}://{host}:{}", voter.port);
@@ -83,7 +84,7 @@ fn listen(draft: &mut Draft, broker: &Properties, voter: &Voter, cluster: &Clust
     draft.set("advertised.listeners", &advertised, "address for other nodes; 3.8 and older reject this key");
 }
 
-/// A directory beside the broker's own, in which nothing of the broker's is.
+/// Returns a separate directory next to the broker's log directory.
 fn directory(broker: &Properties, voter: &Voter, cluster: &Cluster) -> String {
     if let Some(directory) = &cluster.directory {
         return directory.replace("{id}", &voter.id.to_string());
@@ -93,7 +94,7 @@ fn directory(broker: &Properties, voter: &Voter, cluster: &Cluster) -> String {
     format!("{}-controller-{}", first.trim_end_matches('/'), voter.id)
 }
 
-/// Step 1 from a planned controller's own file: what is missing in it comes from a broker.
+/// Step 1 from a planned controller's own file: missing settings come from a broker.
 pub(super) fn completed(controller: &Properties, broker: &Properties, cluster: &Cluster) -> Draft {
     let mut draft = Draft::of(controller);
     draft.set(FLAG, "true", "must be set at the first start, otherwise the controllers can never migrate");
@@ -108,7 +109,7 @@ pub(super) fn completed(controller: &Properties, broker: &Properties, cluster: &
     draft
 }
 
-/// Step 5: out of the migration. Begins with the settings of step 1.
+/// Step 5: leaves migration mode. Begins with the settings of step 1.
 pub(super) fn finalized(controller: &Properties) -> Draft {
     let mut draft = Draft::of(controller);
     let why = "ends the migration: no way back after such a controller becomes active";

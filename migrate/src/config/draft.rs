@@ -1,4 +1,4 @@
-//! A file of settings while it is written anew: every change has its reason.
+//! Edits a properties file and records the reason for each change.
 
 use std::collections::BTreeSet;
 
@@ -9,15 +9,15 @@ use crate::source::properties::Properties;
 pub struct Change {
     /// The key.
     pub key: String,
-    /// Its value before; `None` when it is new.
+    /// Old value; `None` if the key is new.
     pub before: Option<String>,
-    /// Its value now; `None` when it is gone.
+    /// New value; `None` if the key was removed.
     pub after: Option<String>,
-    /// Why.
+    /// Reason for the change.
     pub why: &'static str,
 }
 
-/// Beginnings of keys, and the keys beside which a reader looks for them, the best place first.
+/// Key prefixes, each with the related keys after which a new key is inserted, in order of preference.
 const RELATED: [(&str, &[&str]); 6] = [
     ("zookeeper.", &["zookeeper.connect"]),
     ("inter.broker.protocol.version", &["broker.id"]),
@@ -39,7 +39,7 @@ impl Draft {
         Self { properties: properties.clone(), changes: Vec::new() }
     }
 
-    /// The way back from settings to those that were there before.
+    /// Creates a draft that reverts settings to their earlier values.
     pub(super) fn back(now: &Properties, then: Properties) -> Self {
         let keys: BTreeSet<&str> = now.entries().chain(then.entries()).map(|(key, _)| key).collect();
         let changes = keys.into_iter().filter(|key| now.get(key) != then.get(key)).map(|key| Change {
@@ -56,7 +56,7 @@ impl Draft {
         self.properties.get(key)
     }
 
-    /// Gives a key a value; nothing is written when it has it. A new key comes beside what it belongs to.
+    /// Sets a key unless it already has this value. A new key is inserted after a related key.
     pub(super) fn set(&mut self, key: &str, value: &str, why: &'static str) {
         let is_there = |beside: &&str| self.get(beside).is_some();
         let related = RELATED.iter().find(|(prefix, _)| key.starts_with(prefix));
@@ -64,7 +64,7 @@ impl Draft {
         self.set_beside(key, value, beside, why);
     }
 
-    /// The same; a new key comes beside another.
+    /// Like `set`, but inserts a new key after the given one.
     pub(super) fn set_beside(&mut self, key: &str, value: &str, beside: Option<&str>, why: &'static str) {
         let before = self.get(key).map(str::to_owned);
         if before.as_deref() == Some(value) {
@@ -100,7 +100,7 @@ impl Draft {
         keys.iter().for_each(|key| self.remove(key, why));
     }
 
-    /// Puts a key in the place of another.
+    /// Replaces a key with another at the same position.
     pub(super) fn replace(&mut self, old: &str, key: &str, value: &str, why: &'static str) {
         self.set_beside(key, value, Some(old), why);
         self.remove(old, why);

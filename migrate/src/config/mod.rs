@@ -1,12 +1,12 @@
-//! The nodes' `server.properties` for each phase of a migration, made from those that are there.
+//! The nodes' `server.properties` for each phase of a migration, generated from the existing files.
 //!
 //! ```text
 //!  a broker's file ─┬─► B-controllers ─► G-final          controllers, before and after the point of no return
 //!                   ├─► C-brokers ─► F-dual-write         brokers in migration mode, then in KRaft
 //!                   └─► A-zookeeper                       brokers in ZooKeeper mode again
 //! ```
-//! Comments, order and everything that need not change stay byte for byte; each change says why. Nothing is written
-//! here: whoever asks gets the texts.
+//! Comments, order and unchanged settings are preserved byte for byte. Each change has a reason. This module only
+//! returns the contents and writes no files.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -31,7 +31,7 @@ pub use draft::Change;
 use draft::Draft;
 pub use quorum::{NoVoter, Voter, list};
 
-/// The flag of a migration.
+/// Setting that enables the migration.
 pub(crate) const FLAG: &str = "zookeeper.metadata.migration.enable";
 /// Kafka's authorizer in ZooKeeper mode.
 pub(crate) const ACL_AUTHORIZER: &str = "kafka.security.authorizer.AclAuthorizer";
@@ -96,9 +96,9 @@ impl Stage {
 pub struct Wishes<'a> {
     /// The controllers; proposed when empty.
     pub controllers: Vec<Voter>,
-    /// Directory of the controllers' log; `{id}` stands for the id. One beside the broker's when not given.
+    /// Directory of the controllers' log; `{id}` stands for the id. Defaults to a directory next to the broker's.
     pub directory: Option<String>,
-    /// The brokers' protocol version where their files say none.
+    /// The brokers' protocol version if their files do not set one.
     pub version: String,
     /// Content of ZooKeeper, for ids that are in use.
     pub model: Option<&'a Model>,
@@ -109,7 +109,7 @@ pub struct Wishes<'a> {
 pub struct File {
     /// The phase.
     pub stage: Stage,
-    /// True if it is a controller's.
+    /// True if the node is a controller.
     pub is_controller: bool,
     /// The node's id.
     pub id: i32,
@@ -159,22 +159,22 @@ pub struct Files {
     pub missing: Option<String>,
 }
 
-/// Why files cannot be made.
+/// Reason why the files cannot be generated.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ConfigError {
     /// Only controllers were given, or nothing.
     #[error("none of the files belongs to a broker")]
     NoBroker,
-    /// A broker's id is generated and nowhere to be found.
+    /// A broker's id is generated and cannot be determined.
     #[error("{0} has no broker.id")]
     NoId(String),
-    /// Two files are of one node.
+    /// Two files have the same node id.
     #[error("{0} and {1} have the same id {2}")]
     SameId(String, String, i32),
-    /// A file is of a node that has left ZooKeeper already.
+    /// A file belongs to a node that already runs in KRaft mode.
     #[error("{0} already belongs to a KRaft broker")]
     IsKraft(String),
-    /// A broker does not name its ZooKeeper.
+    /// A broker has no `zookeeper.connect`.
     #[error("{0} has no zookeeper.connect")]
     NoZooKeeper(String),
     /// A controller would have an id that is taken.
@@ -196,10 +196,10 @@ struct Cluster {
     directory: Option<String>,
 }
 
-/// Makes the files of all phases from those of the brokers, and of controllers where they are planned already.
+/// Generates the files of all phases from those of the brokers and of any planned controllers.
 ///
 /// # Errors
-/// What a migration cannot begin with: see [`ConfigError`].
+/// The input does not allow a migration: see [`ConfigError`].
 pub fn files(given: &[Properties], wishes: &Wishes<'_>, mask: &Mask) -> Result<Files, ConfigError> {
     let brokers = brokers(given, wishes)?;
     let nodes: Vec<&Properties> = brokers.values().copied().collect();
@@ -270,7 +270,7 @@ fn of_broker(given: &Properties, id: i32, cluster: &Cluster, mask: &Mask) -> [Fi
     let migrating = finish(Stage::Migrate, false, id, given, broker::migrating(given, id, cluster), mask);
     let before = &migrating.properties;
     let kraft = finish(Stage::Kraft, false, id, before, broker::kraft(before, id), mask);
-    // What a rollback changes is told from where the broker is then.
+    // Rollback changes are relative to the settings that the broker has at that point.
     let restored = Draft::back(before, broker::restored(given, id, cluster).properties);
     let back = finish(Stage::Rollback, false, id, before, restored, mask);
     [migrating, kraft, back]

@@ -1,4 +1,4 @@
-//! The controllers: who they are, and a proposal that clashes with nobody.
+//! Voters of the controller quorum, and a proposal with unused ids and ports.
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -13,7 +13,7 @@ const FIRST_ID: i32 = 3001;
 /// First port that is proposed, the one of Kafka's examples.
 const FIRST_PORT: u16 = 9093;
 
-/// A voter as `controller.quorum.voters` has it: `id@host:port`.
+/// Entry of `controller.quorum.voters`: `id@host:port`.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Voter {
     /// Its `node.id`.
@@ -30,7 +30,7 @@ impl fmt::Display for Voter {
     }
 }
 
-/// A voter that is none.
+/// Error for a malformed voter.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{0:?} is not ID@HOST:PORT")]
 pub struct NoVoter(String);
@@ -55,9 +55,10 @@ pub fn list(voters: &[Voter]) -> String {
     voters.iter().map(Voter::to_string).collect::<Vec<_>>().join(",")
 }
 
-/// Three controllers on the brokers' machines, with ids and ports that nobody has.
+/// Proposes three controllers on the brokers' machines, with unused ids and ports.
 ///
-/// A broker whose file names no host is left out; without any host the controllers have names of their own.
+/// Brokers without a host in their file are skipped. If there is no host at all, the controllers get generated host
+/// names.
 pub(super) fn propose(brokers: &[&Properties], taken_ids: &BTreeSet<i32>) -> Vec<Voter> {
     let listeners = || brokers.iter().flat_map(|broker| broker.listeners("listeners"));
     let mut ports: BTreeSet<(String, u16)> = BTreeSet::new();

@@ -70,9 +70,9 @@ fn a_broker_goes_to_migration_mode_and_to_kraft() {
 #[test]
 fn what_need_not_change_stays_byte_for_byte() {
     let files = made(&[broker(BROKER)]).expect("files");
-    let back = files.files.iter().find(|file| file.stage == Stage::Rollback).expect("it is made");
+    let back = files.files.iter().find(|file| file.stage == Stage::Rollback).expect("the file is generated");
     assert_eq!(back.properties.text(), BROKER.as_bytes());
-    let kraft = files.files.iter().find(|file| file.stage == Stage::Kraft).expect("it is made");
+    let kraft = files.files.iter().find(|file| file.stage == Stage::Kraft).expect("the file is generated");
     let text = String::from_utf8(kraft.properties.text()).expect("text");
     assert!(text.starts_with("# Broker of the north\r\nnode.id=1\r\nprocess.roles=broker\r\n"), "{text}");
 }
@@ -81,8 +81,11 @@ fn what_need_not_change_stays_byte_for_byte() {
 fn controllers_are_made_from_a_broker_and_leave_zookeeper_in_the_end() {
     let files = made(&[broker(BROKER)]).expect("files");
     let controller = |stage| {
-        let file =
-            files.files.iter().find(|file| file.stage == stage && file.id == 3002).expect("it is made");
+        let file = files
+            .files
+            .iter()
+            .find(|file| file.stage == stage && file.id == 3002)
+            .expect("the file is generated");
         &file.properties
     };
     let first = controller(Stage::Controllers);
@@ -116,8 +119,12 @@ fn a_planned_controller_keeps_its_own_and_gets_what_it_misses() {
     assert_eq!(list(&files.voters), "9@m:1");
     let changed = changed(&files, "B-controllers/controller-9.properties");
     assert!(changed.contains(&"zookeeper.connect: - > zk:2181/kafka".to_owned()), "{changed:?}");
-    let migrating =
-        &files.files.iter().find(|file| file.stage == Stage::Migrate).expect("it is made").properties;
+    let migrating = &files
+        .files
+        .iter()
+        .find(|file| file.stage == Stage::Migrate)
+        .expect("the file is generated")
+        .properties;
     assert_eq!(migrating.get("controller.listener.names"), Some("C"));
 }
 
@@ -132,13 +139,17 @@ fn generated_ids_are_written_down() {
     let node = br#"{"version":5,"endpoints":["PLAINTEXT://north:9092"],"jmx_port":-1}"#;
     for (path, data) in [("/brokers", &b""[..]), ("/brokers/ids", b""), ("/brokers/ids/1005", node)] {
         let stat = crate::tree::Stat::default();
-        tree.create(path, Some(data.into()), crate::tree::Acl::open(), stat).expect("its parent is there");
+        tree.create(path, Some(data.into()), crate::tree::Acl::open(), stat).expect("its parent exists");
     }
     let model = Model::read(&tree);
     let wishes = Wishes { version: "3.9".to_owned(), model: Some(&model), ..Wishes::default() };
     let files = files(&[generated], &wishes, &Mask::default()).expect("files");
-    let migrating =
-        &files.files.iter().find(|file| file.stage == Stage::Migrate).expect("it is made").properties;
+    let migrating = &files
+        .files
+        .iter()
+        .find(|file| file.stage == Stage::Migrate)
+        .expect("the file is generated")
+        .properties;
     assert_eq!(migrating.get("broker.id"), Some("1005"));
     assert_eq!(migrating.get("broker.id.generation.enable"), Some("false"));
 }
@@ -161,6 +172,6 @@ fn what_cannot_be_migrated_is_refused() {
 fn diffs_show_no_secret() {
     let files = made(&[broker(&format!("{BROKER}password.encoder.secret=hidden\n"))]).expect("files");
     assert!(files.files.iter().all(|file| !file.diff.contains("hidden")));
-    let kraft = files.files.iter().find(|file| file.stage == Stage::Kraft).expect("it is made");
+    let kraft = files.files.iter().find(|file| file.stage == Stage::Kraft).expect("the file is generated");
     assert!(kraft.diff.contains("-password.encoder.secret=<secret "), "{}", kraft.diff);
 }

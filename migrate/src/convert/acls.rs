@@ -1,4 +1,4 @@
-//! ACLs: all are read before the first is written, in batches of at most 100 of one resource.
+//! Converts ACLs. All are read before the first is written. A batch has at most 100 ACLs, all of one resource.
 
 use std::collections::BTreeSet;
 
@@ -8,9 +8,9 @@ use kr_wire::metadata_records::AccessControlEntryRecord;
 use super::batches::Batches;
 use crate::model::{Model, NodeProblem};
 
-/// ACLs of a resource that go to a batch together.
+/// Maximum number of ACLs of a resource per batch.
 const BATCH_ACLS: usize = 100;
-/// High half of the ids made here, where the driver's are random: "kr migr" and a zero.
+/// Upper half of the generated ACL ids: "kr migr" and a zero byte. Kafka's driver uses random ids.
 const ID_MARK: u64 = 0x6b72_206d_6967_7200;
 
 pub(super) fn copy(

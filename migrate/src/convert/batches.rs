@@ -1,6 +1,6 @@
-//! Batches as the driver writes them: small ones are joined until they have enough records, none is parted.
+//! Batches records like Kafka's driver: small batches are merged until they have enough records, and none is split.
 //!
-//! Records are written to the log only when their batch is full, so what cannot be written is found there.
+//! Records are written to the log only when their batch is full, so unwritable records are detected at that point.
 
 use kr_wire::metadata_records::MetadataRecord;
 
@@ -10,12 +10,12 @@ use crate::model::NodeProblem;
 const MIN_BATCH_RECORDS: usize = 200;
 /// Longest string of a record, in bytes of UTF-8: Kafka's serialisers refuse a longer one.
 const MAX_STRING_BYTES: usize = 32_767;
-/// Most bytes of one batch of the metadata log (Kafka: `KafkaRaftClient.MAX_BATCH_SIZE_BYTES`).
+/// Maximum size in bytes of one batch of the metadata log (Kafka: `KafkaRaftClient.MAX_BATCH_SIZE_BYTES`).
 const MAX_BATCH_BYTES: usize = 8 << 20;
-/// Records at which the controller parts what it appends.
+/// Number of records at which the controller splits an append.
 const MAX_BATCH_RECORDS: usize = 10_000;
 
-/// Records on their way, with the nodes they come from.
+/// Written batches, and pending records with the paths of their nodes.
 #[derive(Debug, Default)]
 pub(super) struct Batches {
     open: Vec<(MetadataRecord, String)>,
@@ -23,13 +23,13 @@ pub(super) struct Batches {
 }
 
 impl Batches {
-    /// Takes records that stay together, and the path of the node that each comes from.
+    /// Adds records that must stay in one batch, each with the path of its node.
     pub(super) fn accept(&mut self, records: Vec<(MetadataRecord, String)>) -> Result<(), NodeProblem> {
         self.open.extend(records);
         if self.open.len() >= MIN_BATCH_RECORDS { self.flush() } else { Ok(()) }
     }
 
-    /// Writes what is open.
+    /// Writes the pending records.
     pub(super) fn flush(&mut self) -> Result<(), NodeProblem> {
         let open = std::mem::take(&mut self.open);
         if open.is_empty() {
@@ -42,7 +42,7 @@ impl Batches {
         Ok(())
     }
 
-    /// The batches that were written; what is open is dropped.
+    /// Returns the written batches and discards pending records.
     pub(super) fn into_done(self) -> Vec<Vec<MetadataRecord>> {
         self.done
     }
@@ -64,7 +64,7 @@ fn writable(records: &[(MetadataRecord, String)]) -> Result<(), NodeProblem> {
     Ok(())
 }
 
-/// The longest string of a record: what it is, and its length in bytes.
+/// Returns the name and length in bytes of the longest string in a record.
 fn longest(record: &MetadataRecord) -> Option<(&'static str, usize)> {
     let strings: Vec<(&'static str, &str)> = match record {
         MetadataRecord::Config(record) => vec![

@@ -39,7 +39,7 @@ pub(super) fn copy_brokers(
     batches: &mut Batches,
     brokers: &mut BTreeSet<NodeId>,
 ) -> Result<(), NodeProblem> {
-    // All are read before the first is looked at.
+    // All configs are read before the first is converted.
     for config in model.configs.brokers.values() {
         config.as_ref().map_err(Clone::clone)?;
     }

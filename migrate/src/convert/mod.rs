@@ -1,13 +1,14 @@
-//! What Kafka's migration driver makes of a tree: the records, in its order and its batches, or where it stops.
+//! Simulates Kafka's migration driver: converts a tree to the same records, in the same order and batches, or finds the
+//! node that stops the driver.
 //!
 //! ```text
 //! waiting   every topic is read, every broker in an assignment must have registered
 //! copy      BeginTransaction │ topics, brokers' configurations, users, clients, users' clients, addresses,
 //!           producer ids, ACLs, tokens (batches of at least 200 records) │ ZkMigrationState, EndTransaction
 //! ```
-//! The order among siblings (topics, partitions of a topic, keys of a configuration) is the driver's hash order,
-//! which nothing depends on; here it is ascending. Ids of ACLs, random there, count up here. Of what the driver writes
-//! back to ZooKeeper afterwards only what stops it is found here.
+//! The order among siblings (topics, partitions of a topic, keys of a configuration) is the driver's hash order, which
+//! nothing depends on; here it is ascending. ACL ids are random in Kafka and sequential here. The later synchronisation
+//! to ZooKeeper is only checked for failures.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -51,7 +52,7 @@ const LOWEST_VERSION: i16 = 8;
 const HIGHEST_VERSION: i16 = 21;
 
 impl Settings {
-    /// The settings for a `metadata.version` by its name, or a release's; `None` when none can migrate with it.
+    /// Returns the settings for a `metadata.version` or release name; `None` if it does not support the migration.
     pub fn for_version(name: &str) -> Option<Self> {
         let level = kr_metadata::features::version_level(name)?;
         let can_migrate = (LOWEST_VERSION..=HIGHEST_VERSION).contains(&level);
@@ -64,18 +65,18 @@ impl Settings {
 pub enum Outcome {
     /// Everything is copied, and dual write begins.
     Complete,
-    /// Everything is copied, and the synchronisation after it fails again and again: dual write never begins.
+    /// Everything is copied, but the synchronisation after it keeps failing, so dual write never begins.
     SyncFails(NodeProblem),
-    /// The driver tries to begin again and again, and never does.
+    /// The driver retries forever and never starts the copy.
     Waits(NodeProblem),
-    /// The copy is aborted: the controller's process ends, and the next one runs into the same.
+    /// The copy is aborted: the controller exits, and the next one hits the same error.
     Aborts(NodeProblem),
 }
 
 /// Result of converting a tree.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Conversion {
-    /// The copied records, in batches; those before an abort were written, and are taken back.
+    /// The copied records, in batches; after an abort, those that were written and rolled back.
     pub batches: Vec<Vec<MetadataRecord>>,
     /// Outcome.
     pub outcome: Outcome,
@@ -86,7 +87,7 @@ pub struct Conversion {
 }
 
 impl Conversion {
-    /// Number of copied records of each type, by the names in the driver's last words (`TOPIC_RECORD`).
+    /// Number of copied records of each type, by the names in the driver's final log message (`TOPIC_RECORD`).
     pub fn counts(&self) -> BTreeMap<String, usize> {
         let mut counts = BTreeMap::new();
         for record in self.batches.iter().flatten() {

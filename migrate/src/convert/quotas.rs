@@ -1,7 +1,7 @@
 //! SCRAM credentials and quotas: users, clients, clients of users, addresses.
 //!
-//! Whatever a node has beside SCRAM credentials must be a number. A credential below another kind of entity is
-//! taken for one of a user of that name, as the driver does.
+//! All values except SCRAM credentials must be numbers. As in Kafka's driver, a credential of another entity type is
+//! assigned to the user with that name.
 
 use std::collections::BTreeMap;
 
@@ -91,14 +91,14 @@ fn quotas(
 }
 
 /// Describes the problem of an invalid quota: the copy would abort, the synchronisation after it would fail, or brokers
-/// in ZooKeeper mode would end when they start.
+/// in ZooKeeper mode would fail to start.
 pub(crate) fn quota_problem(key: &str, value: &str, is_ip: bool) -> Option<String> {
     let Some(number) = java::parse_double(value) else {
         return Some(format!("has {key:?}, whose value is not a number"));
     };
     let is_whole = if is_ip { java::parse_int(value).is_some() } else { java::parse_long(value).is_some() };
     sync::refused(key, number, is_ip).or_else(|| {
-        // Brokers read these as whole numbers, and take no "1024.0" for one.
+        // Brokers parse these as integers and reject "1024.0".
         (sync::is_whole(key) && !is_whole)
             .then(|| format!("has {key:?} of {value}: brokers in ZooKeeper mode end when they start"))
     })
@@ -109,7 +109,7 @@ pub(crate) fn is_mechanism(key: &str) -> bool {
     MECHANISMS.iter().any(|(name, _)| *name == key)
 }
 
-/// Reads a credential; name and mechanism are left open.
+/// Reads a credential; name and mechanism are not set.
 pub(crate) fn scram(text: &str) -> Option<UserScramCredentialRecord> {
     let mut fields = BTreeMap::new();
     for token in java::split_commas(text) {

@@ -1,4 +1,4 @@
-//! Metadata for a rehearsal: what the migration makes of a cluster, for one that has no data yet.
+//! Metadata for a rehearsal: the result of the migration, adapted to a cluster without data.
 
 use kr_wire::ids::NodeId;
 use kr_wire::metadata_records::{LeaderRecoveryState, MetadataRecord, PartitionRecord, RegisterBrokerRecord};

@@ -1,15 +1,15 @@
-//! What stops the synchronisation that follows the copy: it writes every quota back to ZooKeeper, and refuses values
-//! that the copy took. The driver then tries for ever and never reaches dual write.
+//! Finds failures of the synchronisation after the copy. It writes every quota back to ZooKeeper and rejects some
+//! values that the copy accepted. The driver then retries forever and never reaches dual write.
 
 use kr_wire::metadata_records::{ClientQuotaRecord, MetadataRecord};
 
 use crate::model::{Config, Model, NodeProblem};
 
-/// Quotas of users and clients that are whole numbers of 64 bits.
+/// Quotas of users and clients that are 64-bit integers.
 const LONGS: [&str; 2] = ["producer_byte_rate", "consumer_byte_rate"];
 /// Quotas of users and clients that may have a fraction.
 const DOUBLES: [&str; 2] = ["request_percentage", "controller_mutation_rate"];
-/// Quotas of addresses, whole numbers of 32 bits.
+/// Quotas of addresses that are 32-bit integers.
 const INTS: [&str; 1] = ["connection_creation_rate"];
 /// Tolerance for whole numbers.
 const EPSILON: f64 = 1e-6;
@@ -24,7 +24,7 @@ pub(super) fn stop(batches: &[Vec<MetadataRecord>], model: &Model) -> Option<Nod
     })
 }
 
-/// Why a quota is not written back, if it is not.
+/// Returns the reason why a quota cannot be written back, if any.
 pub(super) fn refused(key: &str, value: f64, is_ip: bool) -> Option<String> {
     #[expect(clippy::cast_possible_truncation, reason = "Java's conversion saturates in the same way")]
     let whole = match is_ip {
@@ -33,9 +33,9 @@ pub(super) fn refused(key: &str, value: f64, is_ip: bool) -> Option<String> {
         false if DOUBLES.contains(&key) => return None,
         _ => return Some(format!("has {key:?}, which is not a quota for such an entity")),
     };
-    // What is not a number is not further off than epsilon, and is written back as 0.
+    // NaN passes this comparison and is written back as 0.
     ((whole - value).abs() > EPSILON).then(|| {
-        // Kafka adds a little and cuts off the fraction, which makes -4 of -5.
+        // Kafka adds epsilon and truncates, which turns -5 into -4.
         let what = if value < 0.0 { "a negative number" } else { "not a whole number" };
         format!("has {key:?} of {value}, which is {what} and cannot be written back to ZooKeeper")
     })

@@ -1,6 +1,6 @@
 //! Access control lists of Kafka's resources, literal and prefixed.
 //!
-//! The name of a type is taken in any case; a type that nobody knows is passed over with its ACLs, which are lost.
+//! Type names are case-insensitive. Unknown types are skipped, and their ACLs are lost.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -11,7 +11,7 @@ use super::{NodeProblem, Read};
 use crate::java;
 use crate::tree::Tree;
 
-/// Stores by pattern type: Kafka's number and where it is.
+/// Stores by pattern type: Kafka's number and the path.
 const STORES: [(i8, &str); 2] = [(LITERAL, "/kafka-acl"), (PREFIXED, "/kafka-acl-extended/prefixed")];
 const LITERAL: i8 = 3;
 const PREFIXED: i8 = 4;
@@ -39,7 +39,7 @@ const OPERATIONS: [&str; 15] = [
 ];
 /// Permissions by Kafka's number.
 const PERMISSIONS: [&str; 4] = ["Unknown", "Any", "Deny", "Allow"];
-/// The number that stands for all: allowed in filters, not in an ACL.
+/// Code of ANY, which is allowed in filters but not in an ACL.
 const ANY: i8 = 1;
 
 /// One ACL of a resource.
@@ -47,11 +47,11 @@ const ANY: i8 = 1;
 pub struct AclBinding {
     /// Principal, as "Type:name".
     pub principal: String,
-    /// From where; "*" is anywhere.
+    /// Client host; "*" matches all hosts.
     pub host: String,
-    /// Kafka's number of the operation; 0 is one that nobody knows.
+    /// Kafka's number of the operation; 0 if unknown.
     pub operation: i8,
-    /// 2 DENY, 3 ALLOW; 0 is one that nobody knows.
+    /// 2 DENY, 3 ALLOW; 0 if unknown.
     pub permission: i8,
 }
 
@@ -62,7 +62,7 @@ pub struct AclEntries {
     pub bindings: Vec<AclBinding>,
     /// Number of entries that repeat another.
     pub duplicates: usize,
-    /// True if the node holds something that is not JSON, which is taken for nothing.
+    /// True if the node's data is not JSON, which Kafka treats as no ACLs.
     pub is_junk: bool,
 }
 
@@ -96,7 +96,7 @@ pub(super) fn read(tree: &Tree) -> (Vec<AclNode>, Vec<LostAcls>) {
     let mut lost = Vec::new();
     for (pattern_type, store) in STORES {
         for type_name in tree.children(store) {
-            // The type's proper name is looked up, whatever the node is called.
+            // Kafka looks up the canonical type name, regardless of the node's spelling.
             let number = number(&TYPES, type_name);
             let proper = format!("{store}/{}", TYPES[usize::from(number.unsigned_abs())]);
             if proper != format!("{store}/{type_name}") {
@@ -132,7 +132,8 @@ pub(super) fn read(tree: &Tree) -> (Vec<AclNode>, Vec<LostAcls>) {
     (nodes, lost)
 }
 
-/// The resource and the entry of an ACL in the words of its node: `Topic orders`, `User:a Allow Read from *`.
+/// Formats the resource and entry of an ACL with the names used in ZooKeeper: `Topic orders`, `User:a Allow Read from
+/// *`.
 pub(crate) fn words(acl: &AccessControlEntryRecord) -> (String, String) {
     let name = |table: &[&'static str], number: i8| {
         let name = usize::try_from(number).ok().and_then(|number| table.get(number));
@@ -186,7 +187,7 @@ pub(super) fn principal(text: &str) -> Result<String, String> {
     Err(format!("has a principal {text:?}, which is not \"Type:name\""))
 }
 
-/// Position of a name in a table, in any case; 0 when it is not there.
+/// Returns the index of a name in a table, ignoring case; 0 if it is not found.
 fn number(table: &[&str], name: &str) -> i8 {
     let found = table.iter().position(|known| *known == name || known.to_uppercase() == name.to_uppercase());
     i8::try_from(found.unwrap_or(0)).expect("tables are short")

@@ -1,4 +1,4 @@
-//! The nodes that exist once: cluster id, controller, migration, producer ids; and the brokers' registrations.
+//! Cluster-wide nodes (cluster id, controller, migration, producer ids) and broker registrations.
 
 use std::collections::BTreeMap;
 
@@ -35,7 +35,7 @@ pub struct Controller {
     pub id: i32,
     /// The epoch of a KRaft controller; -1 for one in ZooKeeper mode.
     pub kraft_epoch: i32,
-    /// True if the node goes away with its owner: true for controllers in ZooKeeper mode only.
+    /// True if the node is ephemeral, which only applies to controllers in ZooKeeper mode.
     pub is_ephemeral: bool,
 }
 
@@ -53,7 +53,7 @@ pub struct MigrationNode {
     pub controller_id: i32,
     /// Its epoch.
     pub controller_epoch: i32,
-    /// Offset in the metadata log up to which ZooKeeper agrees; -1 before the copy.
+    /// Offset in the metadata log up to which ZooKeeper is in sync; -1 before the copy.
     pub metadata_offset: i64,
     /// Epoch of that offset.
     pub metadata_epoch: i32,
@@ -61,7 +61,7 @@ pub struct MigrationNode {
     pub modified_ms: i64,
 }
 
-/// The block of producer ids that was given out last.
+/// Most recently allocated block of producer ids.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ProducerIdBlock {
     /// Broker that requested the block; -1 if a KRaft controller wrote it.
@@ -76,7 +76,7 @@ pub(super) fn id(tree: &Tree) -> Option<Read<String>> {
     optional(tree, "/cluster/id", |node| Ok(required(node)?.text("id")?.to_owned()))
 }
 
-/// Registrations by the name of the node: those that a session keeps alive, and those that nobody does.
+/// Returns the registrations by node name: first those with a session, then those without.
 pub(super) fn brokers(tree: &Tree) -> (Registrations, Registrations) {
     tree.children("/brokers/ids")
         .map(|name| {
@@ -89,7 +89,7 @@ pub(super) fn brokers(tree: &Tree) -> (Registrations, Registrations) {
         })
 }
 
-/// Reads a registration as strictly as brokers do, which end at their start when they cannot read one.
+/// Reads a registration as strictly as brokers do. They fail to start if they cannot read one.
 fn broker(node: &Node) -> Result<BrokerNode, String> {
     let object = required(node)?;
     let version = object.int("version")?;
@@ -152,7 +152,7 @@ pub(super) fn migration(tree: &Tree) -> Option<Read<MigrationNode>> {
 }
 
 pub(super) fn producer_ids(tree: &Tree) -> Option<Read<ProducerIdBlock>> {
-    // Null data is a node that was made in advance: no block has been given out.
+    // Null data means that the node was created in advance and no block has been allocated.
     tree.get("/latest_producer_id_block")?.data.as_ref()?;
     optional(tree, "/latest_producer_id_block", |node| {
         let object = required(node)?;

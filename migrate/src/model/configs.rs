@@ -6,7 +6,7 @@ use super::json::{Json, other};
 use super::{Read, children};
 use crate::tree::Tree;
 
-/// Name of the node that stands for all entities without one of their own.
+/// Name of the node with the defaults for all entities of a type.
 pub const DEFAULT_ENTITY: &str = "<default>";
 
 /// The keys of an entity and their values.
@@ -50,7 +50,7 @@ impl Configs {
     }
 }
 
-/// Whatever is no JSON object with an object "config" is an empty configuration.
+/// Parses a config. Anything but a JSON object with a "config" object counts as empty.
 fn config(data: Option<&[u8]>) -> Result<Config, String> {
     let Json::Value(value) = Json::read(data) else { return Ok(Config::new()) };
     let Some(config) = value.get("config").and_then(|config| config.as_object()) else {

@@ -1,13 +1,13 @@
-//! JSON as Kafka's readers of znodes take it: what is no JSON at all, and what is JSON of another shape.
+//! Parses the JSON in znodes like Kafka, which distinguishes invalid JSON from JSON of the wrong shape.
 //!
-//! Anything behind the first value is not looked at, unknown keys are passed over, and a number is not a string.
+//! Data after the first value and unknown keys are ignored. Numbers and strings are not interchangeable.
 
 use serde_json::{Map, Value};
 
-/// Most characters of a value that a message shows.
+/// Maximum number of characters of a value that a message shows.
 const SHOWN_CHARS: usize = 60;
 
-/// The data of a znode, as a reader of JSON sees it.
+/// Data of a znode, parsed as JSON.
 #[derive(Debug)]
 pub(super) enum Json {
     /// Null: there is no data.
@@ -32,7 +32,7 @@ impl Json {
         }
     }
 
-    /// The object that must be there; `Ok(None)` when the data is not JSON, which some readers take for nothing.
+    /// Returns the required object; `Ok(None)` if the data is not JSON, which some readers treat as absent.
     pub(super) fn object(self) -> Result<Option<Map<String, Value>>, String> {
         match self {
             Self::Null => Err("has no data".to_owned()),
@@ -44,7 +44,7 @@ impl Json {
     }
 }
 
-/// Asks an object for values of a type; messages name the key.
+/// Typed access to the fields of an object. Errors name the key.
 pub(super) trait Fields {
     fn required(&self, key: &str) -> Result<&Value, String>;
     fn int(&self, key: &str) -> Result<i32, String>;
@@ -93,7 +93,7 @@ pub(super) fn int(value: &Value) -> Option<i32> {
     value.as_i64().and_then(|number| i32::try_from(number).ok())
 }
 
-/// Says that the value of a key is something else than it must be.
+/// Returns the message for a key with an unexpected value.
 pub(super) fn other(key: &str, value: &Value, wanted: &str) -> String {
     let mut shown: String = value.to_string().chars().take(SHOWN_CHARS + 1).collect();
     if shown.chars().count() > SHOWN_CHARS {

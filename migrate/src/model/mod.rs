@@ -1,8 +1,7 @@
-//! What a cluster keeps in ZooKeeper, as one picture, whatever the source.
+//! Typed model of a cluster's metadata in ZooKeeper, independent of the source.
 //!
-//! Each node is read as Kafka 3.9's migration reads it. One that Kafka would fail on stays in its place as an
-//! [`NodeProblem`], so that a conversion stops where the driver stops and a check can show the evidence. Paths are
-//! those below the chroot.
+//! Each node is read as Kafka 3.9's migration reads it. A node that Kafka cannot parse is kept as a [`NodeProblem`], so
+//! that a conversion stops where the driver stops and a check can show the evidence. Paths are those below the chroot.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -35,10 +34,10 @@ pub struct NodeProblem {
     pub why: String,
 }
 
-/// A node as it is read, or why it cannot be.
+/// Parsed node, or the reason why parsing failed.
 pub type Read<T> = Result<T, NodeProblem>;
 
-/// Everything of a cluster that a migration looks at.
+/// All metadata of a cluster that a migration reads.
 #[derive(Clone, Debug, Default)]
 pub struct Model {
     /// `/cluster/id`; `None` when there is no such node.
@@ -67,9 +66,9 @@ pub struct Model {
     pub configs: Configs,
     /// `/kafka-acl` and `/kafka-acl-extended`.
     pub acls: Vec<AclNode>,
-    /// Nodes with ACLs that no reader looks at.
+    /// Nodes with ACLs that Kafka never reads.
     pub lost_acls: Vec<LostAcls>,
-    /// `/delegation_token/tokens`, by the name of the node; `None` for nodes that are passed over.
+    /// `/delegation_token/tokens`, by the name of the node; `None` for nodes that are skipped.
     pub tokens: BTreeMap<String, Read<Option<Token>>>,
 }
 
@@ -102,7 +101,7 @@ impl Model {
         matches!(&self.controller, Some(Ok(controller)) if controller.is_kraft())
     }
 
-    /// Topics that the migration copies: all but those that wait to be deleted.
+    /// Topics that the migration copies: all but those marked for deletion.
     pub(crate) fn copied_topics(&self) -> impl Iterator<Item = (&String, &Read<Topic>)> {
         self.topics.iter().filter(|(name, _)| !self.deletions.contains(*name))
     }
@@ -118,7 +117,7 @@ impl Model {
     }
 }
 
-/// Reads a node, if it is there, with a function that says what is wrong.
+/// Parses a node with the given function, if the node exists.
 fn optional<T>(tree: &Tree, path: &str, read: impl FnOnce(&Node) -> Result<T, String>) -> Option<Read<T>> {
     let node = tree.get(path)?;
     Some(read(node).map_err(|why| NodeProblem { path: path.to_owned(), why }))

@@ -1,4 +1,4 @@
-//! Delegation tokens; their HMACs are in no node.
+//! Delegation tokens; their HMACs are not stored in ZooKeeper.
 
 use std::collections::BTreeMap;
 
@@ -9,7 +9,7 @@ use crate::java;
 use crate::tree::Tree;
 
 const TOKENS: &str = "/delegation_token/tokens";
-/// Formats of the node that Kafka 3.9 knows; from 3 on the requester is there.
+/// Formats of the node that Kafka 3.9 knows; version 3 adds the requester.
 const VERSIONS: std::ops::RangeInclusive<i32> = 1..=3;
 
 /// A delegation token.
@@ -31,7 +31,7 @@ pub struct Token {
     pub expires_ms: i64,
 }
 
-/// Reads the nodes of all tokens. A node is passed over if it is null, empty, or not JSON.
+/// Reads the nodes of all tokens. A node is skipped if it is null, empty, or not JSON.
 pub(super) fn read(tree: &Tree) -> BTreeMap<String, Read<Option<Token>>> {
     children(tree, TOKENS, |node, _| token(node.data.as_deref()))
 }

@@ -12,7 +12,7 @@ use crate::tree::{Node, Tree};
 
 /// Parent node of all topics.
 const TOPICS: &str = "/brokers/topics";
-/// Most characters of a topic id.
+/// Maximum length of a topic id.
 const MAX_ID_CHARS: usize = 24;
 
 /// A topic.
@@ -22,7 +22,7 @@ pub struct Topic {
     pub id: Option<TopicId>,
     /// Its partitions, by number; numbers may be missing.
     pub partitions: BTreeMap<PartitionId, Assignment>,
-    /// Partitions that have a node and no place in the assignment.
+    /// Partitions that have a node but are not in the assignment.
     pub outside: Vec<String>,
     /// True if the node is not JSON: Kafka then reads a topic without id and partitions.
     pub is_junk: bool,

@@ -1,7 +1,7 @@
-//! The phase, from the facts that are there: a table of rules, the strongest first.
+//! Detects the phase from the available facts, with rules in order of precedence.
 //!
-//! Who is the controller in ZooKeeper outranks the metadata log: after a rollback the old log still says that the
-//! migration is under way.
+//! The controller in ZooKeeper takes precedence over the metadata log, because after a rollback the old log still shows
+//! a running migration.
 
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
@@ -9,8 +9,8 @@ use std::fmt::Write as _;
 use super::{DualWrite, Facts, Migration, Phase, ZooKeeper, list};
 use crate::source::kafka::{KafkaNode, Mode};
 
-/// While both are written, ZooKeeper is written to twice a second, also when nothing changes; after this time without
-/// a write it no longer is.
+/// Time without a write after which dual write counts as stopped. It normally writes to ZooKeeper twice per second,
+/// even without changes.
 pub(crate) const STILL_MS: i64 = 30_000;
 
 /// Current controller according to ZooKeeper.
@@ -22,7 +22,7 @@ enum Power {
     Kraft,
 }
 
-/// The phase, and what was seen; without a phase the last sentence says why.
+/// Returns the phase and the evidence. If the phase is unknown, the last sentence gives the reason.
 pub(super) fn phase(facts: &Facts) -> (Option<Phase>, Vec<String>) {
     let mut evidence = evidence(facts);
     match decide(facts) {
@@ -81,7 +81,7 @@ fn controllers_wait(facts: &Facts) -> bool {
     }
     let was_asked = facts.nodes.iter().any(|node| node.is_controller);
     let is_pre = facts.log.as_ref().is_some_and(|log| log.committed() == Some(Migration::Pre));
-    // A node that was made and never written to is what waiting controllers leave.
+    // Waiting controllers create the node but do not update it.
     !was_asked && (is_pre || facts.log.is_none() && migration_offset(facts).is_some_and(|offset| offset <= 0))
 }
 
@@ -93,8 +93,8 @@ fn after_copy(facts: &Facts) -> Phase {
     if in_zookeeper_mode(facts).is_empty() { Phase::DualWrite } else { Phase::Hybrid }
 }
 
-/// A KRaft controller has taken over and everything is copied: without the log, the controllers' flag tells whether
-/// ZooKeeper is still written to, or else how long ago it was.
+/// Detects the phase after the copy without the metadata log. The controllers' migration flag shows whether dual write
+/// is active. Failing that, the time of the last write does.
 fn without_log(facts: &Facts) -> Result<Phase, &'static str> {
     if !in_zookeeper_mode(facts).is_empty() {
         return Ok(Phase::Hybrid);
@@ -111,7 +111,7 @@ fn without_log(facts: &Facts) -> Result<Phase, &'static str> {
     }
 }
 
-/// Only the nodes were asked.
+/// Detects the phase from the responses of the nodes alone.
 fn of_nodes(facts: &Facts) -> Result<Phase, &'static str> {
     let old: BTreeSet<i32> = in_zookeeper_mode(facts);
     let has_kraft = nodes(facts, Mode::Broker).next().is_some();
@@ -132,14 +132,14 @@ fn of_nodes(facts: &Facts) -> Result<Phase, &'static str> {
     }
 }
 
-/// Nodes that answered and are this.
+/// Returns the responding nodes in a mode.
 fn nodes(facts: &Facts, mode: Mode) -> impl Iterator<Item = (Option<i32>, &KafkaNode)> {
     let seen = facts.nodes.iter().filter_map(|node| Some((node.id, node.seen.as_ref().ok()?)));
     seen.filter(move |(_, seen)| seen.mode() == mode)
 }
 
-/// Controllers and whether they run with the migration's flag: as all of them registered (from metadata.version
-/// 3.7-IV0 on), or as those say that were asked.
+/// Returns the controllers with their migration flag, from their registrations (since metadata.version 3.7-IV0) or from
+/// their responses.
 pub(super) fn controllers(facts: &Facts) -> Vec<(String, bool)> {
     let registered = facts.log.iter().flat_map(|log| &log.controllers);
     let registered: Vec<_> = registered.map(|(id, is_ready)| (id.to_string(), *is_ready)).collect();
@@ -164,12 +164,12 @@ pub(super) fn entered(facts: &Facts) -> BTreeSet<i32> {
     }
 }
 
-/// Returns true if the controllers or any broker told who is in migration mode.
+/// Returns true if the controllers or any broker reported which brokers are in migration mode.
 fn knows_entered(facts: &Facts) -> bool {
     facts.log.is_some() || nodes(facts, Mode::ZooKeeper).next().is_some()
 }
 
-/// Brokers that are in ZooKeeper mode by anything that was seen.
+/// Brokers that are in ZooKeeper mode according to any source.
 pub(super) fn in_zookeeper_mode(facts: &Facts) -> BTreeSet<i32> {
     let registered = facts.zookeeper.iter().flat_map(|zookeeper| zookeeper.brokers.keys().copied());
     let answering = nodes(facts, Mode::ZooKeeper).filter_map(|(id, _)| id);

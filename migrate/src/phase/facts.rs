@@ -1,4 +1,4 @@
-//! What is looked at: ZooKeeper's few telling nodes, what each Kafka node says of itself, the quorum, the partitions.
+//! Inputs of phase detection: a few ZooKeeper nodes, the response of each Kafka node, the quorum and the partitions.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -9,14 +9,14 @@ use crate::model::{Controller, MigrationNode, Model, Read};
 use crate::source::kafka::KafkaNode;
 use crate::tree::Tree;
 
-/// Everything that was seen. ZooKeeper is looked at before the log, so that a healthy log is never behind it.
+/// All observations. ZooKeeper is read before the log, so that a healthy log is never behind it.
 #[derive(Clone, Debug, Default)]
 pub struct Facts {
     /// The ensemble.
     pub zookeeper: Option<ZooKeeper>,
-    /// What stops the migration according to the checks; `None` when the whole tree was not read.
+    /// Findings that block the migration; `None` unless the whole tree was read.
     pub blockers: Option<Vec<Finding>>,
-    /// Why the ensemble does not answer, as a sentence; `None` when it does, or was not asked.
+    /// Reason why the ensemble does not respond, as a sentence; `None` if it responds or was not queried.
     pub outage: Option<String>,
     /// Brokers and controllers that were asked; empty when none were.
     pub nodes: Vec<Node>,
@@ -24,9 +24,9 @@ pub struct Facts {
     pub log: Option<LogFacts>,
     /// The controllers' quorum; `None` when controllers were not asked.
     pub quorum: Option<Quorum>,
-    /// The partitions as brokers show them.
+    /// Partition health as reported by the brokers.
     pub health: Option<Health>,
-    /// Now, milliseconds since 1970.
+    /// Current time in milliseconds since 1970.
     pub now_ms: i64,
 }
 
@@ -43,15 +43,15 @@ pub struct ZooKeeper {
     pub leftover_brokers: Vec<String>,
     /// Brokers that replicas are assigned to; `None` when topics were not read.
     pub assigned: Option<BTreeSet<i32>>,
-    /// Topics without an id, which the copy cannot take.
+    /// Topics without an id, which block the copy.
     pub topics_without_id: Vec<String>,
-    /// Read from files or a dump, which show one moment and cannot be looked at again.
+    /// True if the state comes from files or a dump, which show a single point in time.
     pub is_copy: bool,
 }
 
 impl ZooKeeper {
-    /// Reads a tree whose root is the chroot, and what it means. A tree without `/brokers/topics` is one of which
-    /// only the telling nodes were read.
+    /// Extracts the state from a tree rooted at the chroot and its model. A tree without `/brokers/topics` counts as
+    /// partially read.
     pub fn of(tree: &Tree, model: &Model) -> Self {
         let since = |name: &str| tree.get(&format!("/brokers/ids/{name}")).map(|node| node.stat.ctime_ms);
         let broker = |name: &String| Some((java::parse_int(name)?, since(name)?));
@@ -121,7 +121,7 @@ pub struct Quorum {
     pub absent: Vec<i32>,
 }
 
-/// The partitions as brokers show them.
+/// Partition health as reported by the brokers.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Health {
     /// Partitions without a leader, as `topic-0`.

@@ -1,4 +1,4 @@
-//! What must hold before a migration goes on to the next phase. What was not looked at counts as not holding.
+//! Conditions for proceeding to the next phase. Unchecked conditions count as failed.
 
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -35,14 +35,14 @@ impl Goal {
     /// Findings of checks matter if they belong to this step or an earlier one.
     fn last_step(self) -> Step {
         match self {
-            // Who starts the controllers wants the copy to succeed.
+            // Starting the controllers is pointless if the copy would fail.
             Self::Controllers | Self::Brokers => Step::Migrate,
             Self::DualWrite => Step::Kraft,
             Self::Final => Step::Finalize,
         }
     }
 
-    /// Phases in which the step can begin or go on, as a condition.
+    /// Phases in which the step can begin or resume, as a condition.
     fn begins_in(self) -> (&'static [Phase], &'static str) {
         match self {
             Self::Controllers => (&[Phase::ZooKeeper], "the phase is A: no migration has begun"),
@@ -67,16 +67,16 @@ pub const IMPOSSIBLE_AFTERWARDS: [&str; 4] = [
     "undoing an upgrade of metadata.version",
 ];
 
-/// Offsets that ZooKeeper may be behind a log which grows by two a second.
+/// Maximum lag of ZooKeeper in offsets. The log grows by two offsets per second.
 const BEHIND_MAX: i64 = 20;
 
-/// Something that must hold.
+/// Condition of a gate.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct Condition {
-    /// The check that is about the same, see `kr migrate check --list`.
+    /// Id of the related check; see `kr migrate check --list`.
     pub check: &'static str,
     pub what: &'static str,
-    /// True if it holds; null when it was not looked at.
+    /// True if it holds; null when it was not checked.
     pub holds: Option<bool>,
     /// Observed values, or the missing input.
     pub seen: String,
@@ -88,7 +88,7 @@ impl Condition {
     }
 }
 
-/// Judges all conditions of a step.
+/// Evaluates all conditions of a step.
 pub fn gate(facts: &Facts, standing: &Standing, goal: Goal) -> Vec<Condition> {
     let mut all = vec![phase(standing, goal), findings(facts, goal)];
     if goal == Goal::Final {
@@ -215,12 +215,12 @@ fn dual_write(facts: &Facts, standing: &Standing) -> Condition {
         return Condition::new("S03", WHAT, Some(false), old);
     }
     let seen = format!("written {} s ago, the log is {behind} offsets ahead", dual.idle_ms / 1000);
-    // Copies of the same day agree with each other, and tell nothing of today.
+    // Old copies taken together match each other, but prove nothing about the current state.
     let is_current = dual.idle_ms <= STILL_MS;
     Condition::new("S03", WHAT, Some(is_current && behind <= BEHIND_MAX), seen)
 }
 
-/// Says so when the log that was read is an old copy of that which the controllers have.
+/// Returns a message if the log that was read is an outdated copy of the controllers' log.
 fn old_log(facts: &Facts) -> Option<String> {
     let (log, quorum) = (facts.log.as_ref()?, facts.quorum.as_ref()?);
     let (high_watermark, epoch) = (quorum.high_watermark?, quorum.epoch?);

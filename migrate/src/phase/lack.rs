@@ -1,4 +1,4 @@
-//! What keeps somebody who waits for a phase from going on, although the phase seems to have come.
+//! Additional conditions that must hold before a wait for a phase ends.
 
 use std::collections::BTreeSet;
 
@@ -10,7 +10,7 @@ pub fn lack(wanted: Phase, facts: &Facts) -> Option<String> {
     if let Some(outage) = facts.outage.as_ref().filter(|_| wanted != Phase::Final) {
         return Some(outage.clone());
     }
-    // Controllers make `/migration` when they start, wherever their `zookeeper.connect` leads.
+    // At startup, controllers create `/migration` in the chroot of their own `zookeeper.connect`.
     let is_elsewhere = facts.zookeeper.as_ref().is_some_and(|zookeeper| zookeeper.migration.is_none());
     if matches!(wanted, Phase::Controllers | Phase::Brokers) && is_elsewhere {
         let what = "/migration does not exist here (Q09): controllers and brokers must have the same zookeeper.connect";
@@ -20,7 +20,7 @@ pub fn lack(wanted: Phase, facts: &Facts) -> Option<String> {
     if needs_all { quorum(facts) } else { None }
 }
 
-/// A controller that has ended seems to follow until it is missed: it must answer, too.
+/// A stopped controller still appears as a follower for a while, so each one must also respond.
 pub(super) fn quorum(facts: &Facts) -> Option<String> {
     let quorum = facts.quorum.as_ref()?;
     if quorum.leader.is_none() {

@@ -1,4 +1,4 @@
-//! What the metadata log tells of a migration: its state, who is registered as what, which controllers take part.
+//! Migration facts from the metadata log: the migration state and the registered brokers and controllers.
 
 use std::collections::BTreeMap;
 
@@ -6,7 +6,7 @@ use kr_wire::metadata_records::{FencedChange, MetadataRecord};
 
 use crate::source::metadata_log::MetadataLog;
 
-/// State of a migration as the log has it (Kafka: `ZkMigrationState`).
+/// State of a migration in the log (Kafka: `ZkMigrationState`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Migration {
     /// The controllers were first started without the migration's flag, and can never migrate.
@@ -48,18 +48,18 @@ pub struct Registration {
     pub is_migrating: bool,
     /// True if it may not lead.
     pub is_fenced: bool,
-    /// When it registered or was last fenced or unfenced, milliseconds since 1970; 0 when a snapshot stands for it.
+    /// When it registered or was last fenced or unfenced, milliseconds since 1970; 0 if it comes from a snapshot.
     pub since_ms: i64,
 }
 
 /// State derived from the metadata log. Batches can be added as they arrive.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct LogFacts {
-    /// The state of the migration; `None` when the log does not say.
+    /// The state of the migration; `None` when the log contains none.
     pub migration: Option<Migration>,
-    /// True if a copy has begun and is neither finished nor taken back.
+    /// True if a copy has begun and is neither finished nor aborted.
     pub is_copying: bool,
-    /// Copies that were taken back since the log's beginning.
+    /// Number of aborted copies since the start of the log.
     pub aborted_copies: usize,
     /// Level of `metadata.version`.
     pub metadata_version: Option<i16>,
@@ -75,7 +75,7 @@ pub struct LogFacts {
     pub end: i64,
     /// Epoch of the last batch.
     pub epoch: i32,
-    /// The state before the copy that has begun.
+    /// State before the running copy began.
     pub(super) before_copy: Option<Migration>,
 }
 
@@ -87,7 +87,7 @@ impl LogFacts {
         facts
     }
 
-    /// Takes in what a log has gained since.
+    /// Applies newly appended batches.
     pub fn follow(&mut self, log: &MetadataLog) {
         if let Some((_, records)) = &log.snapshot {
             self.take(0, records);
@@ -100,7 +100,7 @@ impl LogFacts {
         self.end = log.end.0;
     }
 
-    /// Takes records in that were appended at a time, milliseconds since 1970.
+    /// Applies records with their append time in milliseconds since 1970.
     pub(super) fn take(&mut self, at_ms: i64, records: &[MetadataRecord]) {
         for record in records {
             match record {
@@ -159,7 +159,7 @@ impl LogFacts {
         }
     }
 
-    /// The state that counts: a copy that is not finished has changed nothing yet.
+    /// Returns the committed state, which ignores an unfinished copy.
     pub fn committed(&self) -> Option<Migration> {
         if self.is_copying { self.before_copy } else { self.migration }
     }

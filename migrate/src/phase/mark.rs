@@ -1,25 +1,25 @@
-//! Origin of a `/migration` that says that the metadata was copied: the migration under way, or an earlier attempt.
+//! Determines whether a `/migration` that records a completed copy belongs to this migration or to an earlier attempt.
 //!
-//! New controllers believe the node (`KRaftMigrationDriver`, BECOME_CONTROLLER): they skip the copy, and delete what
-//! they do not know from ZooKeeper (strimzi-kafka-operator#11262).
+//! New controllers trust the node (`KRaftMigrationDriver`, BECOME_CONTROLLER): they skip the copy, and delete what they
+//! do not know from ZooKeeper (strimzi-kafka-operator#11262).
 
 use super::detect::STILL_MS;
 use super::{LogFacts, Migration};
 use crate::model::{Controller, MigrationNode};
 
-/// Who wrote `/migration`.
+/// Origin of `/migration`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Mark {
-    /// The controllers whose log it is.
+    /// The controllers of this metadata log.
     UnderWay,
-    /// It cannot be told: no log was given, or one that was copied before the node was written.
+    /// No log was given, or it was copied before the node was written.
     Unknown,
     /// An earlier attempt.
     Leftover,
 }
 
 impl Mark {
-    /// Judges the node by the controller in ZooKeeper and the metadata log; `None` if nothing was copied yet.
+    /// Classifies the node by the controller in ZooKeeper and the metadata log; `None` if nothing was copied yet.
     pub(crate) fn of(
         node: Option<&MigrationNode>,
         controller: Option<&Controller>,
@@ -27,7 +27,7 @@ impl Mark {
         now_ms: i64,
     ) -> Option<Self> {
         let node = node.filter(|node| node.metadata_offset > 0)?;
-        // From the copy on a KRaft controller is in charge.
+        // After the copy, the active controller must be a KRaft controller.
         if controller.is_some_and(|controller| !controller.is_kraft()) {
             return Some(Self::Leftover);
         }

@@ -1,5 +1,5 @@
-//! Where a migration stands: facts from ZooKeeper, the nodes, the quorum and the metadata log make a phase, with its
-//! evidence, what is still to come, and what goes wrong.
+//! Derives the state of a migration from ZooKeeper, the nodes, the quorum and the metadata log: the phase, its
+//! evidence, the pending brokers and any problems.
 //!
 //! ```text
 //!  ZooKeeper ─┐
@@ -8,7 +8,7 @@
 //!  log ───────┘
 //! ```
 //!
-//! Everything here is a pure function of [`Facts`]. What was not looked at is `None` there, and is never guessed.
+//! Everything here is a pure function of [`Facts`]. Facts that were not read are `None` and are never guessed.
 
 mod detect;
 mod facts;
@@ -44,13 +44,13 @@ pub use trouble::{Trouble, Urgency};
 pub enum Phase {
     /// A: brokers with ZooKeeper, and no migration.
     ZooKeeper,
-    /// B: the controllers are there and wait for the brokers.
+    /// B: the controllers run and wait for the brokers.
     Controllers,
     /// C: brokers go into migration mode, one after the other.
     Brokers,
     /// D: the metadata is copied.
     Copy,
-    /// E: a KRaft controller leads, brokers in ZooKeeper mode are left; everything is written to both.
+    /// E: a KRaft controller is active, and some brokers are in ZooKeeper mode. Changes are written to both sides.
     Hybrid,
     /// F: all brokers are KRaft brokers; everything is still written to ZooKeeper.
     DualWrite,
@@ -75,7 +75,7 @@ impl Phase {
         char::from(b'A' + self as u8)
     }
 
-    /// Its name as it is typed.
+    /// Name on the command line.
     pub fn name(self) -> &'static str {
         match self {
             Self::ZooKeeper => "zookeeper",
@@ -139,7 +139,7 @@ impl FromStr for Phase {
 pub struct DualWrite {
     /// The last offset of the metadata log that ZooKeeper has.
     pub offset: i64,
-    /// Records of the log behind it; null without the log.
+    /// Number of records in the log after that offset; null without the log.
     pub behind: Option<i64>,
     /// Milliseconds since ZooKeeper was written to.
     pub idle_ms: i64,
@@ -148,7 +148,7 @@ pub struct DualWrite {
 /// State of a migration.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Standing {
-    /// The phase; `None` when the facts do not tell.
+    /// The phase; `None` when the facts are insufficient.
     pub phase: Option<Phase>,
     /// Supporting observations as sentences; without a phase, the reason why it is unknown.
     pub evidence: Vec<String>,
@@ -162,7 +162,7 @@ pub struct Standing {
     pub troubles: Vec<Trouble>,
 }
 
-/// Says where the migration stands.
+/// Determines the state of the migration.
 pub fn stand(facts: &Facts) -> Standing {
     let (phase, evidence) = detect::phase(facts);
     let brokers_to_come = detect::to_come(facts, phase);
@@ -176,7 +176,7 @@ pub fn stand(facts: &Facts) -> Standing {
     standing
 }
 
-/// A list for a sentence: `1, 2, 3`, cut after some.
+/// Formats a list as `1, 2, 3`, truncated after a few items.
 fn list<T: fmt::Display>(items: impl IntoIterator<Item = T>) -> String {
     const SHOWN: usize = 12;
     let all: Vec<String> = items.into_iter().map(|item| item.to_string()).collect();

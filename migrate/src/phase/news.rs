@@ -1,19 +1,19 @@
-//! What is new between two looks, as lines for somebody who watches a migration.
+//! Changes between two polls, as lines for `kr migrate watch`.
 
 use std::collections::BTreeMap;
 
 use super::{Facts, Phase, Standing, list};
 use crate::source::kafka::{KafkaNode, Mode};
 
-/// Offsets that the dual write may be behind before it is worth a line: a restarted broker alone changes hundreds.
+/// Dual write lag in offsets above which it is reported. A single broker restart writes hundreds of records.
 const BEHIND_MAX: i64 = 1000;
 
 /// A change.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct News {
-    /// Kind of news: `phase`, `node`, `to-come`, `dual-write`, `alarm`, `stuck`, `notice`, `over`.
+    /// Kind of change: `phase`, `node`, `to-come`, `dual-write`, `alarm`, `stuck`, `notice`, `over`.
     pub kind: &'static str,
-    /// Which node or check it is about; `None` when it is about the cluster.
+    /// Affected node or check; `None` for the whole cluster.
     pub subject: Option<String>,
     /// Description.
     pub text: String,
@@ -25,7 +25,7 @@ impl News {
     }
 }
 
-/// Compares a look with the one before; without one everything is new.
+/// Compares a poll with the previous one. On the first poll, everything is new.
 pub fn news(before: Option<(&Facts, &Standing)>, now: (&Facts, &Standing)) -> Vec<News> {
     let mut found = Vec::new();
     let (was, is) = (before.map(|(_, standing)| standing), now.1);
@@ -43,7 +43,7 @@ pub fn news(before: Option<(&Facts, &Standing)>, now: (&Facts, &Standing)) -> Ve
     found.extend(of_dual_write(was, is));
     let none = Vec::new();
     let (old, new) = (was.map_or(&none, |was| &was.troubles), &is.troubles);
-    // The words of a trouble hold numbers that move on; its check and urgency are what it is.
+    // The text of a problem contains changing numbers, so it is identified by its check and urgency.
     let is_in = |list: &[super::Trouble], one: &super::Trouble| {
         list.iter().any(|other| (other.check, other.urgency) == (one.check, one.urgency))
     };
@@ -79,7 +79,7 @@ fn of_nodes(before: Option<&Facts>, now: &Facts) -> Vec<News> {
     found
 }
 
-/// A node in words: its mode and release.
+/// Describes the mode and release of a node.
 pub(super) fn words(seen: &KafkaNode) -> String {
     let mode = match (seen.mode(), seen.is_migration_ready) {
         (Mode::ZooKeeper, false) => "broker in ZooKeeper mode",

@@ -1,13 +1,13 @@
-//! The few nodes of ZooKeeper that tell the phase, so that whoever looks every second need not read all of them.
+//! Selects the few ZooKeeper nodes that determine the phase, so that polling does not read the whole tree.
 
 use crate::tree::Tree;
 
-/// Which nodes are looked at; paths are those below the chroot.
+/// Set of nodes to read. Paths are relative to the chroot.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Telling {
     /// Controller, progress of the copy, and registered brokers.
     Heads,
-    /// Those, and what is assigned to whom: a migration waits for every broker that has a replica.
+    /// Also the replica assignments, because a migration waits for every broker that has a replica.
     Topics,
 }
 
@@ -19,7 +19,7 @@ impl Telling {
         (!is_taken_over).then_some(Self::Topics)
     }
 
-    /// Takes these nodes out of a whole tree in which the cluster is at a chroot; `None` when there is no such node.
+    /// Extracts these nodes from below a chroot of a complete tree; `None` if the chroot does not exist.
     pub fn of(self, whole: &Tree, chroot: &str) -> Option<Tree> {
         let chroot = chroot.trim_end_matches('/');
         let absolute = |path: &str| format!("{chroot}{path}");
@@ -34,7 +34,7 @@ impl Telling {
             let node = whole.get(&whole_path).expect("it was listed");
             if path != "/" {
                 let copied = tree.create(&path, node.data.clone(), whole.acl(node).to_vec(), node.stat);
-                copied.expect("its parent is there, and it is not");
+                copied.expect("the parent exists and the node is new");
             }
             if self.has_below(&path) {
                 let base = if path == "/" { "" } else { path.as_str() };
@@ -45,7 +45,7 @@ impl Telling {
         Some(tree)
     }
 
-    /// Returns true if a node is looked at.
+    /// Returns true if a node is in the set.
     pub fn has(self, path: &str) -> bool {
         let parts: Vec<&str> = path.split('/').skip(1).collect();
         match parts[..] {
@@ -56,7 +56,7 @@ impl Telling {
         }
     }
 
-    /// Returns true if anything below a node is looked at.
+    /// Returns true if anything below a node is in the set.
     pub fn has_below(self, path: &str) -> bool {
         match path {
             "/" | "/brokers" | "/brokers/ids" | "/cluster" => true,
@@ -88,7 +88,7 @@ mod tests {
         assert_eq!(Telling::after(&tree), Some(Telling::Topics));
         tree.create("/controller", None, Acl::open(), Stat::default()).expect("a new node");
         assert_eq!(Telling::after(&tree), None);
-        tree.stat_mut("/controller").expect("it is there").ephemeral_owner = 5;
+        tree.stat_mut("/controller").expect("it exists").ephemeral_owner = 5;
         assert_eq!(Telling::after(&tree), Some(Telling::Topics));
     }
 

@@ -1,4 +1,4 @@
-//! Phases, what comes next, alarms and the gate, from facts as they are in each phase.
+//! Tests of phase detection, next steps, alarms and gates, with typical facts for each phase.
 
 use super::*;
 use crate::model::{Controller, MigrationNode, NodeProblem};
@@ -16,8 +16,8 @@ fn by_kraft(epoch: i32) -> Option<Controller> {
     Some(Controller { id: 3001, kraft_epoch: epoch, is_ephemeral: false })
 }
 
-/// An ensemble: who is the controller, the offset in `/migration` (of epoch 2, written a moment ago), registered
-/// brokers, who all hold replicas.
+/// Creates a ZooKeeper state from the controller, the offset in `/migration` (epoch 2, just written) and the registered
+/// brokers, which all have replicas.
 fn zookeeper(controller: Option<Controller>, offset: Option<i64>, brokers: &[i32]) -> Option<ZooKeeper> {
     let mark = |offset| MigrationNode {
         controller_id: 3001,
@@ -69,7 +69,7 @@ fn facts(zookeeper: Option<ZooKeeper>, log: Option<LogFacts>, nodes: Vec<Node>) 
     Facts { zookeeper, log, nodes, now_ms: NOW, ..Facts::default() }
 }
 
-/// A quorum that is as far as [`log`].
+/// A quorum that is at the same offset as [`log`].
 fn led() -> Option<Quorum> {
     Some(Quorum { leader: Some(3001), epoch: Some(2), high_watermark: Some(100), absent: vec![] })
 }
@@ -199,7 +199,7 @@ fn a_stale_migration_node_with_new_controllers_is_the_first_alarm() {
     let stale =
         facts(zookeeper(by_broker(1), Some(5000), &[1]), None, vec![node(3001, Mode::Controller, true)]);
     assert_eq!(causes(&stale), [(Urgency::Alarm, Some("Q10"))]);
-    // Nobody is there yet who could do harm.
+    // No controller is running yet that could delete metadata.
     let left = facts(zookeeper(by_broker(1), Some(5000), &[1]), None, vec![]);
     assert_eq!(causes(&left), [(Urgency::Stuck, Some("Q10"))]);
 }
@@ -220,7 +220,7 @@ fn brokers_in_zookeeper_mode_behind_the_point_of_no_return_are_an_alarm() {
     assert_eq!(causes(&cut), [(Urgency::Alarm, Some("O01"))]);
 }
 
-/// Who restarts a broker now gets one that nobody registers.
+/// A broker that is restarted now cannot register.
 #[test]
 fn without_a_leading_controller_nothing_else_is_done() {
     for (phase, urgency) in [
@@ -237,7 +237,7 @@ fn without_a_leading_controller_nothing_else_is_done() {
     }
 }
 
-/// As the way back wants it: the last controller is stopped, and `/controller` is deleted next.
+/// Expected during a rollback: the last controller is stopped, and `/controller` is deleted next.
 #[test]
 fn stopped_controllers_behind_brokers_in_migration_mode_are_no_alarm() {
     let mut back = facts(zookeeper(by_kraft(2), Some(98), &[1, 2, 3]), None, vec![]);
@@ -247,7 +247,7 @@ fn stopped_controllers_behind_brokers_in_migration_mode_are_no_alarm() {
         .push(Node { seen: Err("connection refused".to_owned()), ..node(3001, Mode::Controller, true) });
     assert_eq!(causes(&back), [(Urgency::Stuck, None)]);
     assert!(stand(&back).troubles[0].remedy.contains("in a rollback, delete /controller now"));
-    // A KRaft broker has nobody without them.
+    // A KRaft broker cannot work without the controllers.
     back.nodes[2] = node(3, Mode::Broker, false);
     assert_eq!(causes(&back), [(Urgency::Alarm, None)]);
 }
@@ -277,7 +277,7 @@ fn a_phase_lacks_controllers_that_do_not_lead_follow_or_answer() {
     assert_eq!(lack(&facts), "there is no active controller");
 }
 
-/// Controllers with another chroot wait for brokers that never come.
+/// Controllers with another chroot wait for brokers that never register.
 #[test]
 fn controllers_that_look_elsewhere_are_not_there() {
     let mut facts = healthy(Phase::Controllers);
@@ -296,7 +296,7 @@ fn an_outage_of_zookeeper_leaves_the_phase_and_opens_nothing() {
     assert_eq!((standing.phase, &*standing.evidence[0]), (Some(Phase::DualWrite), "cannot read ZooKeeper"));
     assert_eq!(causes(&facts), [(Urgency::Stuck, Some("O02"))]);
     assert_eq!(lack(Phase::DualWrite, &facts).as_deref(), Some("cannot read ZooKeeper"));
-    assert_eq!(lack(Phase::Final, &facts), None, "nobody needs it any more");
+    assert_eq!(lack(Phase::Final, &facts), None, "ZooKeeper is no longer needed");
     let (before, now) = (healthy(Phase::DualWrite), stand(&healthy(Phase::DualWrite)));
     let back: Vec<_> =
         news(Some((&facts, &standing)), (&before, &now)).iter().map(|news| news.kind).collect();
@@ -378,7 +378,7 @@ fn a_broker_that_cannot_register_is_told_why() {
     };
     assert_eq!(tell(&mut facts, "3.8"), [(Urgency::Stuck, Some("V03"))]);
     assert_eq!(tell(&mut facts, "3.9-IV0"), [(Urgency::Stuck, Some("S01"))]);
-    // One that has only just started is given time.
+    // A broker that has just started gets a grace period.
     facts.zookeeper.as_mut().unwrap().brokers.insert(2, NOW - 3000);
     assert_eq!(causes(&facts), []);
 }
@@ -489,7 +489,7 @@ fn a_gate_opens_in_its_phase_and_without_blockers() {
     for (goal, phases) in
         [(Goal::Brokers, &[Phase::Controllers, Phase::Brokers][..]), (Goal::DualWrite, &[Phase::Hybrid])]
     {
-        // Controllers that answer are there: the first phase is over.
+        // Once controllers respond, the first phase is over.
         for phase in &Phase::ALL[1..] {
             let phase = *phase;
             assert_eq!(is_open(&look(phase), goal), phases.contains(&phase), "{goal:?} in {phase}");
@@ -497,7 +497,7 @@ fn a_gate_opens_in_its_phase_and_without_blockers() {
     }
     let before = Facts { nodes: vec![], quorum: None, ..look(Phase::ZooKeeper) };
     assert!(is_open(&before, Goal::Controllers));
-    let check = crate::checks::all().find(|check| check.id == "C14").expect("it is there");
+    let check = crate::checks::all().find(|check| check.id == "C14").expect("it exists");
     let symptom = crate::checks::Symptom {
         subject: "/config/ips/gone".to_owned(),
         evidence: "does not resolve".to_owned(),
@@ -506,8 +506,8 @@ fn a_gate_opens_in_its_phase_and_without_blockers() {
     let blocked = Facts { blockers: Some(vec![crate::checks::Finding { check, symptom }]), ..before };
     assert!(!is_open(&blocked, Goal::Controllers));
     assert_eq!(causes(&blocked), [(Urgency::Stuck, Some("C14"))]);
-    // Brokers in ZooKeeper mode are in the way of the last step alone.
-    let check = crate::checks::all().find(|check| check.id == "O01").expect("it is there");
+    // Brokers in ZooKeeper mode block only the last step.
+    let check = crate::checks::all().find(|check| check.id == "O01").expect("it exists");
     let symptom = crate::checks::Symptom {
         subject: "/brokers/ids".to_owned(),
         evidence: "1, 2, 3".to_owned(),

@@ -1,5 +1,5 @@
-//! What goes wrong in a migration, as rules: a cause that is seen, why it matters, what to do. A rule that needs a fact
-//! which was not looked at stays silent.
+//! Rules that detect problems in a migration. Each reports a cause, its consequence and a remedy. A rule is skipped if
+//! a fact that it needs was not read.
 
 use kr_metadata::features::{version_level, version_name};
 use schemars::JsonSchema;
@@ -10,7 +10,7 @@ use super::{Facts, Mark, Migration, Phase, Standing, ZooKeeper, list};
 use crate::checks::Finding;
 use crate::source::kafka::{KafkaNode, Mode};
 
-/// Kafka's driver looks again after a minute at the latest: what has not happened after this time will not by itself.
+/// Time without progress after which a migration counts as stuck. Kafka's driver retries at least once per minute.
 const PATIENCE_MS: i64 = 90_000;
 
 /// Urgency of a problem.
@@ -19,9 +19,9 @@ const PATIENCE_MS: i64 = 90_000;
 pub enum Urgency {
     /// Act now: metadata is about to be lost, or brokers are cut off.
     Alarm,
-    /// The migration does not go on by itself.
+    /// The migration cannot proceed without intervention.
     Stuck,
-    /// Something to look after.
+    /// Needs attention, but is not urgent.
     Notice,
 }
 
@@ -36,14 +36,14 @@ impl Urgency {
     }
 }
 
-/// Something that goes wrong.
+/// Problem in a migration.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 #[schemars(rename = "TroubleRow")]
 pub struct Trouble {
-    /// `alarm`: act now; `stuck`: it does not go on by itself; `notice`.
+    /// `alarm`: act now; `stuck`: the migration needs intervention; `notice`.
     #[schemars(with = "String")]
     pub urgency: Urgency,
-    /// The check that is about the same, see `kr migrate check --list`.
+    /// Id of the related check; see `kr migrate check --list`.
     pub check: Option<&'static str>,
     /// Observation and its consequence.
     pub what: String,
@@ -78,11 +78,11 @@ const RULES: &[Rule] = &[
     fenced,
 ];
 
-/// Everything that goes wrong, the worst first.
+/// Returns all problems, most urgent first.
 pub(super) fn all(facts: &Facts, standing: &Standing) -> Vec<Trouble> {
     let mut found: Vec<Trouble> = RULES.iter().filter_map(|rule| rule(facts, standing)).collect();
     for trouble in blockers(facts, standing) {
-        // A rule knows more of the moment than a check; its notice is not all there is to say.
+        // A rule's result is more specific than the blocker of the same check and wins, unless it is only a notice.
         found.retain(|other| other.check != trouble.check || other.urgency < Urgency::Notice);
         if found.iter().all(|other| other.check != trouble.check) {
             found.push(trouble);
@@ -92,7 +92,7 @@ pub(super) fn all(facts: &Facts, standing: &Standing) -> Vec<Trouble> {
     found
 }
 
-/// What the checks found that stops the steps to come, one trouble for each check.
+/// Returns the findings that block the remaining steps, as one problem per check.
 fn blockers(facts: &Facts, standing: &Standing) -> Vec<Trouble> {
     let Some(last) = standing.phase.and_then(Phase::last_step) else { return Vec::new() };
     let mut found: Vec<(Trouble, usize)> = Vec::new();
@@ -171,7 +171,7 @@ fn nobody_in_charge(facts: &Facts, standing: &Standing) -> Option<Trouble> {
     let is_over = standing.phase == Some(Phase::Final);
     (zookeeper.controller.is_none() && !zookeeper.brokers.is_empty() && !is_over).then(|| {
         if zookeeper.is_copy {
-            // Between two controllers there is none for a moment, which may be that of the copy.
+            // The node is briefly missing during a failover, and the tree may have been copied at that moment.
             let what = "/controller did not exist when ZooKeeper was copied";
             let remedy = "copy the tree again; if /controller is still missing, check that a broker runs";
             return Trouble::new(Urgency::Notice, "Q13", what, remedy);
@@ -195,7 +195,7 @@ fn leaderless(facts: &Facts, standing: &Standing) -> Option<Trouble> {
             "the KRaft controllers have no leader: the copy cannot start; a broker still controls the cluster",
             "start a majority of the controllers, or wait until they have elected a leader",
         ),
-        // So it is in a rollback, between the last controller and the deletion of /controller.
+        // This is expected in a rollback, between stopping the last controller and deleting /controller.
         Phase::Hybrid if is_silent && no_broker_is_kraft(facts) => (
             Urgency::Stuck,
             "all KRaft controllers are stopped: partitions get no new leaders until a broker takes over",
@@ -227,7 +227,7 @@ fn zookeeper_silent(facts: &Facts, standing: &Standing) -> Option<Trouble> {
     Some(Trouble::new(Urgency::Stuck, "O02", outage, remedy))
 }
 
-/// The first controller without the flag that becomes active ends the migration, whatever the brokers are.
+/// The first controller without the flag that becomes active ends the migration, regardless of the brokers' mode.
 fn flag_missing(facts: &Facts, standing: &Standing) -> Option<Trouble> {
     let without: Vec<String> =
         controllers(facts).into_iter().filter(|(_, is_ready)| !is_ready).map(|(name, _)| name).collect();
@@ -282,7 +282,7 @@ fn born_without(facts: &Facts, standing: &Standing) -> Option<Trouble> {
         })
 }
 
-/// Controllers make `/migration` when they start, wherever their `zookeeper.connect` leads.
+/// At startup, controllers create `/migration` in the chroot of their own `zookeeper.connect`.
 fn elsewhere(facts: &Facts, _: &Standing) -> Option<Trouble> {
     let (zookeeper, log) = (facts.zookeeper.as_ref()?, facts.log.as_ref()?);
     let waits = log.committed() == Some(Migration::Pre) && facts.now_ms - log.changed_ms > STILL_MS;
@@ -315,8 +315,8 @@ fn aborted(facts: &Facts, standing: &Standing) -> Option<Trouble> {
     })
 }
 
-/// The driver waits for every broker that is named in an assignment, also for those that are long gone. One that is not
-/// there may be restarting; when it is the only one left for a while it is not.
+/// The driver waits for every broker in an assignment, even a decommissioned one. An absent broker may be restarting,
+/// so the migration is only stuck once it has waited a while for absent brokers alone.
 fn never_comes(facts: &Facts, standing: &Standing) -> Option<Trouble> {
     let (zookeeper, log) = (facts.zookeeper.as_ref()?, facts.log.as_ref());
     let is_waiting = matches!(standing.phase, Some(Phase::Controllers | Phase::Brokers));
@@ -333,7 +333,7 @@ fn never_comes(facts: &Facts, standing: &Standing) -> Option<Trouble> {
     Some(Trouble::new(urgency, "T04", what, remedy))
 }
 
-/// A broker runs with the flag for a while, and the controllers do not know it.
+/// Detects brokers that have run with the flag for a while but are not registered with the controllers.
 fn not_registered(facts: &Facts, _: &Standing) -> Option<Trouble> {
     let (zookeeper, log) = (facts.zookeeper.as_ref()?, facts.log.as_ref()?);
     let is_waiting = |id: &i32| {
@@ -366,7 +366,7 @@ fn not_registered(facts: &Facts, _: &Standing) -> Option<Trouble> {
     })
 }
 
-/// All are there, and the copy does not begin.
+/// Detects a copy that does not start although all brokers are registered.
 fn does_not_begin(facts: &Facts, standing: &Standing) -> Option<Trouble> {
     let (zookeeper, log) = (facts.zookeeper.as_ref()?, facts.log.as_ref()?);
     let is_complete = standing.phase == Some(Phase::Brokers) && standing.brokers_to_come.is_empty();

@@ -1,4 +1,4 @@
-//! What exists only in the metadata log, and is gone with it after a way back.
+//! Finds metadata that exists only in the metadata log and would be lost in a rollback.
 
 use std::collections::BTreeSet;
 
@@ -13,8 +13,7 @@ use crate::verify::{Difference, compare};
 /// Metadata that a rollback would lose.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Lost {
-    /// Things that the log's end has and ZooKeeper has not, or has otherwise, each in a few words; empty when dual
-    /// write has kept up.
+    /// Short descriptions of objects that are missing or different in ZooKeeper; empty if dual write has caught up.
     pub things: Vec<String>,
     /// Parts that could not be compared and may be lost, each as a sentence.
     pub open: Vec<String>,
@@ -36,7 +35,7 @@ pub fn only_in_kraft(log: &MetadataLog, model: &Model, settings: &Settings) -> L
             "topic config" => Some(difference.name.as_str()),
             _ => None,
         };
-        // Leaders and ISRs are found again; a new topic stands for all that it has.
+        // Leaders and ISRs are determined again after a rollback. A new topic is listed once, without its details.
         let is_passing =
             difference.kind == "partition" && !["", "replicas"].contains(&difference.field.as_str());
         difference.kraft.is_some() && !is_passing && topic.is_none_or(|topic| !new_topics.contains(topic))
@@ -62,7 +61,7 @@ fn words(difference: &Difference) -> String {
 pub(super) fn image(log: &MetadataLog) -> Image {
     let mut image = Image::new();
     for record in log.records_until(log.end) {
-        // What contradicts the rest changes nothing.
+        // Inconsistent records are ignored.
         let _ = image.apply(record);
     }
     image

@@ -1,11 +1,10 @@
-//! What has to be done, in which order, and how one sees that it worked: for this very cluster.
+//! Runbooks for a specific cluster: the steps in order, each with its expected result.
 //!
 //! ```text
 //!  config::Files ─┬─► plan: a step for each phase  each with commands, signals, a gate and the way back
-//!  model::Model ──┴─► rollback: from any step     the order that loses nothing, with the trap of the epochs
+//!  model::Model ──┴─► rollback: from any step     in an order that loses nothing, with the controller epoch fix
 //! ```
-//! Commands are text for people and for a shell; nothing is run here. A step is the same in every form that it is
-//! printed in ([`text`]).
+//! Commands are only generated here, never run. All output formats ([`text`]) contain the same steps.
 
 use kr_text::shell::quoted;
 use schemars::JsonSchema;
@@ -35,10 +34,10 @@ pub use rollback::{Impossible, needed_epoch, reached, rollback};
 const RESTART_MINUTES: usize = 3;
 /// Partitions on a broker that make a restart a minute longer.
 const PARTITIONS_A_MINUTE: usize = 2_000;
-/// Partitions that are copied in a minute, by a cautious guess.
+/// Conservative estimate of the partitions copied per minute.
 const COPIED_A_MINUTE: usize = 20_000;
 
-/// Something to do in a step: in words, or as a command.
+/// Action in a step: a note or a command.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct Instruction {
     /// Instruction or remark; null for commands.
@@ -56,7 +55,7 @@ pub struct Instruction {
 pub struct Step {
     /// Number of the step, or its letter in a rollback.
     pub step: String,
-    /// Name of the step: the phase that it leads to, or a number in a rollback. The script takes it.
+    /// Name of the step: the phase that it leads to, or a number in a rollback. Used as the argument of the script.
     pub name: String,
     /// Letter of the phase that the step leads to.
     #[serde(skip)]
@@ -65,7 +64,7 @@ pub struct Step {
     #[serde(skip)]
     pub label: String,
     pub title: String,
-    /// An estimate of how long it takes; null when that is up to people.
+    /// Estimated duration; null if it depends on the operator.
     pub minutes: Option<usize>,
     /// Problems that must be solved first.
     pub blockers: Vec<String>,
@@ -79,7 +78,7 @@ pub struct Step {
 }
 
 impl Step {
-    /// Names that the script takes. The first is shown, the last is that of release 0.1.
+    /// Names that the script accepts. The first is shown, the last is that of release 0.1.
     fn names(&self) -> Vec<String> {
         let letter = self.letter.map(String::from);
         [Some(self.name.clone()), letter, Some(self.step.clone())].into_iter().flatten().collect()
@@ -106,9 +105,9 @@ pub struct Runbook {
 pub struct Places {
     /// `zookeeper.connect` of the brokers.
     pub zookeeper: String,
-    /// The controllers, with commas between.
+    /// The controllers, separated by commas.
     pub controllers: String,
-    /// The brokers, with commas between.
+    /// The brokers, separated by commas.
     pub brokers: String,
     /// A file with the secret that passwords in ZooKeeper are encoded with, where there is one.
     pub secret: Option<String>,
@@ -171,7 +170,7 @@ impl<'a> Cluster<'a> {
         own.or_else(registered).unwrap_or_else(|| (name(file), port()))
     }
 
-    /// A node as the functions take it: its name and its host.
+    /// Returns the name and host of a node, as arguments for the script's functions.
     fn node(&self, file: &File) -> String {
         format!("{} {}", name(file), quoted(&self.address(file).0))
     }
@@ -197,7 +196,7 @@ impl<'a> Cluster<'a> {
         Instruction { diff: Some(file.diff.clone()), ..run(command) }
     }
 
-    /// Gives a broker its file and restarts it; goes on when all replicas are in sync again.
+    /// Installs a broker's file, restarts the broker and waits until all replicas are in sync again.
     fn restart(&self, file: &File) -> [Instruction; 3] {
         [self.put(file), run(format!("restart {}", self.node(file))), run(self.wait())]
     }
@@ -213,12 +212,12 @@ impl<'a> Cluster<'a> {
     }
 }
 
-/// The command that waits until the migration is in a phase, and fails when it does not get there.
+/// The command that waits until the migration is in a phase, and fails on timeout.
 fn phase(phase: Phase, patience: &str) -> String {
     format!("migrate status --wait {} --timeout {patience}", phase.name())
 }
 
-/// The command that fails unless ZooKeeper, the metadata log and the brokers say the same.
+/// The command that fails unless ZooKeeper, the metadata log and the brokers match.
 const VERIFY: &str = "migrate verify";
 
 /// Name of a node in the functions.

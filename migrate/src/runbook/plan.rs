@@ -7,7 +7,7 @@ use crate::checks;
 use crate::config::Stage;
 use crate::phase::Phase;
 
-/// The runbook of a whole migration: a step for each phase that people bring about.
+/// The runbook of a whole migration: a step for each phase that the operator starts.
 pub fn plan(cluster: &Cluster<'_>) -> Runbook {
     let files = cluster.files;
     let voters = crate::config::list(&files.voters);
@@ -186,7 +186,7 @@ fn finalize(cluster: &Cluster<'_>) -> Step {
     ];
     actions.extend(cluster.of(Stage::Finalize).map(|file| cluster.put(file)));
     let nodes: Vec<String> = cluster.of(Stage::Finalize).map(|file| cluster.node(file)).collect();
-    // Who is active is asked when it matters: the plan may be days old.
+    // The script finds the active controller at run time, because the plan may be days old.
     actions.push(run(format!("active_last {}", nodes.join(" "))));
     let minutes = Some(cluster.of(Stage::Finalize).count() * RESTART_MINUTES);
     Step {

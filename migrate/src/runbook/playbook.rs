@@ -1,7 +1,7 @@
-//! A runbook as a playbook of Ansible: a block of tasks for each step, which runs when its name is given as a tag.
+//! A runbook as an Ansible playbook: a block of tasks for each step, which runs when its name is given as a tag.
 //!
-//! The tasks run the commands of the script with the same functions, from the machine that Ansible runs on. Words of a
-//! cluster are marked `!unsafe`, so that Ansible takes none of them for a template.
+//! The tasks run the commands of the script with the same functions, from the machine that Ansible runs on. Text from
+//! the cluster is marked `!unsafe`, so that Ansible does not evaluate it as a template.
 
 use std::fmt::Write as _;
 
@@ -25,7 +25,7 @@ pub fn playbook(runbook: &Runbook) -> String {
 }
 
 fn block(step: &Step) -> String {
-    // Without a tag nothing runs: between two steps somebody decides.
+    // Nothing runs without a tag, so that the operator starts each step explicitly.
     let tags: Vec<String> = step.names().iter().map(|name| word(name)).collect();
     let title = word(&format!("{}: {}", step.label, step.title));
     let mut text = format!("    - name: {title}\n      tags: [never, {}]\n      block:\n", tags.join(", "));
@@ -39,7 +39,7 @@ fn block(step: &Step) -> String {
     text
 }
 
-/// A task that shows something to people.
+/// A task that prints a message.
 fn told(words: &str) -> String {
     format!(
         "        - name: Note\n          ansible.builtin.debug:\n            msg: !unsafe {}\n",

@@ -1,5 +1,5 @@
-//! What is left to do when a migration is finished: leftovers in ZooKeeper, settings without effect, features that can
-//! be raised, and what 4.0 does not take (KIP-1030, KAFKA-18136).
+//! Cleanup after a migration: leftovers in ZooKeeper, settings without effect, features to upgrade, and settings that
+//! 4.0 rejects (KIP-1030, KAFKA-18136).
 
 use kr_metadata::features::{METADATA_VERSION, version_name};
 use kr_metadata::{ResourceType, configs};
@@ -17,7 +17,7 @@ use crate::source::properties::Properties;
 
 /// The last level of `metadata.version` of the releases that migrate (3.9-IV0).
 const LAST_LEVEL: i16 = 21;
-/// Settings that 4.0 does not have, and what takes their place.
+/// Settings that 4.0 removed, with their replacements.
 const REPLACED: [(&str, &str); 6] = [
     ("delegation.token.master.key", "delegation.token.secret.key"),
     ("log.message.timestamp.difference.max.ms", "log.message.timestamp.before.max.ms and …after.max.ms"),
@@ -26,16 +26,16 @@ const REPLACED: [(&str, &str); 6] = [
     ("broker.id.generation.enable", "nothing: node.id is set"),
     ("control.plane.listener.name", "nothing: controllers have listeners of their own"),
 ];
-/// The least that 4.1 accepts for `log.segment.bytes` and `segment.bytes`; 3.9 accepts 14 bytes.
+/// Minimum that 4.1 accepts for `log.segment.bytes` and `segment.bytes`; 3.9 accepts 14 bytes.
 const MIN_SEGMENT_BYTES: i64 = 1024 * 1024;
-/// Settings that have another default in 4.0: before and then.
+/// Settings whose default changes in 4.0, with the old and the new value.
 const DEFAULTS: [(&str, &str, &str); 3] = [
     ("num.recovery.threads.per.data.dir", "1", "2"),
     ("log.message.timestamp.after.max.ms", "none", "1 hour"),
     ("remote.log.manager.thread.pool.size", "10", "2"),
 ];
 
-/// Something that is left to do.
+/// Remaining cleanup task.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 #[schemars(rename = "CleanupStepRow")]
 pub struct CleanupStep {
@@ -57,7 +57,7 @@ fn to_do(
     CleanupStep { severity, subject: subject.into(), evidence: evidence.into(), fix: fix.into() }
 }
 
-/// Everything that is left to do, as far as the given facts tell.
+/// Returns all cleanup tasks that follow from the given facts.
 pub fn left(facts: &Facts<'_>) -> Vec<CleanupStep> {
     let mut found = in_zookeeper(facts);
     facts.properties.iter().for_each(|node| found.extend(of_node(node)));
@@ -77,13 +77,13 @@ pub fn left(facts: &Facts<'_>) -> Vec<CleanupStep> {
     found
 }
 
-/// True if the migration is over, as far as it can be seen.
+/// Completion state of the migration.
 enum End {
-    /// The controllers have left it.
+    /// The controllers have left migration mode.
     Final,
-    /// It is not: why.
+    /// The migration is not finished, for this reason.
     Open(String),
-    /// ZooKeeper alone does not tell.
+    /// The state cannot be determined from ZooKeeper alone.
     Unknown,
 }
 
@@ -119,7 +119,7 @@ fn in_zookeeper(facts: &Facts<'_>) -> Vec<CleanupStep> {
     let mut found: Vec<CleanupStep> =
         model.brokers.keys().map(|id| old(format!("/brokers/ids/{id}"))).collect();
     let first = match End::of(facts, model) {
-        // What is in ZooKeeper is needed: for the way back, or by the cluster itself.
+        // The data in ZooKeeper is still needed, by the cluster or for a rollback.
         End::Open(why) => {
             let fix = "finish it first; `kr migrate status` shows the next step. Delete nothing in ZooKeeper";
             found.push(to_do(
@@ -166,7 +166,7 @@ fn is_small_segment(bytes: &str) -> bool {
     bytes.trim().parse().is_ok_and(|bytes: i64| bytes < MIN_SEGMENT_BYTES)
 }
 
-/// Settings that change by themselves with 4.0, because nobody has set them.
+/// Finds settings that are unset and whose default changes in 4.0.
 fn defaults(nodes: &[Properties]) -> impl Iterator<Item = CleanupStep> {
     DEFAULTS.into_iter().filter_map(move |(key, before, then)| {
         let unset = nodes.iter().filter(|node| node.get(key).is_none()).count();
@@ -241,7 +241,7 @@ mod tests {
         assert!(found.iter().any(|left| left.evidence.starts_with("log.segment.bytes=1048575")));
     }
 
-    /// Who deletes them earlier takes the controller away, or the way back.
+    /// Deleting the nodes earlier would remove the controller or prevent a rollback.
     #[test]
     fn nothing_in_zookeeper_is_to_be_deleted_before_the_migration_is_over() {
         const WRITTEN_MS: i64 = 1_000_000;
@@ -269,7 +269,7 @@ mod tests {
             (deleted, found.iter().any(|left| left.severity == Severity::Blocker))
         };
         let later = WRITTEN_MS + 3_600_000;
-        // A broker in charge; dual write by the log, and by the time; the end; nobody knows.
+        // Cases: a broker is the controller, dual write (from the log, from the last write), finalized, unknown.
         assert_eq!(shown(-1, None, later), (0, true));
         assert_eq!(shown(4, Some(1), later), (0, true));
         assert_eq!(shown(4, None, WRITTEN_MS + 500), (0, true));

@@ -1,11 +1,10 @@
-//! The way back to ZooKeeper, from wherever a migration is.
+//! Rollback to ZooKeeper from any phase that allows it.
 //!
-//! The order matters. Between the end of the last controller and the deletion of `/controller` nobody elects leaders.
-//! A ZooKeeper controller refuses every partition that was written in a higher epoch than its own, and KRaft counts
-//! epochs of its own: `/controller_epoch` is raised first where that is so (KAFKA-20488).
+//! The order matters. No leaders are elected between stopping the last controller and deleting `/controller`. A
+//! ZooKeeper controller rejects partitions written in a higher epoch than its own, and KRaft has separate epochs, so
+//! `/controller_epoch` is raised first if necessary (KAFKA-20488).
 //!
-//! A plan may be days old when it is needed. What changes until then, the epochs and the mode of each broker, is looked
-//! up by the script itself.
+//! A plan may be days old when it is needed, so the script reads the epochs and the mode of each broker at run time.
 
 use kr_text::shell::quoted;
 
@@ -34,7 +33,7 @@ pub fn reached(model: &Model, log: Option<&MetadataLog>) -> Option<Stage> {
     Some(if has_left || model.brokers.is_empty() { Stage::Kraft } else { Stage::Migrate })
 }
 
-/// The runbook of the way back.
+/// Creates the runbook for a rollback.
 ///
 /// # Errors
 /// The point of no return has been passed.
@@ -47,7 +46,7 @@ pub fn rollback(cluster: &Cluster<'_>, from: Stage) -> Result<Runbook, Impossibl
     };
     for ((step, letter), number) in steps.iter_mut().zip('a'..).zip(1..) {
         (step.label, step.name) = (number.to_string(), number.to_string());
-        // Release 0.1 had letters, which are those of the phases now.
+        // Release 0.1 named the steps with letters, which now denote phases.
         step.step = letter.to_string();
     }
     let notes = vec![
@@ -87,7 +86,7 @@ fn roll(cluster: &Cluster<'_>, stage: Stage, mode: &str) -> Vec<Instruction> {
     cluster.of(stage).flat_map(restart).collect()
 }
 
-/// Before the copy: a broker is the controller, and stays it.
+/// Rollback before the copy, when a broker is still the controller.
 fn give_up(cluster: &Cluster<'_>) -> Step {
     let mut actions: Vec<Instruction> = stop_controllers(cluster).collect();
     actions.extend([run("zk get /migration"), run("zk delete /migration")]);
@@ -133,7 +132,7 @@ pub fn needed_epoch(model: &Model) -> Option<i32> {
     let own = model.controller_epoch.as_ref().and_then(|epoch| epoch.as_ref().ok()).copied().unwrap_or(0);
     let states = model.assignments().filter_map(|partition| partition.state.as_ref()?.as_ref().ok());
     let written = states.map(|state| state.controller_epoch);
-    // What the controllers write until they stop carries the epoch of their leader.
+    // Until the controllers stop, their writes carry the epoch of their leader.
     let kraft = model.migration.iter().flatten().map(|migration| migration.controller_epoch);
     written.chain(kraft).max().filter(|highest| *highest > own)
 }

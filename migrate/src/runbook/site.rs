@@ -1,7 +1,7 @@
 //! A site on one machine for a rehearsal: Apache Kafka's own programs, with stand-ins for the brokers of a cluster.
 //!
-//! The scripts of [`plan`](super::plan) and [`rollback`](super::rollback) run here unchanged but for the gates: the
-//! rehearsal is to show what Kafka does, whatever `kr` thinks of the cluster.
+//! The scripts of [`plan`](super::plan) and [`rollback`](super::rollback) run here unchanged except for the gates: a
+//! rehearsal shows what Kafka does, regardless of the findings of `kr`.
 
 use std::collections::BTreeMap;
 
@@ -10,7 +10,7 @@ use kr_text::shell::quoted;
 use super::Runbook;
 use crate::config::{Files, Stage, Voter};
 
-/// Ports of a broker stand-in, a controller and ZooKeeper: they follow each other from the first.
+/// Number of controllers.
 const CONTROLLERS: usize = 3;
 /// First id of a controller that is tried.
 const FIRST_CONTROLLER: i32 = 3001;
@@ -40,7 +40,7 @@ impl Site {
         format!("127.0.0.1:{}{}", self.first_port, self.chroot.trim_end_matches('/'))
     }
 
-    /// Addresses of the brokers, with commas between.
+    /// Addresses of the brokers, separated by commas.
     pub fn bootstrap(&self) -> String {
         let ports = (0..self.brokers.len()).map(|index| format!("127.0.0.1:{}", self.port(index + 1)));
         ports.collect::<Vec<_>>().join(",")
@@ -138,7 +138,7 @@ impl Site {
         format!("set -eu\n. {}\nstart \"$1\"\n", quoted(&format!("{}/site.sh", self.home)))
     }
 
-    /// The command that waits until all brokers are there, and for something more.
+    /// The command that waits until all brokers are up and any additional conditions hold.
     fn wait(&self, more: &str) -> String {
         let brokers = self.brokers.keys().map(|id| format!("--for broker={id}:unfenced "));
         let brokers: String = brokers.collect();
@@ -146,10 +146,10 @@ impl Site {
     }
 }
 
-/// Time that a step of a rehearsal may wait for something: there is no data to copy.
+/// Timeout for each wait in a rehearsal. It is short because there is no data to copy.
 const PATIENCE: &str = "3m";
 
-/// Small nodes, each with its files in a directory of its own.
+/// Shell functions that run small nodes, each in its own directory.
 const FUNCTIONS: &str = r#"export KAFKA_HEAP_OPTS='-Xms64m -Xmx384m'
 export KAFKA_JVM_PERFORMANCE_OPTS='-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Djava.awt.headless=true'
 put()     { mkdir -p "$SITE/$1" && cp "$3" "$SITE/$1/server.properties"; }
@@ -175,7 +175,7 @@ format()  {
 }
 "#;
 
-/// The runbook as a rehearsal takes it: without the verdicts of `kr`, and with less patience.
+/// Adapts a runbook for a rehearsal: removes the checks of `kr` and shortens the timeouts.
 pub fn rehearsed(runbook: &Runbook) -> Runbook {
     let is_verdict = |command: &String| command.starts_with("gate ") || command.starts_with("migrate_zk ");
     let hurried = |command: &str| {

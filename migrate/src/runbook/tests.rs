@@ -158,7 +158,7 @@ fn step(runbook: &Runbook, number: &str) -> Runbook {
     Runbook { steps, ..runbook.clone() }
 }
 
-/// Days may lie between the end of the step before and this one.
+/// Days may pass between two steps, so each step checks again.
 #[test]
 fn every_step_begins_with_its_gate() {
     let files = made("");
@@ -183,8 +183,8 @@ fn every_step_begins_with_its_gate() {
     assert_eq!(commands(&step(&back, "c"))[0], "migrate status --wait zookeeper --timeout 5m");
 }
 
-/// A shell runs step 5 while the lead moves from one controller to the next. Without a pause between them three
-/// restarts are an end of the quorum.
+/// Runs step 5 in a shell while leadership moves between controllers. Three restarts without a wait in between would
+/// lose the quorum.
 #[test]
 fn controllers_leave_the_migration_one_by_one_and_the_active_one_last() {
     const SITE: &str = r#"

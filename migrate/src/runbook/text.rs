@@ -1,4 +1,4 @@
-//! A runbook as Markdown, for a change ticket, and as a script of a shell, to be fitted and run step by step.
+//! Formats a runbook as Markdown for a change ticket, or as a shell script to adapt and run step by step.
 
 use std::fmt::Write as _;
 
@@ -6,9 +6,9 @@ use kr_text::shell::quoted;
 
 use super::{Places, Runbook, Step};
 
-/// The functions that the commands of a runbook use, with where the cluster is.
+/// Returns the shell functions that a runbook uses, with the addresses of the cluster.
 ///
-/// They are what differs from site to site, so they stand in one place.
+/// Only these differ between sites, so they are defined in one place.
 pub fn functions(places: &Places) -> String {
     let [zookeeper, controllers, brokers] =
         [&places.zookeeper, &places.controllers, &places.brokers].map(|place| quoted(place));
@@ -23,7 +23,7 @@ pub fn functions(places: &Places) -> String {
     )
 }
 
-/// Functions that look at the cluster before they act: a plan may be days old.
+/// Functions that query the cluster before they act: a plan may be days old.
 const DECISIONS: &str = "\
 LOGS=${LOGS:-}                                                         # copies of the nodes' server.log, if there are any
 # Your own versions of the functions above can be in a file: FUNCTIONS=./site.sh sh FILE STEP
@@ -51,7 +51,7 @@ active_last() {                                                       # NODE HOS
 }
 ";
 
-/// All but those that need to know where the cluster is.
+/// Functions that do not need the addresses of the cluster.
 const FUNCTIONS: &str = "\
 # Adapt these functions to your machines. NODE is a name such as broker-1, HOST is the machine that it runs on. Brokers
 # and controllers have separate files and services, so they can share a machine.
@@ -111,7 +111,7 @@ pub fn markdown(runbook: &Runbook) -> String {
     text
 }
 
-/// Text without what Markdown or HTML would take for a sign.
+/// Escapes characters that are special in Markdown or HTML.
 fn plain(text: &str) -> String {
     let mut out = String::with_capacity(text.len());
     for c in text.chars() {
@@ -150,7 +150,7 @@ pub fn script(runbook: &Runbook) -> String {
     text
 }
 
-/// Name of a step's function. Not every shell takes a hyphen.
+/// Name of a step's function. Not every shell accepts a hyphen.
 fn function(step: &Step) -> String {
     format!("step_{}", step.name.replace('-', "_"))
 }

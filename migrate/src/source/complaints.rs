@@ -1,11 +1,11 @@
-//! Errors that Kafka's nodes have logged since the last look, each kind once.
+//! Errors that Kafka's nodes have logged since the last read, grouped by message.
 
 use std::collections::BTreeMap;
 use std::fs::File;
 use std::io::{self, Read, Seek, SeekFrom};
 use std::path::{Path, PathBuf};
 
-/// Longest complaint, in characters.
+/// Maximum length of a message in characters.
 const MAX_CHARS: usize = 200;
 
 /// Readers of growing logs.
@@ -15,7 +15,7 @@ pub struct Complaints {
 }
 
 impl Complaints {
-    /// Reads what has been added to logs, and returns the complaints with the number of times.
+    /// Reads the new lines of the logs and returns each error with its count.
     ///
     /// # Errors
     /// A log cannot be read.
@@ -26,7 +26,7 @@ impl Complaints {
             let mut lines = text.lines().peekable();
             while let Some(line) = lines.next() {
                 let Some(mut what) = complaint(line) else { continue };
-                // The cause of an error stands in the next line.
+                // The cause of an error is on the next line.
                 if let Some(cause) = lines.peek().filter(|next| is_cause(next)) {
                     what = format!("{what}: {}", cause.trim());
                 }
@@ -47,7 +47,7 @@ impl Complaints {
     }
 }
 
-/// The message of a line that complains, without its time, its node and its logger.
+/// Returns the message of an error line, without time, node and logger.
 fn complaint(line: &str) -> Option<String> {
     let waits = || {
         line.split_once("Still waiting for ZK brokers")
@@ -60,7 +60,7 @@ fn complaint(line: &str) -> Option<String> {
         Some((node, rest)) if node.starts_with('[') => rest,
         _ => message,
     };
-    // What follows in a request differs each time.
+    // The details of a request differ each time.
     let message = message.split(", apiVersion=").next().unwrap_or_default();
     Some(message.trim().to_owned())
 }

@@ -20,7 +20,7 @@ const MAX_LINE_BYTES: u64 = 16 << 20;
 /// Maximum number of partitions that one request may create in KRaft (KAFKA-17870).
 const MAX_CREATED: i64 = 10_000;
 
-/// First words of a node that starts.
+/// Text that a node logs at startup.
 const STARTED: &str = "Log4jController MBean";
 
 /// Information from one or more log files.
@@ -67,7 +67,7 @@ impl Logs {
         }
     }
 
-    /// The time of a usual restart: the median, because some brokers were down for other reasons.
+    /// Returns the typical restart time: the median, because some brokers were down for other reasons.
     pub fn restart_seconds(&self) -> Option<i64> {
         let mut restarts = self.restarts.clone();
         restarts.sort_unstable();
@@ -110,9 +110,9 @@ impl Logs {
         }
     }
 
-    /// Adds a fault with its cause, which stands in the next line unless that is a new entry.
+    /// Adds a fault with its cause, which is on the next line unless that is a new entry.
     fn add_fault(&mut self, file: String, fault: String, next: &str) {
-        // The name of the logger stands in brackets behind the message.
+        // The logger name follows the message in parentheses.
         let what = fault.rsplit_once(" (org.apache.").map_or(fault.as_str(), |(what, _)| what);
         let is_cause = next.contains("Exception") && !next.starts_with('[');
         let cause = if is_cause { format!(": {}", next.trim()) } else { String::new() };

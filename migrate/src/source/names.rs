@@ -1,7 +1,7 @@
 //! Looks up host names, as brokers do for the addresses in connection quotas.
 //!
-//! An IP address needs no look-up. Names that can belong to no host are not asked for: those below `.invalid`
-//! (RFC 6761), and those that end in a number, such as `999.1.1.1`.
+//! An IP address needs no look-up. Names that cannot belong to a host are not looked up: those below `.invalid` (RFC
+//! 6761), and those that end in a number, such as `999.1.1.1`.
 
 use std::net::{IpAddr, ToSocketAddrs};
 
@@ -19,7 +19,7 @@ pub enum Lookup {
 /// Looks up a name on this machine.
 pub fn look_up(name: &str) -> Lookup {
     let last_label = name.trim_end_matches('.').rsplit('.').next().unwrap_or_default();
-    // Java takes an empty name for this machine.
+    // Java resolves an empty name to the local host.
     if name.is_empty() || is_address(name) || last_label.eq_ignore_ascii_case("localhost") {
         return Lookup::Found;
     }

@@ -1,8 +1,8 @@
-//! What brokers tell their clients, held against the metadata log: the third side of a comparison.
+//! Compares the metadata that brokers report to clients with the metadata log.
 //!
-//! Brokers answer for now, the log for its end: what is under way differs for a moment. Not compared: ISRs, which move
-//! all the time; passwords and settings of unknown names, whose values brokers keep secret; broker settings that they
-//! do not list.
+//! The current state of the brokers is compared with the end of the log, so changes in progress differ briefly. ISRs
+//! are not compared, because they change constantly. Neither are passwords and unknown settings, whose values brokers
+//! hide, nor broker settings that they do not list.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -38,7 +38,8 @@ pub struct Told {
 }
 
 impl Comparison {
-    /// Adds what brokers say otherwise than the log up to its end, and than the controllers of the cluster's id.
+    /// Adds the differences between the brokers and the end of the log. Also compares their cluster id with that of the
+    /// controllers.
     pub fn with_brokers(&mut self, told: &Told, log: &Image, cluster_id: Option<&str>) {
         if let (Some(theirs), Some(ours)) = (&told.cluster_id, cluster_id)
             && theirs != ours
@@ -48,7 +49,7 @@ impl Comparison {
         let (ours, theirs) = (of_log(log, told), of_brokers(told));
         for key in ours.keys().chain(theirs.keys()).collect::<BTreeSet<_>>() {
             let (left, right) = (theirs.get(key), ours.get(key));
-            // Brokers list a part of their own settings only.
+            // Brokers list only some of their own settings.
             if left == right || key.0 == BROKER_CONFIG && left.is_none() {
                 continue;
             }
@@ -105,7 +106,7 @@ fn of_brokers(told: &Told) -> BTreeMap<Key, String> {
     topics.chain(configs).chain(quotas).chain(acls).chain(users).collect()
 }
 
-/// Kind and name of what has a configuration, as the log's facts have them.
+/// Returns the kind and name of a config resource, as used in the facts of the log.
 fn configured(target: &ConfigTarget) -> (&'static str, String) {
     match target {
         ConfigTarget::Topic(name) => ("topic config", name.clone()),
@@ -114,7 +115,7 @@ fn configured(target: &ConfigTarget) -> (&'static str, String) {
     }
 }
 
-/// The same of the log, as far as brokers told it.
+/// Returns the facts of the log, limited to the parts that brokers reported.
 fn of_log(log: &Image, told: &Told) -> BTreeMap<Key, String> {
     let configs: BTreeSet<(&str, String)> =
         told.configs.iter().map(|(target, _)| configured(target)).collect();

@@ -1,4 +1,4 @@
-//! Reading a live ZooKeeper over the real protocol, from servers that behave and servers that do not.
+//! Reading a live ZooKeeper over the real protocol, from correct and faulty servers.
 
 mod server;
 
@@ -25,7 +25,7 @@ fn nodes() -> Nodes {
     paths.iter().map(|(path, data)| ((*path).to_owned(), data.map(|data| data.as_bytes().to_vec()))).collect()
 }
 
-/// How long a server may take, where it is honest.
+/// Request timeout for a correct server.
 const PATIENCE: Duration = Duration::from_secs(30);
 
 fn options(servers: &str) -> Options {
@@ -48,30 +48,30 @@ fn paths(reading: &Reading) -> Vec<String> {
 #[tokio::test]
 async fn a_tree_is_read_below_its_chroot_with_null_apart_from_empty() {
     let server = Server::of(nodes());
-    let reading = read(&format!("{}/k", server.address)).await.expect("an honest server");
+    let reading = read(&format!("{}/k", server.address)).await.expect("the server works");
     let expected =
         ["/", "/brokers", "/brokers/ids", "/brokers/topics", "/brokers/topics/a", "/brokers/topics/b"];
     assert_eq!(paths(&reading), [&expected[..], &["/config", "/config/users"]].concat());
     let data = |path: &str| reading.tree.get(path).expect(path).data.as_deref();
     assert_eq!((data("/brokers"), data("/brokers/ids")), (None, Some(&b""[..])));
-    assert_eq!(reading.tree.get("/brokers").expect("it is there").stat.version, 5);
+    assert_eq!(reading.tree.get("/brokers").expect("it exists").stat.version, 5);
     assert!(reading.is_consistent);
     assert_eq!(reading.tree.unreadable().iter().collect::<Vec<_>>(), ["/config/users/secret"]);
     server.assert_only_read();
 }
 
-/// A partition's node has no data; one that has some all the same is read as every other.
+/// A partition's node normally has no data. If it has, the data is read as usual.
 #[tokio::test]
 async fn data_where_none_is_expected_is_read() {
     const PARTITION: &str = "/brokers/topics/a/partitions/0";
     let mut nodes = nodes();
     nodes.insert("/k/brokers/topics/a/partitions".to_owned(), None);
     nodes.insert(format!("/k{PARTITION}"), Some(b"x".to_vec()));
-    let reading = read(&format!("{}/k", Server::of(nodes).address)).await.expect("an honest server");
-    assert_eq!(reading.tree.get(PARTITION).expect("it is there").data.as_deref(), Some(&b"x"[..]));
+    let reading = read(&format!("{}/k", Server::of(nodes).address)).await.expect("the server works");
+    assert_eq!(reading.tree.get(PARTITION).expect("it exists").data.as_deref(), Some(&b"x"[..]));
 }
 
-/// What a partition's only child is called is not asked for, and found out all the same when it is called otherwise.
+/// The name of a partition's only child is assumed, but a child with another name is still found.
 #[tokio::test]
 async fn the_state_of_a_partition_is_read_without_asking_for_its_name() {
     const CHILDREN: i32 = 8;
@@ -84,7 +84,7 @@ async fn the_state_of_a_partition_is_read_without_asking_for_its_name() {
             nodes.insert(format!("/k/brokers/topics/a/partitions/0/{name}"), None);
         }
         let server = Server::of(nodes);
-        let reading = read(&format!("{}/k", server.address)).await.expect("an honest server");
+        let reading = read(&format!("{}/k", server.address)).await.expect("the server works");
         let names: Vec<String> =
             reading.tree.children("/brokers/topics/a/partitions/0").map(str::to_owned).collect();
         assert_eq!(names, children);
@@ -100,7 +100,7 @@ async fn the_state_of_a_partition_is_read_without_asking_for_its_name() {
 async fn other_applications_are_left_alone_without_a_chroot() {
     let mut nodes = nodes();
     nodes.insert("/brokers".to_owned(), None);
-    let reading = read(&Server::of(nodes).address).await.expect("an honest server");
+    let reading = read(&Server::of(nodes).address).await.expect("the server works");
     assert_eq!(paths(&reading), ["/", "/brokers"]);
     assert_eq!(reading.left_out, ["/hbase", "/k"]);
 }
@@ -117,10 +117,10 @@ async fn nodes_that_move_meanwhile_are_read_again() {
         }
         _ => Vec::new(),
     });
-    let reading = read(&format!("{}/k", server.address)).await.expect("an honest server");
+    let reading = read(&format!("{}/k", server.address)).await.expect("the server works");
     assert!(reading.is_consistent, "{reading:?}");
     assert_eq!(reading.tree.children("/brokers/topics").collect::<Vec<_>>(), ["a", "c"]);
-    let a = reading.tree.get("/brokers/topics/a").expect("it is there");
+    let a = reading.tree.get("/brokers/topics/a").expect("it exists");
     assert_eq!(a.data.as_deref(), Some(&b"new"[..]));
     server.assert_only_read();
 }
@@ -128,9 +128,9 @@ async fn nodes_that_move_meanwhile_are_read_again() {
 #[tokio::test]
 async fn a_server_without_watches_of_trees_is_read_and_found_out() {
     let server = Server::start(nodes(), Manner::Old, |_, _| Vec::new());
-    let reading = read(&format!("{}/k", server.address)).await.expect("an honest server");
+    let reading = read(&format!("{}/k", server.address)).await.expect("the server works");
     assert_eq!(reading.tree.len(), 8);
-    assert!(!reading.is_consistent, "zxids differ, and nobody told what changed");
+    assert!(!reading.is_consistent, "zxids differ, and no event reported the change");
 }
 
 #[tokio::test]
@@ -157,7 +157,7 @@ async fn the_next_server_is_asked_when_one_fails() {
     let liar = Server::start(nodes(), Manner::Confused, |_, _| Vec::new());
     let (honest, closed) = (Server::of(nodes()), "127.0.0.1:1");
     let reading =
-        read(&format!("{closed},{},{}/k", liar.address, honest.address)).await.expect("one is honest");
+        read(&format!("{closed},{},{}/k", liar.address, honest.address)).await.expect("one server works");
     assert_eq!(reading.server.to_string(), honest.address);
     let error = read(closed).await.expect_err("nobody listens");
     assert!(matches!(error, ZooKeeperError::Connect(_)), "{error}");
@@ -176,5 +176,5 @@ async fn no_more_requests_are_under_way_than_allowed() {
     let mut zookeeper = ZooKeeper::new(Options { in_flight: 3, ..options(&format!("{}/k", server.address)) });
     let mut most = 0;
     let reading = zookeeper.tree(|progress| most = most.max(progress.in_flight)).await;
-    assert_eq!((reading.expect("an honest server").tree.len(), most), (8, 3));
+    assert_eq!((reading.expect("the server works").tree.len(), most), (8, 3));
 }

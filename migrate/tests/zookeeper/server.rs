@@ -1,5 +1,5 @@
-//! A ZooKeeper server for tests: serves nodes from memory over the real protocol, notes every kind of request, and
-//! lies when it is told to. It knows no request that writes.
+//! A ZooKeeper server for tests. It serves nodes from memory over the real protocol, records the request types and can
+//! inject faults. It supports no write requests.
 
 use std::collections::BTreeMap;
 use std::io::{Read, Write};
@@ -12,29 +12,29 @@ use std::time::Duration;
 /// getChildren, ping, getChildren2, auth, sasl, addWatch, closeSession.
 const READING: [i32; 10] = [3, 4, 6, 8, 11, 12, 100, 102, 106, -11];
 
-/// Data by path; the root is there, too.
+/// Data by path, including the root.
 pub type Nodes = BTreeMap<String, Option<Vec<u8>>>;
 
-/// How a server behaves.
+/// Behaviour of a server.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub enum Manner {
-    /// As it should.
+    /// Follows the protocol.
     Honest,
-    /// Knows no watches of whole trees, as before 3.6, and hangs up when asked for one.
+    /// Closes the connection on a request for a recursive watch, like servers before 3.6.
     Old,
     /// Claims this length for the answer to the fifth request.
     Length(i32),
-    /// Answers the fifth request byte by byte, and never to the end.
+    /// Answers the fifth request byte by byte and never finishes.
     Drips,
-    /// Answers the fifth request with another number.
+    /// Answers the fifth request with the wrong xid.
     Confused,
-    /// Says of every node that it has a child.
+    /// Reports a child for every node.
     Endless,
     /// Sends nothing but events from the fifth request on.
     Chatters,
 }
 
-/// Changes nodes after so many answers, and tells the paths that events are sent for.
+/// Changes nodes after a number of responses, and returns the paths to send events for.
 pub type Change = fn(usize, &mut Nodes) -> Vec<&'static str>;
 
 /// A server on a port of its own; it ends with the test's process.
@@ -66,7 +66,7 @@ impl Server {
         Self { address, state }
     }
 
-    /// An honest server whose nodes do not change.
+    /// A correct server whose nodes do not change.
     pub fn of(nodes: Nodes) -> Self {
         Self::start(nodes, Manner::Honest, |_, _| Vec::new())
     }
@@ -85,7 +85,7 @@ impl Server {
     }
 }
 
-/// Serves one connection until the other side, or a lie, ends it.
+/// Serves one connection until the client or an injected fault ends it.
 fn serve(mut stream: TcpStream, state: &State) -> Option<()> {
     frame(&mut stream)?;
     let session = [int(0), int(30_000), long(7), bytes(Some(&[0; 16])), vec![0]].concat();

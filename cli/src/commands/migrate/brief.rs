@@ -30,7 +30,7 @@ struct Phase {
     /// Its letter and name.
     phase: String,
     title: String,
-    /// Estimated duration; null when that is up to people.
+    /// Estimated duration; null if it depends on the operator.
     minutes: Option<usize>,
     /// Rollback from this phase.
     way_back: String,
@@ -47,7 +47,7 @@ struct Risk {
     count: usize,
 }
 
-/// The page.
+/// One-page summary of a migration.
 #[derive(Debug, Serialize, JsonSchema)]
 struct Brief {
     /// True if no check found something that makes the migration fail.
@@ -122,7 +122,7 @@ pub async fn run(args: &BriefArgs, context: &mut Context) -> Result<Exit, CliErr
         })
         .collect();
     let blockers = risks(&findings, |finding| finding.severity() == Severity::Blocker);
-    // What matters after the migration is no reason against it.
+    // Findings that only apply after the migration do not count against it.
     let risks = risks(&findings, |finding| {
         matches!(finding.severity(), Severity::Warning | Severity::Error) && finding.check.step < Step::Later
     });
@@ -133,7 +133,7 @@ pub async fn run(args: &BriefArgs, context: &mut Context) -> Result<Exit, CliErr
     Ok(if is_ready { exit } else { Exit::CONDITION })
 }
 
-/// The findings that matter, by their check.
+/// Groups the relevant findings by check.
 fn risks(findings: &[Finding], matters: impl Fn(&Finding) -> bool) -> Vec<Risk> {
     let mut risks: BTreeMap<&str, Risk> = BTreeMap::new();
     for finding in findings.iter().filter(|finding| matters(finding)) {

@@ -29,12 +29,12 @@ const TRIES: u32 = 5;
 /// Pause between two of these requests.
 const PAUSE: Duration = Duration::from_millis(300);
 
-/// Amount of data that a look reads.
+/// Amount of data to read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Depth {
-    /// The few nodes of ZooKeeper that tell the phase: for whoever looks every second.
+    /// Only the ZooKeeper nodes that determine the phase, for frequent polling.
     Signs,
-    /// All of ZooKeeper and of the metadata log, with what the checks find there.
+    /// All of ZooKeeper and of the metadata log, with the findings of the checks.
     Findings,
     /// The state of every partition, too.
     Partitions,
@@ -68,7 +68,7 @@ impl CheckCache {
 }
 
 impl LookArgs {
-    /// Looks at everything that was named.
+    /// Reads all specified sources.
     ///
     /// Returns an error if nothing was specified or a source is invalid. Unresponsive servers are not an error.
     pub async fn look(
@@ -88,7 +88,7 @@ impl LookArgs {
                 .hint("use --zookeeper HOST:PORT, -b HOST:PORT for a broker, or --controllers"));
         }
         let mut facts = Facts::default();
-        // ZooKeeper first: a log that is read later is not behind it.
+        // Read ZooKeeper first, so that the log is at least as recent.
         let mut whole = CompleteData {
             tree: self.look_at_zookeeper(looks, context, depth, &mut facts).await?,
             ..CompleteData::default()
@@ -169,7 +169,7 @@ impl LookArgs {
                 facts.log = Some(told);
                 Ok(log)
             }
-            // Controllers that are down, or do not let everybody read, are a fact; a wrong path is a mistake.
+            // Controllers that are down or deny access are part of the state. A wrong path is an error.
             Err(error) if self.metadata.is_live() => {
                 context.warn(&format!("warning: {}", with_causes(&error)));
                 Ok(None)
@@ -215,7 +215,7 @@ impl LookArgs {
     }
 }
 
-/// Everything that a look has read, for the checks.
+/// Data that was read in full, as input for the checks.
 #[derive(Default)]
 struct CompleteData {
     tree: Option<(Tree, Model)>,
@@ -229,10 +229,10 @@ impl CompleteData {
         model.cluster_id.as_ref()?.as_deref().ok()
     }
 
-    /// What the checks find that stops the migration; `None` if ZooKeeper was not read.
+    /// Returns the findings that block the migration; `None` if ZooKeeper was not read.
     fn blockers(&self, settings: Settings, facts: &Facts, logs: Option<&Logs>) -> Option<Vec<Finding>> {
         let (tree, model) = self.tree.as_ref()?;
-        // Nothing is planned any more once the controllers are formatted.
+        // Once the controllers are formatted, their actual version replaces the planned one.
         let level = facts.log.as_ref().and_then(|log| log.metadata_version);
         let settings = Settings { metadata_version: level.unwrap_or(settings.metadata_version), ..settings };
         let brokers = facts.nodes.iter().filter(|node| !node.is_controller);

@@ -49,7 +49,7 @@ pub struct InputArgs {
 }
 
 impl InputArgs {
-    /// Runs checks. Also returns what was read of ZooKeeper, if it was needed.
+    /// Runs checks. Also returns the data read from ZooKeeper, if it was needed.
     pub(super) async fn ask(
         &self,
         wanted: impl Iterator<Item = &'static Check>,
@@ -58,10 +58,10 @@ impl InputArgs {
         let settings = self.target.settings(&self.source, context)?;
         let properties = self.properties.read()?;
         let evidence = Evidence::gather(&self.evidence, context).await?;
-        // Anything else alone is something to look at, too.
+        // The other inputs can also be checked without ZooKeeper.
         let is_alone = !self.metadata.is_given() && properties.is_empty() && evidence.is_empty();
         let needs_tree = self.source.has_tree() || is_alone;
-        // ZooKeeper first: a log that is read later is not behind it.
+        // Read ZooKeeper first, so that the log is at least as recent.
         let source = if needs_tree { Some(self.source.tree(context).await?) } else { None };
         let log = self.metadata.read_if_given(context).await?;
         let model = source.as_ref().map(|source| Model::read(&source.tree));

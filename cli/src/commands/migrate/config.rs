@@ -59,9 +59,9 @@ pub struct ControllerLayoutArgs {
 #[derive(Debug, Serialize, JsonSchema)]
 pub(super) struct ChangedSetting {
     pub(super) key: String,
-    /// The value before; null when the key is new. A secret is shown as a mark that is equal for equal secrets.
+    /// Old value; null if the key is new. Secrets are replaced by fingerprints, which are equal for equal secrets.
     before: Option<String>,
-    /// The value now; null when the key is gone.
+    /// New value; null if the key was removed.
     after: Option<String>,
     pub(super) why: &'static str,
 }
@@ -89,7 +89,7 @@ struct GeneratedConfig {
     /// Source file.
     from: String,
     changes: Vec<ChangedSetting>,
-    /// Unified diff; secrets are marks.
+    /// Unified diff; secrets are masked.
     diff: String,
 }
 

@@ -40,11 +40,11 @@ pub struct DryRunArgs {
 enum End {
     /// Everything is copied, and dual write begins.
     Complete,
-    /// Everything is copied, and the synchronisation back to ZooKeeper fails again and again.
+    /// Everything is copied, but the synchronisation back to ZooKeeper keeps failing.
     SyncFails,
-    /// The driver waits for ever before it begins.
+    /// The driver waits forever and never starts the copy.
     Waits,
-    /// The copy is aborted, again and again.
+    /// Every attempt to copy is aborted.
     Aborts,
     /// The metadata could be copied, but a problem that `kr migrate check` reports stops the migration.
     Blocked,
@@ -55,11 +55,11 @@ enum End {
 struct DryRun {
     /// Expected outcome.
     end: End,
-    /// The node that stops it; null when nothing does.
+    /// ZooKeeper node that stops the migration; null if there is none.
     stopped_by: Option<String>,
     /// Problem of that node.
     why: Option<String>,
-    /// Number of records copied, without those around them.
+    /// Number of records copied, excluding the transaction and migration state records.
     records: usize,
     /// Number of batches.
     batches: usize,
@@ -69,7 +69,7 @@ struct DryRun {
     brokers: Vec<i32>,
     /// Nodes that would be skipped, and values that would be guessed.
     warnings: Vec<String>,
-    /// The last transaction of ZooKeeper that was looked at.
+    /// Last ZooKeeper transaction that was read.
     zxid: i64,
     /// Problems in ZooKeeper that stop the migration, as `kr migrate check` reports them.
     blockers: Vec<Finding>,

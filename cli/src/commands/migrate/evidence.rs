@@ -117,7 +117,7 @@ impl Evidence {
 
 /// Reads the logs of nodes; `None` if none were named.
 ///
-/// Errors: a log that cannot be read.
+/// Returns an error if a log cannot be read.
 pub(super) fn logs(names: &[String]) -> Result<Option<Logs>, CliError> {
     if names.is_empty() {
         return Ok(None);
@@ -130,7 +130,7 @@ pub(super) fn logs(names: &[String]) -> Result<Option<Logs>, CliError> {
     Ok(Some(logs))
 }
 
-/// Asks a ZooKeeper server; one that does not answer is left without a version.
+/// Queries a ZooKeeper server. If it does not respond, the result has no version.
 async fn ask(address: String, context: &mut Context) -> ZkServer {
     let asked = address.clone();
     let answer = tokio::task::spawn_blocking(move || ZkServer::ask(&asked, PATIENCE)).await;

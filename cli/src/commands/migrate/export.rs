@@ -58,7 +58,7 @@ pub(super) fn write(dump: &Dump, path: &Path) -> Result<(), CliError> {
     write_whole(dump, path).map_err(failed)
 }
 
-/// Writes the document next to its place and moves it there, so that a file is whole or not there.
+/// Writes the document to a temporary file and renames it, so that the target is never incomplete.
 fn write_whole(dump: &Dump, path: &Path) -> std::io::Result<()> {
     let mut beside = path.as_os_str().to_owned();
     beside.push(".part");

@@ -63,9 +63,9 @@ pub(super) struct Finding {
     /// The check that found it.
     pub(super) check: &'static str,
     pub(super) severity: Severity,
-    /// The step before which it must be right.
+    /// Step before which the finding must be fixed.
     pub(super) step: Step,
-    /// The phase before which it must be right; `later` for what matters after the migration.
+    /// Phase before which the finding must be fixed; `later` if it only applies after the migration.
     pub(super) phase: &'static str,
     /// Title of the problem.
     pub(super) title: &'static str,
@@ -77,7 +77,7 @@ pub(super) struct Finding {
     pub(super) fix: &'static str,
     /// Reference: an issue, a KIP or a class of Kafka.
     pub(super) reference: &'static str,
-    /// Why it is accepted, when it is.
+    /// Reason given in the waiver, if there is one.
     pub(super) waived: Option<String>,
 }
 
@@ -147,7 +147,7 @@ impl Item for Finding {
 
 published!(Finding, "migrate check");
 
-/// A check in the list of all.
+/// Row in the list of checks.
 #[derive(Debug, Serialize, JsonSchema)]
 pub(super) struct MigrationCheckRow {
     check: &'static str,

@@ -1,4 +1,4 @@
-//! `kr migrate gate`: may the migration go on to the next phase?
+//! `kr migrate gate`: checks whether the migration can proceed to the next phase.
 
 use kr_migrate::phase::{self, Condition, Facts, Goal, IMPOSSIBLE_AFTERWARDS, stand};
 
@@ -20,7 +20,7 @@ Examples:
 
 Exit code 0 means go, 3 means no-go.";
 
-/// Gates of a migration, by the phase behind them.
+/// Gates of a migration, named after the phase that they lead to.
 #[derive(Debug, Subcommand)]
 pub enum GateCommand {
     /// Check whether the controllers can be started
@@ -58,12 +58,12 @@ pub struct GateArgs {
     logs: Vec<String>,
 }
 
-/// The gate.
+/// Result of a gate.
 #[derive(Debug, Serialize, JsonSchema)]
 struct Gate {
-    /// True if the migration may go on.
+    /// True if the migration can proceed.
     is_go: bool,
-    /// The phase behind the gate.
+    /// Phase that the gate leads to.
     phase: &'static str,
     conditions: Vec<Condition>,
     /// The active controller, which is restarted last; null when it is not known.
@@ -106,7 +106,7 @@ impl Item for Gate {
 }
 
 impl Gate {
-    /// The verdict, with what comes next.
+    /// Returns the verdict and the next step.
     fn verdict(&self) -> String {
         let next = match (self.is_go, self.phase) {
             (true, "controllers") => "format and start the controllers",
@@ -162,7 +162,7 @@ pub async fn run(command: &GateCommand, context: &mut Context) -> Result<Exit, C
     Ok(if is_go { exit } else { Exit::CONDITION })
 }
 
-/// Returns true if a comparison of all sides finds nothing.
+/// Returns true if a comparison of all sides finds no differences.
 async fn sides_are_equal(args: &GateArgs, facts: &Facts, context: &mut Context) -> Condition {
     let (holds, seen) = if facts.zookeeper.is_none() || facts.log.is_none() {
         (None, "needs ZooKeeper and the metadata log".to_owned())

@@ -60,7 +60,7 @@ impl LiveLog {
     }
 }
 
-/// The KRaft side.
+/// Source of the metadata log.
 #[derive(Clone, Debug, Args)]
 #[command(next_help_heading = HEADING)]
 pub struct MetadataArgs {
@@ -115,7 +115,7 @@ impl MetadataArgs {
         if self.is_given() { self.read(None, context).await.map(Some) } else { Ok(None) }
     }
 
-    /// Reads the migration state from the metadata log, starting from the kept part.
+    /// Reads the migration state from the metadata log, starting from the cached part.
     ///
     /// # Errors
     /// Returns the same errors as [`MetadataArgs::read`].

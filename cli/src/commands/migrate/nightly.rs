@@ -1,4 +1,4 @@
-//! `kr migrate nightly`: a copy of ZooKeeper, the checks, and what changed since the last time.
+//! `kr migrate nightly`: exports ZooKeeper, runs the checks, and reports changes since the last run.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -29,7 +29,7 @@ Examples:
 
 Exit code 3 means that a finding has at least the severity of --fail-on, new or not.";
 
-/// File of the findings in a folder.
+/// Name of the findings file in the folder of a run.
 const FINDINGS: &str = "findings.json";
 
 /// Arguments of `kr migrate nightly`.
@@ -66,7 +66,7 @@ struct FindingChange {
     finding: SavedFinding,
 }
 
-/// A finding as the next run needs it.
+/// Finding saved for comparison in the next run.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 struct SavedFinding {
     /// The check that found it.
@@ -146,7 +146,7 @@ pub async fn run(args: &NightlyArgs, context: &mut Context) -> Result<Exit, CliE
     }
     let open = asked.iter().flat_map(|asked| &asked.findings).filter(|finding| finding.waived.is_none());
     let now: Vec<SavedFinding> = open.map(SavedFinding::from).collect();
-    // Last: a run that did not come to its end is nothing to compare with.
+    // Written last, so that an interrupted run is never used for comparison.
     let text = serde_json::to_string_pretty(&now).map_err(|error| failed(error.into()))?;
     fs::write(folder.join(FINDINGS), text).map_err(failed)?;
     let is_bad = now.iter().any(|finding| finding.severity >= args.fail_on);
@@ -155,7 +155,7 @@ pub async fn run(args: &NightlyArgs, context: &mut Context) -> Result<Exit, CliE
     Ok(if is_bad { Exit::CONDITION } else { exit })
 }
 
-/// The findings of the last run that came to its end.
+/// Returns the findings of the last completed run.
 fn findings_of_last_run(directory: &Path) -> Result<Option<Vec<SavedFinding>>, CliError> {
     let entries = fs::read_dir(directory).into_iter().flatten().flatten();
     let Some(path) = entries.map(|entry| entry.path().join(FINDINGS)).filter(|path| path.is_file()).max()
@@ -167,8 +167,8 @@ fn findings_of_last_run(directory: &Path) -> Result<Option<Vec<SavedFinding>>, C
     serde_json::from_slice(&bytes).map(Some).map_err(|error| failed().caused_by(error))
 }
 
-/// What is new, what is gone and what is as it was, the worst first. Values may change: a finding is known by its check
-/// and its subject.
+/// Classifies findings as new, gone or unchanged, most severe first. A finding is identified by its check and subject,
+/// so its values may change.
 fn changes(before: &[SavedFinding], now: Vec<SavedFinding>) -> Vec<FindingChange> {
     let is_same =
         |one: &SavedFinding, other: &SavedFinding| one.check == other.check && one.subject == other.subject;

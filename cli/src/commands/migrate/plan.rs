@@ -39,7 +39,7 @@ pub async fn run(args: &PlanArgs, context: &mut Context) -> Result<Exit, CliErro
     Ok(if is_blocked { Exit::CONDITION } else { exit })
 }
 
-/// The steps for a cluster, and what the checks find in it.
+/// Returns the steps for a cluster and the findings of the checks.
 pub(super) async fn planned(
     args: &RunbookArgs,
     context: &mut Context,
@@ -75,7 +75,7 @@ pub(super) async fn planned(
     Ok((plan(&cluster), findings))
 }
 
-/// The settings with which the copy will be made: what the files of the phases solve is no blocker any more.
+/// Returns the settings in effect during the copy, so that problems that the generated files fix are not blockers.
 fn settings_of_copy(files: &Files) -> Vec<Properties> {
     let of_copy = files.files.iter().filter(|file| matches!(file.stage, Stage::Controllers | Stage::Migrate));
     of_copy.map(|file| file.properties.clone()).collect()

@@ -6,7 +6,7 @@ use kr_migrate::source::properties::Properties;
 use super::files::expand;
 use crate::error::CliError;
 
-/// Which files.
+/// Properties files to read.
 #[derive(Debug, Args)]
 pub struct PropertiesArgs {
     /// server.properties files of brokers and planned controllers, or patterns such as 'nodes/*/server.properties'

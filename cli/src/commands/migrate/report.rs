@@ -1,5 +1,4 @@
-//! Reports in files, beside what is printed: Markdown for people, JUnit for build servers, scripts for a shell and for
-//! Ansible.
+//! Report files, written in addition to the normal output: Markdown, JUnit XML, shell scripts and Ansible playbooks.
 
 use std::fmt::Write as _;
 use std::io::Write as _;
@@ -57,7 +56,7 @@ pub(super) fn parse(forms: &'static [Form]) -> impl TypedValueParser<Value = Tar
 }
 
 impl Target {
-    /// A report in a directory, with a name that ends as its form.
+    /// Returns a report file in a directory, with the extension of its format.
     pub(super) fn of(path: PathBuf, form: Form) -> Self {
         Self { path: path.with_extension(form.ending()), form }
     }

@@ -36,7 +36,7 @@ pub struct RunbookArgs {
     pub(super) logs: Vec<String>,
 }
 
-/// Where a runbook goes.
+/// Output options for a runbook.
 #[derive(Debug, Args)]
 pub struct ShowArgs {
     /// Also write the runbook to a file: FILE.md as Markdown with all file changes, FILE.sh as a script,
@@ -51,7 +51,7 @@ impl RunbookArgs {
         Path::new(&self.files).join(Stage::Controllers.old_directory()).exists()
     }
 
-    /// The controllers that were named, or those of the files that were made, or those that run.
+    /// Returns the specified controllers, or else those in the generated files, or else the running ones.
     ///
     /// Returns an error if the options for a connection are invalid. Unresponsive controllers are not an error.
     pub(super) async fn controllers(&self, context: &mut Context) -> Result<Vec<Voter>, CliError> {

@@ -229,7 +229,7 @@ impl SourceArgs {
 }
 
 impl SourceArgs {
-    /// Settings for a look at a migration that is under way: the secret is that of the settings for ZooKeeper.
+    /// Returns the settings for checking a running migration. The password secret comes from `--zk-config`.
     ///
     /// # Errors
     /// The secret cannot be read.

@@ -45,7 +45,7 @@ pub struct StatusArgs {
     look: LookArgs,
 }
 
-/// A node and how far it is.
+/// Migration state of a node.
 #[derive(Debug, Serialize, JsonSchema)]
 pub(super) struct NodeRow {
     /// Its id; null when only its address is known.
@@ -53,11 +53,11 @@ pub(super) struct NodeRow {
     address: String,
     /// `zookeeper`, `migration`, `kraft`, `controller`; null when it does not answer.
     mode: Option<&'static str>,
-    /// Releases that it can be of, by the versions it serves.
+    /// Possible releases, inferred from the supported API versions.
     release: Option<&'static str>,
     /// True if it runs with `zookeeper.metadata.migration.enable`.
     is_migration_ready: Option<bool>,
-    /// Why it does not answer.
+    /// Reason why the node did not respond.
     error: Option<String>,
 }
 
@@ -90,7 +90,7 @@ fn write_trouble(trouble: &Trouble, page: &mut Page) {
 /// State of a migration.
 #[derive(Debug, Serialize, JsonSchema)]
 struct Status {
-    /// Letter of the phase, A to G; null when it cannot be told.
+    /// Letter of the phase, A to G; null if it is unknown.
     phase: Option<char>,
     /// Its name.
     name: Option<&'static str>,
@@ -103,7 +103,7 @@ struct Status {
     dual_write: Option<DualWrite>,
     /// Problems, worst first.
     troubles: Vec<Trouble>,
-    /// Brokers and controllers that were asked.
+    /// Brokers and controllers that were queried.
     nodes: Vec<NodeRow>,
     /// Observed values.
     evidence: Vec<String>,

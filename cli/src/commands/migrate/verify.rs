@@ -44,20 +44,20 @@ pub struct VerifyArgs {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 enum Verdict {
-    /// Both sides say the same.
+    /// Both sides are equal.
     Equal,
-    /// Something is not the same.
+    /// There is at least one difference.
     Different,
-    /// Nothing differs, and not everything could be compared.
+    /// No differences were found, but some parts could not be compared.
     Incomplete,
 }
 
-/// Something that is another in ZooKeeper than in the metadata log.
+/// Difference between ZooKeeper and the metadata log.
 #[derive(Debug, Serialize, JsonSchema)]
 struct Difference {
     /// Kind of object: topic, partition, broker config, ...
     kind: &'static str,
-    /// Which one.
+    /// Name of the object.
     name: String,
     /// Name of the field; empty if the whole object is missing on one side.
     field: String,
@@ -67,12 +67,12 @@ struct Difference {
     kraft: Option<String>,
 }
 
-/// Something that brokers say otherwise than the metadata log.
+/// Difference between the brokers and the metadata log.
 #[derive(Debug, Serialize, JsonSchema)]
 struct BrokerDifference {
     /// Kind of object: topic, partition, topic config, ...
     kind: &'static str,
-    /// Which one.
+    /// Name of the object.
     name: String,
     /// Name of the field.
     field: String,
@@ -87,15 +87,15 @@ struct BrokerDifference {
 pub(super) struct Verification {
     /// Result of the comparison.
     verdict: Verdict,
-    /// The last offset that ZooKeeper agrees with, from /migration.
+    /// Last offset that was written to ZooKeeper, from /migration.
     offset: i64,
     /// Its epoch.
     epoch: i32,
     /// Number of offsets that the log has after that offset.
     behind: i64,
-    /// The last transaction of ZooKeeper that was looked at.
+    /// Last ZooKeeper transaction that was read.
     zxid: i64,
-    /// Number of things that were compared, by kind.
+    /// Number of objects that were compared, by kind.
     compared: BTreeMap<&'static str, usize>,
     /// Differences between ZooKeeper and the metadata log.
     differences: Vec<Difference>,

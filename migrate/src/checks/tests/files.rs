@@ -1,12 +1,12 @@
-//! Healthy files of a broker and a controller, and what makes each check that looks at files find something.
+//! Healthy files of a broker and a controller, and the changes that trigger each check of files.
 
 use crate::source::properties::Properties;
 
-/// A broker's file in which nothing is wrong.
+/// Valid properties of a broker.
 pub(super) const BROKER: &str = "broker.id=1\nlisteners=PLAINTEXT://a:9092\nlog.dirs=/d\ncontroller.listener.names=C\n\
     listener.security.protocol.map=PLAINTEXT:PLAINTEXT,C:PLAINTEXT\ninter.broker.listener.name=PLAINTEXT\n\
     controller.quorum.voters=3001@x:1,3002@y:1,3003@z:1\nzookeeper.metadata.migration.enable=true\n";
-/// A controller's, for the same cluster.
+/// Valid properties of a controller in the same cluster.
 pub(super) const CONTROLLER: &str = "process.roles=controller\nnode.id=3001\nlisteners=C://x:1\nadvertised.listeners=C://x:1\nlog.dirs=/d\n\
     controller.listener.names=C\nlistener.security.protocol.map=PLAINTEXT:PLAINTEXT,C:PLAINTEXT\n\
     inter.broker.listener.name=PLAINTEXT\ncontroller.quorum.voters=3001@x:1,3002@y:1,3003@z:1\n\

@@ -1,4 +1,4 @@
-//! Each check in a world that it finds something in, and in one in which it does not.
+//! Runs each check on input that triggers it and on input that does not.
 //!
 //! Cases are tables: of trees ([`trees`]), of nodes' files ([`files`]) and of everything else ([`others`]).
 
@@ -16,7 +16,7 @@ use crate::tree::Acl;
 
 const NOW_MS: i64 = 5000;
 
-/// Everything that a check can look at.
+/// All inputs of the checks.
 struct World {
     tree: Tree,
     log: MetadataLog,
@@ -76,7 +76,7 @@ impl World {
             release: self.release,
             ..Facts::new(&self.settings, NOW_MS)
         };
-        match all().find(|check| check.id == id).expect("the check is there").run(&facts) {
+        match all().find(|check| check.id == id).expect("the check exists").run(&facts) {
             Answer::Looked(symptoms) => symptoms,
             Answer::Missing(inputs) => panic!("{id} misses {inputs:?}"),
         }
@@ -156,11 +156,12 @@ fn a_leftover_migration_is_told_from_one_under_way() {
     let at = |log: MetadataLog| with(trees::KRAFT, log);
     assert!(at(log(1, 0, vec![level(21), state(2)])).ask("Q10")[0].severity.is_none());
     assert_eq!(at(log(5, 90, vec![level(21), state(1)])).ask("Q10"), []);
-    // A copy of the log from before `/migration` was written proves nothing: who believed it would format the quorum.
+    // A copy of the log that predates `/migration` proves nothing. A blocker here would lead the user to format the
+    // quorum.
     let mut copy = log(5, 10, vec![level(21), state(1)]);
     copy.batches[0].appended_ms = -1;
     assert_eq!(at(copy).ask("Q10")[0].severity, Some(Severity::Warning));
-    // A broker is the controller again: whatever the log says, the migration was taken back.
+    // A broker is the controller again, so the migration was rolled back, regardless of the log.
     let broker = r#"{"version":2,"brokerid":1,"timestamp":"1","kraftControllerEpoch":-1}"#;
     assert!(with(broker, log(5, 90, vec![level(21), state(1)])).ask("Q10")[0].severity.is_none());
 }
@@ -211,7 +212,7 @@ fn a_password_is_tried_with_the_secret_of_each_controller() {
     assert_eq!(with("encoder-secret").ask("B13"), []);
     let found = with("another").ask("B13");
     assert!(found[0].evidence.contains("cannot decrypt ssl.key.password"), "{found:?}");
-    // Without files of controllers it is the brokers' secret, which theirs are made from, or the one that was given.
+    // Without controller files, the check uses the brokers' secret, which controllers inherit, or the specified one.
     let mut world = with("encoder-secret");
     world.files.retain(|file| !file.is_controller());
     assert!(!world.files.is_empty());
@@ -267,7 +268,7 @@ fn what_kafka_takes_is_no_blocker() {
         &[("-/controller", "")],
         &[("/config/brokers/1", trees::PASSWORD)],
         &[("/config/ips/10.0.0.7", r#"{"config":{"connection_creation_rate":"3"}}"#)],
-        // A topic that waits to be deleted is not migrated, whatever is wrong with it.
+        // A topic marked for deletion is not migrated, so its problems do not matter.
         &[("/brokers/topics/going", broker_3), ("/admin/delete_topics/going", "")],
     ] {
         assert_eq!(blockers(changes), [""; 0], "{changes:?}");
@@ -279,7 +280,7 @@ fn what_kafka_takes_is_no_blocker() {
 fn a_migration_node_without_data_stops_old_controllers_only() {
     let mut world = World::healthy();
     trees::put(&mut world.tree, "/migration", "", Acl::open(), 0);
-    world.tree.set_data("/migration", None).expect("it is there");
+    world.tree.set_data("/migration", None).expect("it exists");
     assert_eq!(world.ask("Q11"), []);
     world.release = Some(Release::new(3, 9, 1));
     assert_eq!(world.ask("Q11").len(), 1);

@@ -1,4 +1,4 @@
-//! What makes the checks find something that look at logs, disks, nodes and texts, or at several things together.
+//! Cases that trigger the checks of logs, disks, nodes, texts and combined inputs.
 
 use std::collections::BTreeMap;
 
@@ -20,7 +20,7 @@ use crate::source::texts::Text;
 use crate::source::zk_servers::ZkServer;
 use crate::tree::{Acl, Tree};
 
-/// A check and what makes it find something in a healthy world.
+/// Id of a check, and a change to a healthy cluster that triggers it.
 type Case = (&'static str, fn(&mut World));
 
 pub(super) const SICK: &[Case] = &[
@@ -139,7 +139,7 @@ pub(super) const SICK: &[Case] = &[
     ("T19", |_| {}),
 ];
 
-/// Checks that find something in every cluster that is about to migrate, and what leaves them nothing.
+/// Checks that find something in every cluster that is about to migrate, and changes that make them pass.
 pub(super) const WELL: &[Case] = &[
     ("B19", |world| {
         for node in &mut world.files {
@@ -171,7 +171,7 @@ fn broker(id: i32, is_migrating_zk_broker: bool) -> MetadataRecord {
     RegisterBrokerRecord { is_migrating_zk_broker, ..record }.into()
 }
 
-/// The ACL of a node that its creator keeps to himself, but for reading.
+/// ACL that gives the creator full access and everyone else read access.
 fn creator(scheme: &str, id: &str) -> Vec<Acl> {
     let [mut anyone] = Acl::open().try_into().expect("it has one entry");
     anyone.perms = 1;

@@ -1,4 +1,4 @@
-//! A healthy tree, and what makes each check that looks at trees find something.
+//! A healthy tree, and the changes that trigger each check of the tree.
 
 use crate::tree::{Acl, Stat, Tree};
 
@@ -161,22 +161,22 @@ pub(super) fn put(tree: &mut Tree, path: &str, data: &str, acl: Vec<Acl>, owner:
     }
     let stat = Stat { ephemeral_owner: owner, ..Stat::default() };
     if tree.create(path, Some(data.as_bytes().into()), acl, stat).is_err() {
-        tree.set_data(path, Some(data.as_bytes().into())).expect("it is there").stat = stat;
+        tree.set_data(path, Some(data.as_bytes().into())).expect("it exists").stat = stat;
     }
 }
 
-/// The healthy tree with some nodes set and some taken away. Only brokers and their controller are ephemeral, and
-/// what is marked with `~`; what is marked with `!` outlives every session.
+/// Returns the healthy tree with some nodes set or removed. Only broker registrations, their controller and paths
+/// marked with `~` are ephemeral. Paths marked with `!` are persistent.
 pub(super) fn tree(changes: &[(&str, &str)]) -> Tree {
     let mut tree = Tree::default();
     for (path, data) in HEALTHY.iter().chain(changes) {
         if let Some(path) = path.strip_prefix('-') {
-            tree.delete(path).expect("it is there");
+            tree.delete(path).expect("it exists");
             continue;
         }
         if let Some(path) = path.strip_prefix('!') {
             put(&mut tree, path, data, Acl::open(), 0);
-            tree.stat_mut(path).expect("it was put there").czxid = 1;
+            tree.stat_mut(path).expect("it was just created").czxid = 1;
             continue;
         }
         let (path, is_marked) = path.strip_prefix('~').map_or((*path, false), |path| (path, true));

@@ -1,6 +1,6 @@
 //! Writes a tree as the snapshot of a new ZooKeeper server: the copy that a rehearsal runs on.
 //!
-//! Nodes that belong to sessions are left out, because nobody continues these sessions on the copy.
+//! Ephemeral nodes are omitted, because their sessions do not exist on the copy.
 
 use std::io::{self, Write};
 
@@ -12,13 +12,13 @@ use crate::tree::{Node, Stat, Tree};
 /// Nodes that every server has.
 const SYSTEM: [&str; 3] = ["/zookeeper", "/zookeeper/config", "/zookeeper/quota"];
 
-/// Name of the file with everything up to a transaction.
+/// Returns the file name of a snapshot up to a transaction.
 pub fn file_name(zxid: i64) -> String {
     format!("snapshot.{zxid:x}")
 }
 
-/// Writes a snapshot in which the tree is below a chroot; `/` is none. All nodes are open to anyone: the copy has no
-/// secrets from whoever made it.
+/// Writes a snapshot with the tree below a chroot (`/` for none). All nodes get an open ACL, because the user has
+/// already read their data.
 ///
 /// # Errors
 /// The bytes cannot be written.
@@ -89,7 +89,7 @@ impl<W: Write> JuteWriter<W> {
         for value in [stat.version, stat.cversion, stat.aversion] {
             self.i32(value)?;
         }
-        // Nobody owns a node of the copy.
+        // No node of the copy has an ephemeral owner.
         self.i64(0)?;
         self.i64(stat.pzxid)
     }
@@ -124,8 +124,8 @@ mod tests {
             let paths: Vec<String> =
                 copy.walk().map(|(path, _)| path).filter(|path| !path.starts_with("/zookeeper")).collect();
             assert_eq!(paths, ["/", "/brokers", "/brokers/ids", "/x"], "{chroot}");
-            assert_eq!(copy.get("/brokers").expect("it is there").data, None);
-            let node = copy.get("/x").expect("it is there");
+            assert_eq!(copy.get("/brokers").expect("it exists").data, None);
+            let node = copy.get("/x").expect("it exists");
             assert_eq!((node.data.as_deref(), node.stat.version), (Some("ä".as_bytes()), 3));
         }
     }

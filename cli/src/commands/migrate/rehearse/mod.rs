@@ -1,5 +1,5 @@
-//! `kr migrate rehearse`: the migration on a copy. Embedded: its result as a local cluster, in seconds. With a
-//! distribution of Kafka: every phase, forward and back.
+//! `kr migrate rehearse`: tries the migration on a copy. The embedded mode starts the result as a local cluster in
+//! seconds. With a Kafka distribution, it runs every phase and the rollback.
 
 mod embedded;
 mod real;

@@ -21,7 +21,7 @@ use crate::signals::Signals;
 /// Maximum number of logged errors per step in the table. JSON documents contain all.
 const SHOWN: usize = 8;
 
-/// Steps in their order: a script, and its step.
+/// Steps in order, as script and step name.
 const STEPS: [(&str, &str); 12] = [
     ("start.sh", ""),
     ("plan.sh", "controllers"),

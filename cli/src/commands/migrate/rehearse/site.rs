@@ -26,7 +26,7 @@ const STEPS: &str = "steps.log";
 /// Number of its last lines that are shown when a step fails.
 const LAST_LINES: usize = 4;
 
-/// First port unless one is given: below those that the kernel gives to outgoing connections.
+/// Default first port, below the kernel's ephemeral port range.
 pub(in crate::commands::migrate) const FIRST_PORT: u16 = 23_100;
 
 /// Rejects a directory without the programs of Kafka and ZooKeeper.
@@ -45,7 +45,7 @@ pub(in crate::commands::migrate) fn absolute(path: &Path) -> Result<String, CliE
         .map_err(|error| CliError::failed("cannot find the current directory").caused_by(error))
 }
 
-/// Rejects ports that are in use: the nodes would end, and the first step would wait for them in vain.
+/// Rejects ports that are in use: the nodes would exit, and the first step would time out.
 fn check_ports(site: &Site) -> Result<(), CliError> {
     for port in (site.first_port..).take(site.ports()) {
         if let Err(error) = TcpListener::bind(("127.0.0.1", port)) {
