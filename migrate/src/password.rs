@@ -136,7 +136,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_encoded_password_is_told_apart() {
+    fn malformed_password_is_rejected() {
         let secret = Secret::new("s");
         for text in ["", "plain", "a:b", "keyLength:128,iterations:0,salt:AA=="] {
             assert_eq!(decode(text, &secret), Err(PasswordError::Form), "{text}");

@@ -101,7 +101,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_kafka_takes_for_a_password_is_a_secret() {
+    fn password_settings_are_secrets() {
         for key in ["listener.name.x.ssl.key.password", "delegation.token.master.key", "Sasl.Jaas.Config"] {
             assert!(is_secret(key), "{key}");
         }
@@ -131,7 +131,7 @@ mod tests {
     }
 
     #[test]
-    fn what_kafka_does_not_know_and_logins_in_urls_are_hidden() {
+    fn unknown_settings_and_credentials_in_urls_are_masked() {
         let mask = Mask::default();
         for (key, value) in [("my.plugin.apikey", "hidden"), ("listener.name.x.vendor.license", "hidden")] {
             assert_eq!(mask.value(key, value), mask.mark("hidden"));

@@ -373,7 +373,7 @@ mod tests {
     }
 
     #[test]
-    fn a_deleted_node_is_gone_and_its_place_is_used_again() {
+    fn slot_of_a_deleted_node_is_reused() {
         let mut tree = tree(&["/a", "/a/b"]);
         assert_eq!(tree.delete("/a"), Err(TreeError::NotEmpty));
         tree.delete("/a/b").expect("it exists");
@@ -396,7 +396,7 @@ mod tests {
     }
 
     #[test]
-    fn what_cannot_be_read_is_known_by_its_path() {
+    fn unreadable_nodes_are_recorded_by_path() {
         let mut tree = tree(&["/k", "/k/a", "/k/a/b"]);
         tree.mark_unreadable("/k/a".to_owned());
         tree.mark_unreadable("/kk".to_owned());

@@ -214,7 +214,7 @@ fn every_recorded_case_is_compared() {
 }
 
 #[test]
-fn a_conversion_ends_as_the_driver_ended() {
+fn conversion_has_the_same_outcome_as_the_driver() {
     for (name, ended) in CASES {
         let case = unpack(name);
         let said = |words: &str| case.driver.contains(words);
@@ -243,7 +243,7 @@ fn a_conversion_ends_as_the_driver_ended() {
 
 /// `kr migrate check` reports exactly the trees that stop the driver.
 #[test]
-fn the_checks_judge_a_tree_as_the_driver_did() {
+fn checks_agree_with_the_outcome_of_the_driver() {
     // The driver accepts two topics with one id, which KRaft merges. It also accepts a quota of "2048.0", with which
     // brokers in ZooKeeper mode fail to start.
     const HARMS_LATER: [&str; 2] = ["same-topic-id", "quotas"];

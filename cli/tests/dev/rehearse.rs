@@ -7,7 +7,7 @@ use super::User;
 use recorded::recorded;
 
 #[test]
-fn users_acls_and_quotas_are_there_and_can_be_changed() {
+fn users_acls_and_quotas_are_migrated_and_can_be_changed() {
     let user = User::new();
     for (case, verb, known) in
         [("quotas", "quota", "carol"), ("quotas", "user", "SCRAM-SHA-512"), ("acls", "acl", "User:a")]

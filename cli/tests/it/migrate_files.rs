@@ -185,7 +185,7 @@ fn waived_finding_does_not_fail() {
 }
 
 #[test]
-fn the_page_for_those_who_decide_has_the_verdict_and_the_ways_back() {
+fn brief_contains_the_verdict_and_rollback_options() {
     let (brokers, zookeeper) = (brokers(), recorded("no-topic-id"));
     let log = brokers.path().join("server.log");
     let line = |time: &str, what: &str| {
@@ -209,7 +209,7 @@ fn the_page_for_those_who_decide_has_the_verdict_and_the_ways_back() {
 }
 
 #[test]
-fn a_night_is_compared_with_the_one_before() {
+fn nightly_run_is_compared_with_the_previous_one() {
     let (nights, zookeeper) = (tempfile::tempdir().expect("a directory"), recorded("shapes"));
     let (dir, data) = (nights.path().display().to_string(), zookeeper.path().display().to_string());
     let run = || kr(&["migrate", "nightly", "--zk-data", &data, "--dir", &dir, "-o", "json"]);

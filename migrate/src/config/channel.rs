@@ -124,14 +124,14 @@ mod tests {
     }
 
     #[test]
-    fn without_security_there_is_a_name_and_a_protocol() {
+    fn unsecured_listener_needs_only_a_name_and_a_protocol() {
         let channel = channel("listeners=PLAINTEXT://a:1,CONTROLLER://a:2");
         assert_eq!((channel.name.as_str(), channel.protocol.as_str()), ("KRAFT_CONTROLLER", "PLAINTEXT"));
         assert!(channel.settings.is_empty() && channel.missing.is_none());
     }
 
     #[test]
-    fn settings_of_the_listener_between_brokers_are_taken_over() {
+    fn inter_broker_listener_settings_are_copied() {
         let text = concat!(
             "inter.broker.listener.name=IN\nlistener.security.protocol.map=IN:SASL_SSL,OUT:SSL\n",
             "sasl.mechanism.inter.broker.protocol=PLAIN\nlistener.name.in.plain.sasl.jaas.config=x\n",

@@ -92,7 +92,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_voter_is_read_as_it_is_written() {
+    fn voter_round_trips_through_text() {
         for text in ["1@a:9093", "3001@[::1]:1"] {
             assert_eq!(text.parse::<Voter>().map(|voter| voter.to_string()), Ok(text.to_owned()));
         }
@@ -102,7 +102,7 @@ mod tests {
     }
 
     #[test]
-    fn a_proposal_takes_no_id_and_no_port_of_another() {
+    fn proposal_avoids_used_ids_and_ports() {
         let files = ["listeners=P://localhost:9093", "listeners=P://localhost:9094"];
         let files = files.map(|text| Properties::parse("n", text.as_bytes()));
         let voters = propose(&files.iter().collect::<Vec<_>>(), &BTreeSet::from([3001]));

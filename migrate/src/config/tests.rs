@@ -68,7 +68,7 @@ fn a_broker_goes_to_migration_mode_and_to_kraft() {
 }
 
 #[test]
-fn what_need_not_change_stays_byte_for_byte() {
+fn unchanged_lines_are_preserved_byte_for_byte() {
     let files = made(&[broker(BROKER)]).expect("files");
     let back = files.files.iter().find(|file| file.stage == Stage::Rollback).expect("the file is generated");
     assert_eq!(back.properties.text(), BROKER.as_bytes());
@@ -111,7 +111,7 @@ fn controllers_are_made_from_a_broker_and_leave_zookeeper_in_the_end() {
 }
 
 #[test]
-fn a_planned_controller_keeps_its_own_and_gets_what_it_misses() {
+fn planned_controller_keeps_its_settings_and_gets_missing_ones() {
     let planned = "process.roles=controller\nnode.id=9\nlisteners=C://m:1\ncontroller.listener.names=C\n\
         controller.quorum.voters=9@m:1\nlistener.security.protocol.map=C:PLAINTEXT,PLAINTEXT:PLAINTEXT\n";
     let planned = Properties::parse("c.properties", planned.as_bytes());
@@ -129,7 +129,7 @@ fn a_planned_controller_keeps_its_own_and_gets_what_it_misses() {
 }
 
 #[test]
-fn generated_ids_are_written_down() {
+fn generated_broker_ids_become_explicit() {
     let generated = broker(&BROKER.replace("broker.id=1\r\n", ""));
     assert_eq!(
         made(std::slice::from_ref(&generated)).err(),
@@ -155,7 +155,7 @@ fn generated_ids_are_written_down() {
 }
 
 #[test]
-fn what_cannot_be_migrated_is_refused() {
+fn files_that_cannot_be_migrated_are_rejected() {
     let of = |text: &str| broker(&format!("{BROKER}{text}\n"));
     let refused = |given: &[Properties]| made(given).expect_err("it is refused").to_string();
     assert_eq!(refused(&[]), "none of the files belongs to a broker");

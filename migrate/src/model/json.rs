@@ -122,7 +122,7 @@ mod tests {
     }
 
     #[test]
-    fn null_empty_junk_and_other_shapes_are_told_apart() {
+    fn null_empty_invalid_and_non_object_data_are_distinguished() {
         assert_eq!(Json::read(None).object(), Err("has no data".to_owned()));
         assert_eq!(object(" "), Err("has empty data".to_owned()));
         assert_eq!(object("{broken"), Ok(None));
@@ -132,7 +132,7 @@ mod tests {
     }
 
     #[test]
-    fn a_number_is_not_a_string_and_a_fraction_is_no_number() {
+    fn field_types_are_not_coerced() {
         let object = object(r#"{"a":1,"b":"x","c":1.0,"d":3000000000}"#).expect("json").expect("object");
         assert_eq!((object.int("a"), object.text("b")), (Ok(1), Ok("x")));
         assert!(object.text("a").is_err() && object.int("b").is_err() && object.int("c").is_err());

@@ -72,7 +72,7 @@ mod tests {
     use crate::tree::{Acl, Stat};
 
     #[test]
-    fn topics_are_looked_at_without_their_partitions_and_only_before_the_copy() {
+    fn topics_are_read_without_partitions_and_only_before_the_copy() {
         for (path, heads, topics) in [
             ("/", true, true),
             ("/migration", true, true),
@@ -93,7 +93,7 @@ mod tests {
     }
 
     #[test]
-    fn the_nodes_below_a_chroot_are_taken_as_a_tree_of_their_own() {
+    fn nodes_below_a_chroot_are_extracted_as_a_tree() {
         let mut whole = Tree::default();
         for path in [
             "/k",

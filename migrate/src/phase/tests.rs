@@ -100,7 +100,7 @@ fn causes(facts: &Facts) -> Vec<(Urgency, Option<&'static str>)> {
 }
 
 #[test]
-fn a_healthy_migration_is_told_phase_by_phase_and_without_trouble() {
+fn each_phase_of_a_healthy_migration_is_detected_without_problems() {
     for phase in Phase::ALL {
         let standing = stand(&healthy(phase));
         assert_eq!(standing.phase, Some(phase), "{:?}", standing.evidence);
@@ -110,7 +110,7 @@ fn a_healthy_migration_is_told_phase_by_phase_and_without_trouble() {
 }
 
 #[test]
-fn the_phase_is_told_without_the_metadata_log_too() {
+fn phase_is_detected_without_the_metadata_log() {
     for phase in Phase::ALL {
         let (mut facts, flag) = (Facts { log: None, ..healthy(phase) }, phase != Phase::Final);
         if phase >= Phase::Controllers {
@@ -125,7 +125,7 @@ fn the_phase_is_told_without_the_metadata_log_too() {
 
 /// A broker in migration mode registers in ZooKeeper as it did before.
 #[test]
-fn zookeeper_alone_does_not_tell_who_is_in_migration_mode() {
+fn migration_mode_of_brokers_is_unknown_from_zookeeper_alone() {
     let alone = stand(&Facts { log: None, ..healthy(Phase::Brokers) });
     assert_eq!(alone.phase, Some(Phase::Controllers));
     assert!(alone.evidence.last().is_some_and(|last| last.contains("add a broker")), "{:?}", alone.evidence);
@@ -133,7 +133,7 @@ fn zookeeper_alone_does_not_tell_who_is_in_migration_mode() {
 }
 
 #[test]
-fn nodes_alone_tell_what_they_can_and_say_what_is_missing() {
+fn nodes_alone_yield_a_phase_or_name_the_missing_source() {
     let old = |id, flag| node(id, Mode::ZooKeeper, flag);
     let new = |id| node(id, Mode::Broker, false);
     let controller = |flag| node(3001, Mode::Controller, flag);
@@ -154,7 +154,7 @@ fn nodes_alone_tell_what_they_can_and_say_what_is_missing() {
 }
 
 #[test]
-fn a_frozen_mark_without_controllers_is_not_guessed_at() {
+fn phase_is_unknown_if_the_migration_node_is_idle_without_controllers() {
     let mut frozen = Facts { log: None, ..healthy(Phase::DualWrite) };
     frozen.now_ms += 600_000;
     let standing = stand(&frozen);
@@ -163,7 +163,7 @@ fn a_frozen_mark_without_controllers_is_not_guessed_at() {
 }
 
 #[test]
-fn a_rollback_ends_in_zookeeper_whatever_the_old_log_says() {
+fn phase_after_a_rollback_is_zookeeper_despite_the_old_log() {
     let mut back = healthy(Phase::DualWrite);
     back.zookeeper = zookeeper(by_broker(1), None, &[1, 2, 3]);
     assert_eq!(stand(&back).phase, Some(Phase::ZooKeeper));
@@ -171,7 +171,7 @@ fn a_rollback_ends_in_zookeeper_whatever_the_old_log_says() {
 }
 
 #[test]
-fn brokers_to_come_are_those_that_run_or_hold_replicas_and_have_not_registered() {
+fn unregistered_brokers_are_pending_if_they_run_or_have_replicas() {
     let mut waiting = healthy(Phase::Brokers);
     waiting.zookeeper.as_mut().unwrap().assigned.as_mut().unwrap().insert(9);
     let standing = stand(&waiting);
@@ -205,7 +205,7 @@ fn a_stale_migration_node_with_new_controllers_is_the_first_alarm() {
 }
 
 #[test]
-fn a_log_that_is_read_a_moment_too_early_is_no_stale_migration() {
+fn slightly_outdated_log_is_not_a_stale_migration() {
     let mut early = healthy(Phase::Hybrid);
     early.log.as_mut().unwrap().end = 90;
     assert_eq!(causes(&early), []);
@@ -214,7 +214,7 @@ fn a_log_that_is_read_a_moment_too_early_is_no_stale_migration() {
 }
 
 #[test]
-fn brokers_in_zookeeper_mode_behind_the_point_of_no_return_are_an_alarm() {
+fn brokers_in_zookeeper_mode_after_finalizing_are_an_alarm() {
     let mut cut = healthy(Phase::Final);
     cut.zookeeper.as_mut().unwrap().brokers.insert(3, NOW);
     assert_eq!(causes(&cut), [(Urgency::Alarm, Some("O01"))]);
@@ -222,7 +222,7 @@ fn brokers_in_zookeeper_mode_behind_the_point_of_no_return_are_an_alarm() {
 
 /// A broker that is restarted now cannot register.
 #[test]
-fn without_a_leading_controller_nothing_else_is_done() {
+fn missing_quorum_leader_takes_priority_over_the_next_step() {
     for (phase, urgency) in [
         (Phase::Controllers, Urgency::Stuck),
         (Phase::Hybrid, Urgency::Alarm),
@@ -239,7 +239,7 @@ fn without_a_leading_controller_nothing_else_is_done() {
 
 /// Expected during a rollback: the last controller is stopped, and `/controller` is deleted next.
 #[test]
-fn stopped_controllers_behind_brokers_in_migration_mode_are_no_alarm() {
+fn stopped_controllers_during_a_rollback_are_not_an_alarm() {
     let mut back = facts(zookeeper(by_kraft(2), Some(98), &[1, 2, 3]), None, vec![]);
     back.quorum = Some(Quorum::default());
     back.nodes = [1, 2, 3].map(|id| node(id, Mode::ZooKeeper, true)).into();
@@ -263,7 +263,7 @@ fn registrations_without_a_broker_are_not_waited_for_but_reported() {
 }
 
 #[test]
-fn a_phase_lacks_controllers_that_do_not_lead_follow_or_answer() {
+fn waiting_for_a_phase_requires_a_leader_and_responsive_followers() {
     let mut facts = healthy(Phase::Hybrid);
     facts.quorum = led();
     facts.nodes = vec![node(3001, Mode::Controller, true), node(3003, Mode::Controller, true)];
@@ -279,7 +279,7 @@ fn a_phase_lacks_controllers_that_do_not_lead_follow_or_answer() {
 
 /// Controllers with another chroot wait for brokers that never register.
 #[test]
-fn controllers_that_look_elsewhere_are_not_there() {
+fn controllers_with_another_chroot_are_detected() {
     let mut facts = healthy(Phase::Controllers);
     assert_eq!(lack(Phase::Controllers, &facts), None);
     facts.zookeeper.as_mut().unwrap().migration = None;
@@ -289,7 +289,7 @@ fn controllers_that_look_elsewhere_are_not_there() {
 }
 
 #[test]
-fn an_outage_of_zookeeper_leaves_the_phase_and_opens_nothing() {
+fn zookeeper_outage_keeps_the_phase_but_blocks_the_next_step() {
     let mut facts = Facts { zookeeper: None, ..healthy(Phase::DualWrite) };
     facts.outage = Some("cannot read ZooKeeper".to_owned());
     let standing = stand(&facts);
@@ -304,7 +304,7 @@ fn an_outage_of_zookeeper_leaves_the_phase_and_opens_nothing() {
 }
 
 #[test]
-fn a_controller_without_the_flag_matters_more_the_later_it_is() {
+fn urgency_of_a_missing_migration_flag_depends_on_the_phase() {
     for (phase, expected) in [
         (Phase::Brokers, vec![(Urgency::Stuck, Some("Q07"))]),
         (Phase::Hybrid, vec![(Urgency::Alarm, Some("Q07"))]),
@@ -329,7 +329,7 @@ fn missing_controller_is_an_alarm_live_and_a_notice_in_a_copy() {
 }
 
 #[test]
-fn a_dual_write_that_stands_still_is_an_alarm() {
+fn stalled_dual_write_is_an_alarm() {
     let mut still = healthy(Phase::DualWrite);
     still.now_ms += 60_000;
     assert_eq!(causes(&still), [(Urgency::Alarm, Some("S03"))]);
@@ -338,7 +338,7 @@ fn a_dual_write_that_stands_still_is_an_alarm() {
 }
 
 #[test]
-fn what_keeps_a_copy_from_beginning_is_named() {
+fn cause_is_reported_if_the_copy_does_not_start() {
     let change = |change: fn(&mut Facts)| {
         let mut facts = healthy(Phase::Brokers);
         facts.log = log(Migration::Pre, &[1, 2, 3], &[]);
@@ -367,7 +367,7 @@ fn what_keeps_a_copy_from_beginning_is_named() {
 }
 
 #[test]
-fn a_broker_that_cannot_register_is_told_why() {
+fn cause_is_reported_if_a_broker_cannot_register() {
     let mut facts = healthy(Phase::Controllers);
     facts.nodes.push(node(2, Mode::ZooKeeper, true));
     assert_eq!(causes(&facts), [(Urgency::Stuck, Some("S01"))]);
@@ -384,7 +384,7 @@ fn a_broker_that_cannot_register_is_told_why() {
 }
 
 #[test]
-fn a_copy_that_is_taken_back_leaves_the_state_before() {
+fn aborted_copy_restores_the_previous_state() {
     use kr_wire::metadata_records::{
         AbortTransactionRecord, BeginTransactionRecord, EndTransactionRecord, MetadataRecord,
         ZkMigrationStateRecord,
@@ -401,7 +401,7 @@ fn a_copy_that_is_taken_back_leaves_the_state_before() {
 }
 
 #[test]
-fn the_gate_opens_only_when_everything_was_looked_at_and_holds() {
+fn gate_opens_only_if_all_conditions_were_checked_and_hold() {
     let closed = |facts: &Facts| {
         let conditions = gate(facts, &stand(facts), Goal::Final);
         conditions
@@ -448,7 +448,7 @@ fn the_gate_opens_only_when_everything_was_looked_at_and_holds() {
 }
 
 #[test]
-fn news_are_told_once_and_when_they_are_over() {
+fn changes_and_resolved_problems_are_reported_once() {
     let told = |before: Option<&Facts>, now: &Facts| {
         let (was, is) = (before.map(stand), stand(now));
         let before = before.zip(was.as_ref());

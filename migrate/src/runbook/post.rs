@@ -214,7 +214,7 @@ mod tests {
     use crate::tree::{Acl, Stat, Tree};
 
     #[test]
-    fn brokers_that_answer_in_zookeeper_mode_are_left_to_migrate() {
+    fn brokers_still_in_zookeeper_mode_are_reported() {
         // LeaderAndIsr, which only brokers with ZooKeeper serve, and Fetch.
         let node = |id, apis: &[i16]| KafkaNode {
             id: Some(NodeId(id)),
@@ -229,7 +229,7 @@ mod tests {
     }
 
     #[test]
-    fn segments_that_are_too_small_for_4_1_are_left_to_change() {
+    fn segment_sizes_too_small_for_4_1_are_reported() {
         let node = |name: &str, bytes: &str| {
             Properties::parse(name, format!("log.segment.bytes={bytes}\n").as_bytes())
         };
@@ -243,7 +243,7 @@ mod tests {
 
     /// Deleting the nodes earlier would remove the controller or prevent a rollback.
     #[test]
-    fn nothing_in_zookeeper_is_to_be_deleted_before_the_migration_is_over() {
+    fn zookeeper_cleanup_is_not_advised_before_the_migration_is_over() {
         const WRITTEN_MS: i64 = 1_000_000;
         let shown = |kraft_epoch: i32, state: Option<i8>, now_ms: i64| {
             let mut tree = Tree::default();

@@ -103,7 +103,7 @@ fn a_controller_needs_the_highest_epoch_of_the_partitions() {
 
 /// A plan that was made before the migration restarts every broker that has left ZooKeeper since.
 #[test]
-fn a_rollback_looks_at_the_brokers_when_it_runs() {
+fn rollback_checks_broker_modes_at_run_time() {
     const SITE: &str = r#"
         kr() {
           case "$*" in
@@ -141,7 +141,7 @@ fn a_rollback_looks_at_the_brokers_when_it_runs() {
 }
 
 #[test]
-fn the_phase_is_seen_in_zookeeper() {
+fn reached_phase_is_detected_from_zookeeper() {
     assert_eq!(reached(&model(&[("/migration", "-")]), None), None);
     let zookeeper = r#"{"version":2,"brokerid":1,"timestamp":"1","kraftControllerEpoch":-1}"#;
     let mut early = model(&[("/controller", zookeeper)]);
@@ -248,7 +248,7 @@ fn a_broker_whose_file_names_no_host_is_found_in_zookeeper() {
 }
 
 #[test]
-fn there_is_no_way_back_behind_the_end() {
+fn rollback_is_impossible_after_finalizing() {
     let files = made("");
     let cluster = Cluster {
         files: &files,
@@ -262,7 +262,7 @@ fn there_is_no_way_back_behind_the_end() {
 }
 
 #[test]
-fn a_script_takes_every_name_for_one_word() {
+fn script_quotes_names_as_single_words() {
     let files = made("advertised.listeners=PLAINTEXT://$(reboot):9092\n");
     let cluster = Cluster {
         files: &files,
@@ -301,7 +301,7 @@ fn a_plan_has_every_file_with_its_changes_and_no_secret() {
 }
 
 #[test]
-fn what_only_the_metadata_log_has_would_be_lost() {
+fn metadata_missing_from_zookeeper_is_reported_as_lost() {
     let (model, settings) = (model(&[]), Settings::default());
     let mut records: Vec<MetadataRecord> = convert(&model, &settings).batches.into_iter().flatten().collect();
     let lost = |records: &[MetadataRecord]| {

@@ -76,7 +76,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn complaints_are_told_once_with_their_cause() {
+    fn errors_are_reported_once_with_their_cause() {
         let directory = tempfile::tempdir().expect("a temporary directory");
         let log = directory.path().join("server.log");
         let text = "[2026-01-01 00:00:00,000] INFO [KafkaServer id=1] starting (kafka.server.KafkaServer)\n\

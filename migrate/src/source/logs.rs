@@ -152,7 +152,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn faults_since_the_last_start_are_told_with_their_cause() {
+    fn faults_since_the_last_start_are_reported_with_their_cause() {
         let lines = [
             "[x] ERROR Encountered zk migration fault: Unhandled error in MetadataChangeEvent \
              (org.apache.kafka.server.fault.LoggingFaultHandler)",
@@ -192,7 +192,7 @@ mod tests {
     }
 
     #[test]
-    fn lines_are_understood_as_kafka_writes_them() {
+    fn kafka_log_lines_are_parsed() {
         let mut logs = Logs::default();
         for line in [
             "[2024-05-01 10:00:00,000] INFO Kafka version: 3.6.1 (org.apache.kafka.common.utils.AppInfoParser)",

@@ -56,7 +56,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn names_that_need_no_name_server_are_told_apart() {
+    fn addresses_and_invalid_names_need_no_name_server() {
         for name in [
             "10.0.0.7",
             "127.1",

@@ -232,7 +232,7 @@ mod tests {
     }
 
     #[test]
-    fn what_brokers_say_otherwise_is_found() {
+    fn differences_between_brokers_and_the_log_are_found() {
         assert_eq!(differences(&told(1, "5")), Vec::<String>::new());
         assert_eq!(differences(&told(2, "6")), ["t-0 leader: 2 1", "t retention.ms: 6 5"]);
         let other = Told { cluster_id: Some("b".to_owned()), ..told(1, "5") };
@@ -249,7 +249,7 @@ mod tests {
     }
 
     #[test]
-    fn what_brokers_did_not_tell_is_no_difference() {
+    fn data_that_brokers_did_not_report_is_not_compared() {
         let silent = Told { configs: Vec::new(), ..told(1, "5") };
         assert_eq!(differences(&silent), Vec::<String>::new());
         let empty = Told { topics: Vec::new(), ..told(1, "5") };

@@ -46,7 +46,7 @@ fn paths(reading: &Reading) -> Vec<String> {
 }
 
 #[tokio::test]
-async fn a_tree_is_read_below_its_chroot_with_null_apart_from_empty() {
+async fn tree_is_read_below_its_chroot_and_null_differs_from_empty() {
     let server = Server::of(nodes());
     let reading = read(&format!("{}/k", server.address)).await.expect("the server works");
     let expected =
@@ -62,7 +62,7 @@ async fn a_tree_is_read_below_its_chroot_with_null_apart_from_empty() {
 
 /// A partition's node normally has no data. If it has, the data is read as usual.
 #[tokio::test]
-async fn data_where_none_is_expected_is_read() {
+async fn unexpected_data_of_a_partition_node_is_read() {
     const PARTITION: &str = "/brokers/topics/a/partitions/0";
     let mut nodes = nodes();
     nodes.insert("/k/brokers/topics/a/partitions".to_owned(), None);
@@ -106,7 +106,7 @@ async fn other_applications_are_left_alone_without_a_chroot() {
 }
 
 #[tokio::test]
-async fn nodes_that_move_meanwhile_are_read_again() {
+async fn nodes_that_change_during_the_read_are_read_again() {
     let server = Server::start(nodes(), Manner::Honest, |answered, nodes| match answered {
         // Late enough that all of them were read before.
         17 => {
@@ -126,7 +126,7 @@ async fn nodes_that_move_meanwhile_are_read_again() {
 }
 
 #[tokio::test]
-async fn a_server_without_watches_of_trees_is_read_and_found_out() {
+async fn inconsistent_read_is_detected_without_recursive_watches() {
     let server = Server::start(nodes(), Manner::Old, |_, _| Vec::new());
     let reading = read(&format!("{}/k", server.address)).await.expect("the server works");
     assert_eq!(reading.tree.len(), 8);
@@ -134,7 +134,7 @@ async fn a_server_without_watches_of_trees_is_read_and_found_out() {
 }
 
 #[tokio::test]
-async fn a_server_that_lies_costs_an_error() {
+async fn faulty_server_causes_an_error() {
     for (manner, words) in [
         (Manner::Length(i32::MAX), "it sent a response of 2147483647 bytes"),
         (Manner::Length(-5), "it sent a response of -5 bytes"),
@@ -164,14 +164,14 @@ async fn the_next_server_is_asked_when_one_fails() {
 }
 
 #[tokio::test]
-async fn a_chroot_that_is_not_there_is_named() {
+async fn missing_chroot_is_reported() {
     let server = Server::of(nodes());
     let error = read(&format!("{}/kafka", server.address)).await.expect_err("no such node");
     assert!(error.to_string().contains("\"/kafka\""), "{error}");
 }
 
 #[tokio::test]
-async fn no_more_requests_are_under_way_than_allowed() {
+async fn concurrent_requests_stay_within_the_limit() {
     let server = Server::of(nodes());
     let mut zookeeper = ZooKeeper::new(Options { in_flight: 3, ..options(&format!("{}/k", server.address)) });
     let mut most = 0;

@@ -191,7 +191,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_finding_is_known_by_its_check_and_its_subject() {
+    fn finding_is_identified_by_check_and_subject() {
         let finding = |check: &str, subject: &str, evidence: &str| SavedFinding {
             check: check.to_owned(),
             severity: Severity::Warning,

@@ -100,7 +100,7 @@ fn sick() -> impl Iterator<Item = (&'static str, String, World)> {
 }
 
 #[test]
-fn each_check_finds_what_it_is_for() {
+fn each_check_detects_its_problem() {
     for (id, case, world) in sick() {
         let found = world.ask(id);
         assert!(!found.is_empty(), "{id} with {case}");
@@ -109,7 +109,7 @@ fn each_check_finds_what_it_is_for() {
 }
 
 #[test]
-fn a_check_finds_nothing_where_all_is_well() {
+fn checks_pass_on_a_healthy_cluster() {
     for check in all() {
         let well = others::WELL.iter().find(|(id, _)| *id == check.id);
         let world = World::with(|world| well.iter().for_each(|(_, change)| change(world)));
@@ -125,7 +125,7 @@ fn every_check_has_a_case() {
 
 /// The groups of `docs/migration.md` with the number of their checks.
 #[test]
-fn all_numbers_are_taken_once() {
+fn check_ids_are_unique_and_complete() {
     let groups = [("V", 10), ("Q", 17), ("B", 27), ("T", 20), ("C", 15), ("F", 6), ("S", 8), ("O", 12)];
     let wanted =
         groups.into_iter().flat_map(|(letter, last)| (1..=last).map(move |n| format!("{letter}{n:02}")));
@@ -133,7 +133,7 @@ fn all_numbers_are_taken_once() {
 }
 
 #[test]
-fn a_check_says_what_it_misses() {
+fn check_reports_missing_inputs() {
     let settings = Settings::default();
     for check in all() {
         let answer = check.run(&Facts::new(&settings, NOW_MS));
@@ -142,13 +142,13 @@ fn a_check_says_what_it_misses() {
 }
 
 #[test]
-fn versions_of_the_controllers_are_held_to_the_plan() {
+fn controller_versions_are_compared_with_the_plan() {
     let world = World::with(|world| world.log = log(1, 0, vec![level(20)]));
     assert_eq!(world.ask("V03")[0].evidence, "3.8-IV0, but 3.9-IV0 is planned");
 }
 
 #[test]
-fn a_leftover_migration_is_told_from_one_under_way() {
+fn leftover_migration_is_distinguished_from_a_running_one() {
     let with = |controller: &str, log: MetadataLog| {
         let nodes = [("/migration", trees::MIGRATION), ("/controller", controller)];
         World::with(|world| (world.tree, world.log) = (tree(&nodes), log))
@@ -168,7 +168,7 @@ fn a_leftover_migration_is_told_from_one_under_way() {
 
 /// Deleting `/controller` under a running migration gives the cluster two controllers.
 #[test]
-fn a_migration_under_way_is_not_told_to_be_rolled_back() {
+fn rollback_is_not_advised_for_a_running_migration() {
     let changes = [("/migration", trees::MIGRATION), ("/controller", trees::KRAFT), ("-/brokers/ids/2", "")];
     let at = |log: MetadataLog| World::with(|world| (world.tree, world.log) = (tree(&changes), log));
     let under_way = at(log(5, 90, vec![level(21), state(1)]));
@@ -177,7 +177,7 @@ fn a_migration_under_way_is_not_told_to_be_rolled_back() {
 }
 
 #[test]
-fn a_release_and_its_last_level_are_one_protocol_version() {
+fn release_name_equals_its_last_protocol_version() {
     let told = |versions: [&str; 2]| {
         let world = World::with(|world| {
             for (node, version) in world.nodes.iter_mut().zip(versions) {
@@ -225,7 +225,7 @@ fn a_password_is_tried_with_the_secret_of_each_controller() {
 }
 
 #[test]
-fn the_sessions_in_which_brokers_read_acls_are_no_strangers() {
+fn acl_sessions_of_brokers_are_not_reported() {
     let mut tree = Tree::default();
     trees::put(&mut tree, "/brokers/ids/1", "{}", Acl::open(), 5);
     let ask = |tree: &Tree| {
@@ -239,7 +239,7 @@ fn the_sessions_in_which_brokers_read_acls_are_no_strangers() {
 }
 
 #[test]
-fn open_nodes_among_secured_ones_are_told() {
+fn open_nodes_among_secured_ones_are_reported() {
     let mut tree = Tree::default();
     let mut secured = Acl::open();
     secured[0].perms = 1;
@@ -253,7 +253,7 @@ fn open_nodes_among_secured_ones_are_told() {
 
 /// `kr migrate dry-run`, `status`, `plan` and the gates take their verdict from [`blockers`].
 #[test]
-fn what_kafka_takes_is_no_blocker() {
+fn metadata_that_kafka_accepts_is_not_a_blocker() {
     let blockers = |changes: &[(&str, &str)]| {
         let (tree, settings) = (tree(changes), Settings::default());
         let model = Model::read(&tree);

@@ -102,7 +102,7 @@ mod tests {
     use crate::tree::Acl;
 
     #[test]
-    fn a_written_snapshot_is_read_again_without_what_belongs_to_sessions() {
+    fn snapshot_round_trips_without_ephemeral_nodes() {
         let mut tree = Tree::default();
         for (path, data, owner) in [
             ("/brokers", None, 0),
