@@ -163,7 +163,7 @@ pub(super) const CHECKS: &[Check] = &[
     Check {
         id: "C14",
         severity: Blocker,
-        title: "connection quotas of IPv6 addresses, or of hosts that do not resolve: brokers in ZooKeeper mode end when they \
+        title: "connection quotas of IPv6 addresses, or of hosts that do not resolve: brokers in ZooKeeper mode fail to \
             start, and KRaft brokers load only some quotas",
         step: Migrate,
         needs: NEEDS,
@@ -310,7 +310,7 @@ fn unresolved(facts: &Facts<'_>) -> Vec<Symptom> {
         match (facts.look_up)(name) {
             // KRaft controllers write the quota once more, under the encoded name, which no broker can resolve.
             Lookup::Found if name.parse::<Ipv6Addr>().is_ok() => {
-                let why = "is an IPv6 address: after the copy, brokers in ZooKeeper mode end when they start";
+                let why = "is an IPv6 address: after the copy, brokers in ZooKeeper mode fail to start";
                 Some(Symptom::of(path, why).at(Error))
             }
             Lookup::Found => None,

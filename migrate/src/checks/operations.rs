@@ -79,7 +79,7 @@ pub(super) const CHECKS: &[Check] = &[
     Check {
         id: "O04",
         severity: Severity::Warning,
-        title: "ZooKeeper sessions of other clients than brokers and controllers",
+        title: "ZooKeeper sessions of clients other than brokers and controllers",
         step: Step::Prepare,
         needs: &[Input::ZooKeeper],
         fix: "find these clients, and switch them to Kafka's protocol",
@@ -142,7 +142,7 @@ pub(super) const CHECKS: &[Check] = &[
         title: "faults that Kafka only writes to the logs of its nodes",
         step: Step::Prepare,
         needs: &[Input::Logs],
-        fix: "solve the cause, then restart the node; a controller that takes over writes to ZooKeeper what was lost",
+        fix: "fix the cause, then restart the node; the next active controller writes the lost changes to ZooKeeper",
         reference: "LoggingFaultHandler",
         judge: faults,
     },

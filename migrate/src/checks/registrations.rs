@@ -32,20 +32,20 @@ fn registrations(facts: &Facts<'_>) -> Vec<Symptom> {
             problems.push("is not named after a broker id: the copy never starts".to_owned());
         }
         match node {
-            Err(unreadable) => problems.push(format!("{}: brokers end when they start", unreadable.why)),
+            Err(unreadable) => problems.push(format!("{}: brokers fail to start", unreadable.why)),
             Ok(node) if is_leftover => {
                 let taken = node
                     .endpoints
                     .iter()
                     .filter_map(|endpoint| Some((endpoint, live.get(address(endpoint)?)?)));
                 problems.extend(taken.map(|(endpoint, broker)| {
-                    format!("has the address {endpoint} of broker {broker}, which ends when it starts")
+                    format!("has the address {endpoint} of broker {broker}, which fails to start")
                 }));
             }
             Ok(_) => {}
         }
         if is_leftover && !is_copied {
-            problems.push("belongs to no session: the copy waits for this broker for ever".to_owned());
+            problems.push("belongs to no session: the copy waits for this broker forever".to_owned());
         }
         if !problems.is_empty() {
             found.push(Symptom::of(format!("/brokers/ids/{name}"), problems.join("; ")));

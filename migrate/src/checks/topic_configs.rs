@@ -37,7 +37,7 @@ pub(super) const CHECKS: &[Check] = &[
     Check {
         id: "T20",
         severity: Severity::Blocker,
-        title: "invalid configuration values of topics: brokers that have the topic end when they start",
+        title: "invalid configuration values of topics: brokers that have the topic fail to start",
         step: Step::Migrate,
         needs: &[Input::ZooKeeper],
         fix: "correct or remove the value before you restart a broker",

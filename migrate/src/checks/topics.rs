@@ -434,7 +434,7 @@ fn numbers(facts: &Facts<'_>) -> Vec<Symptom> {
     let bytes: usize = tree.walk().map(|(_, node)| node.data.as_ref().map_or(0, |data| data.len())).sum();
     let partitions = partitions(model).count();
     let evidence = format!(
-        "{} topics, {partitions} partitions, {} ACLs' resources, {} nodes of {bytes} bytes",
+        "{} topics, {partitions} partitions, {} resources with ACLs, {} nodes of {bytes} bytes",
         model.topics.len(),
         model.acls.len(),
         tree.len()

@@ -100,7 +100,7 @@ pub(crate) fn quota_problem(key: &str, value: &str, is_ip: bool) -> Option<Strin
     sync::refused(key, number, is_ip).or_else(|| {
         // Brokers parse these as integers and reject "1024.0".
         (sync::is_whole(key) && !is_whole)
-            .then(|| format!("has {key:?} of {value}: brokers in ZooKeeper mode end when they start"))
+            .then(|| format!("has {key:?} of {value}: brokers in ZooKeeper mode fail to start"))
     })
 }
 

@@ -121,7 +121,7 @@ fn stale_migration(facts: &Facts, _: &Standing) -> Option<Trouble> {
     if mark != Some(Mark::Leftover) {
         return None;
     }
-    let seen = format!("/migration says offset {} of epoch {}", node.metadata_offset, node.metadata_epoch);
+    let seen = format!("/migration has offset {} of epoch {}", node.metadata_offset, node.metadata_epoch);
     let is_answering = facts.nodes.iter().any(|node| node.is_controller && node.seen.is_ok());
     let waits = facts.log.as_ref().is_some_and(|log| log.committed() == Some(Migration::Pre));
     if zookeeper.is_in_charge() && !waits && !is_answering {
@@ -148,7 +148,7 @@ fn leftover_brokers(facts: &Facts, standing: &Standing) -> Option<Trouble> {
     let left = &facts.zookeeper.as_ref()?.leftover_brokers;
     (!left.is_empty() && standing.phase.is_some_and(|phase| phase < Phase::Copy)).then(|| {
         let what = format!(
-            "/brokers/ids contains {}, where no broker runs: the copy waits for them for ever",
+            "/brokers/ids contains {}, where no broker runs: the copy waits for them forever",
             list(left)
         );
         Trouble::new(Urgency::Stuck, "B27", what, "delete these nodes in /brokers/ids")

@@ -29,7 +29,7 @@ LOGS=${LOGS:-}                                                         # copies 
 # Your own versions of the functions above can be in a file: FUNCTIONS=./site.sh sh FILE STEP
 [ -z \"${FUNCTIONS:-}\" ] || . \"$FUNCTIONS\"
 cluster_id() { zk get /cluster/id | sed -n 's/.*\"id\":\"\\([^\"]*\\)\".*/\\1/p'; }
-# Stops unless the migration may go on to a phase.
+# Stops unless the migration can proceed to a phase.
 gate()    { migrate gate \"$@\" ${LOGS:+--logs $LOGS}; }                 # PHASE
 # Prints the mode of a broker: zookeeper, migration or kraft.
 mode()    { kr migrate status -b \"$BROKERS\" -o json | tr -d ' \\n' | sed -n \"s/.*{\\\"id\\\":${1#broker-},\\\"address\\\":\\\"[^\\\"]*\\\",\\\"mode\\\":\\\"\\([a-z]*\\)\\\".*/\\1/p\"; }

@@ -137,7 +137,7 @@ async fn ask(address: String, context: &mut Context) -> ZkServer {
     match answer {
         Ok(Ok(server)) => server,
         Ok(Err(error)) => {
-            context.warn(&format!("warning: cannot ask ZooKeeper at {address}: {}", with_causes(&error)));
+            context.warn(&format!("warning: cannot query ZooKeeper at {address}: {}", with_causes(&error)));
             ZkServer { address, ..ZkServer::default() }
         }
         Err(_) => ZkServer { address, ..ZkServer::default() },

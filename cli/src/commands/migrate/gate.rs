@@ -121,7 +121,7 @@ impl Gate {
                 );
             }
             (false, "final") => return "NO-GO: do not change the controllers".to_owned(),
-            (false, _) => return "NO-GO: solve what does not hold first".to_owned(),
+            (false, _) => return "NO-GO: fix the failed conditions first".to_owned(),
         };
         format!("GO: {next}")
     }

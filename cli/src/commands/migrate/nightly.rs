@@ -38,7 +38,7 @@ const FINDINGS: &str = "findings.json";
 pub struct NightlyArgs {
     #[command(flatten)]
     input: InputArgs,
-    /// Directory for the results of all nights
+    /// Directory for the results of all runs
     #[arg(long, value_name = "DIR")]
     dir: PathBuf,
     /// Exit with code 3 if a finding has at least this severity

@@ -80,7 +80,7 @@ async fn epoch(args: &EpochArgs, context: &mut Context) -> Result<Exit, CliError
 #[derive(Debug, Args)]
 #[command(after_help = EXAMPLES)]
 pub struct RollbackArgs {
-    /// Last phase that was begun [default: detected from ZooKeeper]
+    /// Last phase that was started [default: detected from ZooKeeper]
     #[arg(long, value_enum, value_name = "PHASE")]
     from: Option<From>,
     #[command(flatten)]
@@ -140,7 +140,7 @@ async fn plan(args: &RollbackArgs, context: &mut Context) -> Result<Exit, CliErr
             CliError::new(Kind::Condition, "no migration is running: /migration does not exist")
         })?,
         (None, None) => {
-            let error = CliError::usage("unknown how far the migration has come");
+            let error = CliError::usage("cannot determine the phase of the migration");
             return Err(
                 error.hint("specify ZooKeeper with --zk-data DIR, or the last phase with --from PHASE")
             );
@@ -149,7 +149,7 @@ async fn plan(args: &RollbackArgs, context: &mut Context) -> Result<Exit, CliErr
     let (voters, mask) = (args.controllers(context).await?, Mask::default());
     let files = create_files(&args.properties, &args.target, &args.wishes, voters, model.as_ref(), &mask)?;
     if files.is_proposed && from != Stage::Finalize {
-        return Err(CliError::usage("unknown on which hosts the controllers run").hint(
+        return Err(CliError::usage("cannot determine the hosts of the controllers").hint(
             "specify them with --voters ID@HOST:PORT,..., the directory of their files with --files DIR, or running ones \
         with --controllers HOST:PORT",
         ));

@@ -163,7 +163,7 @@ fn table(other: &'static str, rows: &[FieldDifference<'_>], page: &mut Page) {
     page.gap();
     page.table(&table);
     if rows.len() > SHOWN {
-        page.line(&format!("and {} more: -o json has all", rows.len() - SHOWN));
+        page.line(&format!("and {} more; show them with -o json", rows.len() - SHOWN));
     }
 }
 

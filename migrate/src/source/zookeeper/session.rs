@@ -46,7 +46,7 @@ impl Session {
         let answer = session.frame().await?;
         let timeout_ms = packet::connected(&answer).map_err(|source| session.malformed(source))?;
         if timeout_ms <= 0 {
-            return Err(session.refused("start a session", "it gave none".to_owned()));
+            return Err(session.refused("start a session", "it returned no session".to_owned()));
         }
         if let Some(login) = &options.login {
             session.login(login).await?;

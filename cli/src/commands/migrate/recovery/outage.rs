@@ -95,7 +95,7 @@ impl Probe {
             };
             if began.elapsed() >= PATIENCE {
                 let message =
-                    format!("the cluster is not complete after {} s: {missing}", PATIENCE.as_secs());
+                    format!("the cluster has not recovered after {} s: {missing}", PATIENCE.as_secs());
                 return Err(CliError::new(Kind::Condition, message));
             }
             tokio::time::sleep(POLL).await;

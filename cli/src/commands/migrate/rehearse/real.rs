@@ -80,7 +80,7 @@ impl Item for Rehearsal {
                 }
                 if step.complaints.len() > SHOWN {
                     page.line(&format!(
-                        "                   and {} more: -o json has all",
+                        "                   and {} more; show them with -o json",
                         step.complaints.len() - SHOWN
                     ));
                 }
