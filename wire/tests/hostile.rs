@@ -103,7 +103,7 @@ fn frames() -> Vec<(Kind, Bytes)> {
 }
 
 /// Invalid lengths and counts, encoded as four bytes or as varints.
-const LIES: [&[u8]; 6] = [
+const BAD_LENGTHS: [&[u8]; 6] = [
     &[0x7f, 0xff, 0xff, 0xff],
     &[0, 0x10, 0, 0],
     &[0x80, 0, 0, 0],
@@ -114,13 +114,13 @@ const LIES: [&[u8]; 6] = [
 
 #[test]
 fn malformed_frames_cause_no_panic_or_excessive_allocation() {
-    cut_short();
-    lying();
-    random();
-    large();
+    check_truncated_frames();
+    check_bad_lengths();
+    check_random_frames();
+    check_large_frames();
 }
 
-fn cut_short() {
+fn check_truncated_frames() {
     for (kind, frame) in frames() {
         for end in 0..frame.len() {
             kind.check(&frame.slice(..end), &format_args!("cut at {end}"));
@@ -128,18 +128,19 @@ fn cut_short() {
     }
 }
 
-fn lying() {
+fn check_bad_lengths() {
     for (kind, frame) in frames() {
-        for (at, lie) in (0..frame.len()).flat_map(|at| LIES.map(|lie| (at, lie))) {
+        for (at, bad_length) in (0..frame.len()).flat_map(|at| BAD_LENGTHS.map(|bad_length| (at, bad_length)))
+        {
             let mut frame = frame.to_vec();
-            let end = frame.len().min(at + lie.len());
-            frame[at..end].copy_from_slice(&lie[..end - at]);
-            kind.check(&Bytes::from(frame), &format_args!("with {lie:x?} at {at}"));
+            let end = frame.len().min(at + bad_length.len());
+            frame[at..end].copy_from_slice(&bad_length[..end - at]);
+            kind.check(&Bytes::from(frame), &format_args!("with {bad_length:x?} at {at}"));
         }
     }
 }
 
-fn random() {
+fn check_random_frames() {
     let flips = prop::collection::vec((any::<prop::sample::Index>(), any::<u8>()), 1..8);
     let strategy = (prop::sample::select(frames()), flips, prop::collection::vec(any::<u8>(), 0..64));
     let strategy = strategy.prop_map(|((kind, frame), flips, tail)| {
@@ -161,7 +162,7 @@ fn random() {
 }
 
 /// Frames of some megabytes with as many of the smallest elements as fit, for every API and version.
-fn large() {
+fn check_large_frames() {
     for row in kr_wire::api::rows() {
         for version in row.min..=row.max {
             for filler in [0u8, 1] {

@@ -22,22 +22,22 @@ use crate::status::{Action, ClusterStatus, NodeReport, NodeView, profile_name};
 use crate::targets::{self, Partition, Target, TargetError, View};
 
 /// Maximum time for a node to return its status. A slower node counts as not responding.
-const STATUS_PATIENCE: Duration = Duration::from_millis(500);
+const STATUS_TIMEOUT: Duration = Duration::from_millis(500);
 /// Minimum time that a cluster must be not ready before its status says so.
 const STATUS_SETTLE: Duration = Duration::from_millis(100);
 /// Minimum interval between two checks while waiting for readiness. Much shorter than a start takes.
 const READY_POLL: Duration = Duration::from_millis(1);
 /// Maximum interval between two such checks.
 const READY_POLL_MAX: Duration = Duration::from_millis(100);
-/// Fraction of the elapsed time after which readiness is checked again. Each check keeps every node busy, which slows
+/// The pause between readiness checks is the elapsed time divided by this. Each check keeps every node busy, which slows
 /// the start of a cluster with many partitions.
-const READY_POLL_PART: u32 = 50;
+const READY_POLL_DIVISOR: u32 = 50;
 /// Maximum time that a role may be vacant before a target with that role fails, and the pause between two checks.
-const ROLE_PATIENCE: Duration = Duration::from_secs(5);
+const ROLE_TIMEOUT: Duration = Duration::from_secs(5);
 const ROLE_POLL: Duration = Duration::from_millis(20);
 /// Maximum time for a controlled shutdown of all nodes. The remaining nodes are then killed and recover at the next
 /// start.
-const DOWN_PATIENCE: Duration = Duration::from_secs(10);
+const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Interval between two checks that the cluster's directory still exists.
 const DIRECTORY_POLL: Duration = Duration::from_millis(100);
@@ -116,7 +116,7 @@ impl Cluster {
                 let name = self.inner.state.name.clone();
                 return Err(UpError::NotReady { name, waited: timeout, reason });
             }
-            let pause = began.elapsed() / READY_POLL_PART;
+            let pause = began.elapsed() / READY_POLL_DIVISOR;
             tokio::time::sleep(pause.clamp(READY_POLL, READY_POLL_MAX)).await;
         }
     }
@@ -233,7 +233,7 @@ impl Cluster {
         loop {
             match self.resolve_now(targets).await {
                 Err(TargetError::NoController | TargetError::NoLeader { .. })
-                    if began.elapsed() < ROLE_PATIENCE =>
+                    if began.elapsed() < ROLE_TIMEOUT =>
                 {
                     tokio::time::sleep(ROLE_POLL).await;
                 }
@@ -278,16 +278,16 @@ impl Cluster {
         // A node behind a cut link could not transfer its leaderships.
         let _ = self.ask(|reply| Command::Cut(Cuts::default(), reply)).await;
         self.act_on_all(Action::Resume).await;
-        let stopped = tokio::time::timeout(DOWN_PATIENCE, self.stop_all()).await;
+        let stopped = tokio::time::timeout(SHUTDOWN_TIMEOUT, self.stop_all()).await;
         if stopped.is_err() {
-            self.note(Level::Warn, "some nodes did not stop in time and are killed");
+            self.log(Level::Warn, "some nodes did not stop in time and are killed");
         }
-        self.give_up(End::Down).await;
+        self.kill_and_clean_up(End::Down).await;
     }
 
     /// Kills all nodes immediately, as if the process had died, and ends the cluster.
     pub async fn crash(&self) {
-        self.give_up(End::Down).await;
+        self.kill_and_clean_up(End::Down).await;
     }
 
     /// Waits until the cluster has ended.
@@ -305,7 +305,7 @@ impl Cluster {
         self.act_on_all(Action::Stop).await;
     }
 
-    async fn give_up(&self, end: End) {
+    async fn kill_and_clean_up(&self, end: End) {
         self.act_on_all(Action::Kill).await;
         let _ = self.ask(Command::End).await;
         let lock = self.inner.lock.lock().unwrap_or_else(PoisonError::into_inner).take();
@@ -331,7 +331,7 @@ impl Cluster {
         });
     }
 
-    fn note(&self, level: Level, message: &str) {
+    fn log(&self, level: Level, message: &str) {
         logs::sink(&self.inner.place.logs(), logs::SUPERVISOR)(level, message);
     }
 
@@ -367,7 +367,7 @@ pub(crate) async fn watch_directory(inner: Weak<Inner>) {
             None => return,
         };
         if is_lost {
-            cluster.give_up(End::DirectoryDeleted).await;
+            cluster.kill_and_clean_up(End::DirectoryDeleted).await;
             return;
         }
     }
@@ -393,7 +393,7 @@ async fn ask_all(snapshots: &[NodeSnapshot]) -> Vec<Seen> {
     let mut seen = Vec::new();
     for snapshot in snapshots {
         let status = match &snapshot.handle {
-            Some(handle) => handle.status(STATUS_PATIENCE).await,
+            Some(handle) => handle.status(STATUS_TIMEOUT).await,
             None => None,
         };
         seen.push(Seen { id: snapshot.node.id, status });

@@ -122,7 +122,7 @@ impl Remote {
     pub async fn status(&self) -> Result<ClusterStatus, RemoteError> {
         match self.call(&Request::Status, Duration::from_secs(10)).await? {
             Reply::Status(status) => Ok(*status),
-            other => Err(nonsense(&other)),
+            other => Err(invalid_response(&other)),
         }
     }
 
@@ -130,7 +130,7 @@ impl Remote {
     pub async fn act(&self, action: Action, targets: Vec<String>) -> Result<Vec<NodeReport>, RemoteError> {
         match self.call(&Request::Act { action, targets }, Duration::from_secs(60)).await? {
             Reply::Reports(reports) => Ok(reports),
-            other => Err(nonsense(&other)),
+            other => Err(invalid_response(&other)),
         }
     }
 
@@ -138,7 +138,7 @@ impl Remote {
     pub async fn partition(&self, groups: Vec<Vec<String>>) -> Result<(), RemoteError> {
         match self.call(&Request::Partition { groups }, Duration::from_secs(60)).await? {
             Reply::Partition => Ok(()),
-            other => Err(nonsense(&other)),
+            other => Err(invalid_response(&other)),
         }
     }
 
@@ -146,7 +146,7 @@ impl Remote {
     pub async fn heal(&self) -> Result<Vec<NodeReport>, RemoteError> {
         match self.call(&Request::Heal, Duration::from_secs(60)).await? {
             Reply::Reports(reports) => Ok(reports),
-            other => Err(nonsense(&other)),
+            other => Err(invalid_response(&other)),
         }
     }
 
@@ -155,7 +155,7 @@ impl Remote {
         let request = Request::Ready { timeout_ms: timeout.as_millis() as u64 };
         match self.call(&request, timeout + Duration::from_secs(5)).await? {
             Reply::Ready => Ok(()),
-            other => Err(nonsense(&other)),
+            other => Err(invalid_response(&other)),
         }
     }
 
@@ -164,7 +164,7 @@ impl Remote {
         let request = Request::Topics { topics, timeout_ms: timeout.as_millis() as u64 };
         match self.call(&request, timeout + Duration::from_secs(5)).await? {
             Reply::Topics => Ok(()),
-            other => Err(nonsense(&other)),
+            other => Err(invalid_response(&other)),
         }
     }
 
@@ -172,13 +172,13 @@ impl Remote {
     pub async fn down(&self) -> Result<(), RemoteError> {
         match self.call(&Request::Down, Duration::from_secs(60)).await? {
             Reply::Down => Ok(()),
-            other => Err(nonsense(&other)),
+            other => Err(invalid_response(&other)),
         }
     }
 
-    async fn call(&self, request: &Request, patience: Duration) -> Result<Reply, RemoteError> {
-        let asked = tokio::time::timeout(patience, self.exchange(request)).await;
-        match asked.map_err(|_| RemoteError::TimedOut(patience))?? {
+    async fn call(&self, request: &Request, timeout: Duration) -> Result<Reply, RemoteError> {
+        let asked = tokio::time::timeout(timeout, self.exchange(request)).await;
+        match asked.map_err(|_| RemoteError::TimedOut(timeout))?? {
             Reply::Error { message, hint } => Err(RemoteError::Refused { message, hint }),
             reply => Ok(reply),
         }
@@ -196,7 +196,7 @@ impl Remote {
     }
 }
 
-fn nonsense(reply: &Reply) -> RemoteError {
+fn invalid_response(reply: &Reply) -> RemoteError {
     RemoteError::InvalidResponse(String::from_utf8_lossy(&line(reply)).trim_end().to_owned())
 }
 
@@ -221,11 +221,11 @@ pub(crate) async fn serve(socket: UnixListener, cluster: Weak<Inner>) {
         if cluster.strong_count() == 0 {
             return;
         }
-        tokio::spawn(converse(stream, cluster.clone()));
+        tokio::spawn(serve_connection(stream, cluster.clone()));
     }
 }
 
-async fn converse(stream: UnixStream, cluster: Weak<Inner>) {
+async fn serve_connection(stream: UnixStream, cluster: Weak<Inner>) {
     let (read, mut write) = stream.into_split();
     let mut read = BufReader::new(read.take(LINE_MAX_BYTES));
     let mut text = String::new();

@@ -242,7 +242,7 @@ impl Dispatcher {
             let _ = self.notices.send(Notice { node, text: exit.to_string() });
         }
         host.ended(exit);
-        self.hurry_last();
+        self.force_stop_without_quorum();
         let state = self.state_of(node);
         for mut waiting in std::mem::take(&mut self.waiting) {
             if waiting.nodes.remove(&node) {
@@ -260,7 +260,7 @@ impl Dispatcher {
 
     /// Repeats the shutdown request to all nodes that are still shutting down if the controllers have lost their
     /// majority. The nodes then stop immediately, because no controller could approve their shutdown.
-    fn hurry_last(&self) {
+    fn force_stop_without_quorum(&self) {
         let controllers = self.hosts.values().filter(|host| host.node.roles.is_controller());
         let (all, alive) = controllers
             .fold((0, 0), |(all, alive), host| (all + 1, alive + usize::from(host.state.handle().is_some())));

@@ -19,7 +19,7 @@ pub const RUN_VARIABLE: &str = "KR_DEV_RUN";
 pub const RUN_PREFIX: &str = "run-";
 
 /// Time between SIGTERM and SIGKILL.
-const TERM_PATIENCE: Duration = Duration::from_secs(2);
+const TERM_GRACE_PERIOD: Duration = Duration::from_secs(2);
 const TERM_POLL: Duration = Duration::from_millis(10);
 
 /// Deletes the directories of ephemeral clusters whose process was killed, and ends the processes that `kr dev run` had
@@ -59,7 +59,7 @@ fn is_leftover(place: &ClusterDir) -> bool {
     }
 }
 
-/// Ends the processes of a run with SIGTERM, and after [`TERM_PATIENCE`] with SIGKILL.
+/// Ends the processes of a run with SIGTERM, and after [`TERM_GRACE_PERIOD`] with SIGKILL.
 async fn end_processes(run: &str) {
     let began = Instant::now();
     for pid in processes(run) {
@@ -71,7 +71,7 @@ async fn end_processes(run: &str) {
         if left.is_empty() {
             return;
         }
-        if began.elapsed() > TERM_PATIENCE {
+        if began.elapsed() > TERM_GRACE_PERIOD {
             for pid in left {
                 let _ = kill_process(pid, Signal::KILL);
             }

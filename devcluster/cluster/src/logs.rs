@@ -71,7 +71,7 @@ fn line(now: SystemTime, level: Level, message: &str) -> String {
 fn timestamp(now: SystemTime) -> String {
     let since = now.duration_since(UNIX_EPOCH).unwrap_or_default();
     let seconds = since.as_secs();
-    let (year, month, day) = civil(seconds / 86_400);
+    let (year, month, day) = date_from_days(seconds / 86_400);
     let of_day = seconds % 86_400;
     format!(
         "{year:04}-{month:02}-{day:02}T{:02}:{:02}:{:02}.{:03}Z",
@@ -83,7 +83,7 @@ fn timestamp(now: SystemTime) -> String {
 }
 
 /// Converts a number of days since 1970-01-01 to year, month and day.
-fn civil(days: u64) -> (u64, u64, u64) {
+fn date_from_days(days: u64) -> (u64, u64, u64) {
     // Counting years from March puts the leap day at the end of the year. 400 years have 146,097 days.
     let days = days + 719_468;
     let era = days / 146_097;

@@ -14,7 +14,7 @@ use crate::spec::TopicSpec;
 use crate::targets::Partition;
 
 /// Maximum time for one lookup.
-const LOOK: Duration = Duration::from_secs(2);
+const LOOKUP_TIMEOUT: Duration = Duration::from_secs(2);
 
 async fn connect(bootstrap: &str, timeout: Duration) -> Result<Client, Error> {
     let mut options = Options { timeout, client_id: "kr-dev".to_owned(), ..Options::default() };
@@ -41,7 +41,7 @@ pub(crate) async fn leaders(
 
 /// Returns the metadata of the partitions' topics.
 async fn metadata(bootstrap: &str, partitions: &[Partition]) -> Result<MetadataResponse, Error> {
-    let client = connect(bootstrap, LOOK).await?;
+    let client = connect(bootstrap, LOOKUP_TIMEOUT).await?;
     let request = |_| {
         let named = |partition: &Partition| {
             MetadataRequestTopic::default().with_name(Some(topic_name(&partition.topic)))

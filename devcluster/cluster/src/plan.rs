@@ -124,7 +124,7 @@ pub enum PlanError {
     },
     /// An option conflicts with the brokers in the metadata snapshot.
     #[error("the metadata says which brokers there are; leave out {0}")]
-    BrokersOfMetadata(&'static str),
+    ConflictsWithMetadata(&'static str),
     /// A property that Kafka does not have.
     #[error("Kafka has no broker property \"{0}\"")]
     UnknownProperty(String),
@@ -144,7 +144,7 @@ pub enum PlanError {
     },
     /// An advertised address was given, but the brokers listen only on loopback.
     #[error("an advertised address has no effect without --listen")]
-    NobodyToTell,
+    AdvertiseWithoutListen,
     /// The ports would exceed 65535.
     #[error("{count} ports do not fit after {first}")]
     PortRange {
@@ -168,11 +168,11 @@ impl PlanError {
                 Some("leave out the option, use another --name, or start again with --fresh")
             }
             Self::UnknownProperty(_) => Some("list the properties with `kr broker config get 1 --all`"),
-            Self::BrokersOfMetadata(_) => None,
+            Self::ConflictsWithMetadata(_) => None,
             Self::Name(_) | Self::Count { .. } | Self::OwnProperty { .. } | Self::PropertyValue { .. } => {
                 None
             }
-            Self::NobodyToTell => Some("add --listen, for example --listen 0.0.0.0"),
+            Self::AdvertiseWithoutListen => Some("add --listen, for example --listen 0.0.0.0"),
             Self::PortRange { .. } => Some("choose a lower --port, or --port 0 for any free ones"),
         }
     }
@@ -184,7 +184,7 @@ pub fn check(spec: &Spec) -> Result<(), PlanError> {
         return Err(PlanError::Name(spec.name.clone()));
     }
     if spec.advertise.is_some() && spec.listen.is_none_or(is_localhost) {
-        return Err(PlanError::NobodyToTell);
+        return Err(PlanError::AdvertiseWithoutListen);
     }
     properties::check(&spec.properties)
 }
@@ -219,12 +219,12 @@ pub fn plan(
 }
 
 fn plan_new(spec: &Spec, taken: &BTreeSet<u16>, new_id: String) -> Result<Plan, PlanError> {
-    let brokers = counted("brokers", spec.nodes.unwrap_or(DEFAULT_NODES), MAX_NODES)?;
+    let brokers = check_count("brokers", spec.nodes.unwrap_or(DEFAULT_NODES), MAX_NODES)?;
     let layout = spec.layout.unwrap_or_default();
     let most = if layout == Layout::Combined { brokers } else { MAX_NODES };
     // An even number of controllers tolerates no more failures than the odd number below it.
     let by_default = if brokers < DEFAULT_CONTROLLERS { 1 } else { DEFAULT_CONTROLLERS };
-    let controllers = counted("controllers", spec.controllers.unwrap_or(by_default), most)?;
+    let controllers = check_count("controllers", spec.controllers.unwrap_or(by_default), most)?;
     let first = first_port(spec, brokers, taken)?;
 
     let mut nodes = Vec::new();
@@ -244,24 +244,24 @@ fn plan_new(spec: &Spec, taken: &BTreeSet<u16>, new_id: String) -> Result<Plan, 
                 broker_port: 0,
                 controller_port: 0,
             };
-            let controller_port = Some(controller_wish(first, index));
+            let controller_port = Some(controller_port_rule(first, index));
             nodes.push(NodePlan { node, broker_port: None, controller_port });
         }
     }
     let profile = spec.profile.unwrap_or_default();
     let mut state = State::new(spec.name.clone(), new_id, profile, spec.ephemeral);
     state.properties = spec.properties.clone();
-    state.log_dirs = counted("log directories", spec.log_dirs.unwrap_or(1), MAX_LOG_DIRS)?;
+    state.log_dirs = check_count("log directories", spec.log_dirs.unwrap_or(1), MAX_LOG_DIRS)?;
     Ok(Plan { state, nodes })
 }
 
 /// Plans a new cluster whose brokers have the ids and racks of a seed.
 fn plan_seeded(spec: &Spec, seed: &Seed, taken: &BTreeSet<u16>, new_id: String) -> Result<Plan, PlanError> {
     if spec.nodes.is_some() {
-        return Err(PlanError::BrokersOfMetadata("--nodes"));
+        return Err(PlanError::ConflictsWithMetadata("--nodes"));
     }
     if !spec.racks.is_empty() {
-        return Err(PlanError::BrokersOfMetadata("--racks"));
+        return Err(PlanError::ConflictsWithMetadata("--racks"));
     }
     let count = u32::try_from(seed.brokers.len()).unwrap_or(u32::MAX);
     let mut plan = plan_new(&Spec { nodes: Some(count), ..spec.clone() }, taken, new_id)?;
@@ -299,12 +299,12 @@ fn plan_existing(spec: &Spec, observed: &State) -> Result<Plan, PlanError> {
     if !spec.racks.is_empty() && brokers.iter().enumerate().any(|(index, node)| node.rack != rack(index)) {
         return Err(PlanError::Racks { name: name() });
     }
-    let wanted = counted("brokers", spec.nodes.unwrap_or(brokers.len() as u32), MAX_NODES)?;
+    let wanted = check_count("brokers", spec.nodes.unwrap_or(brokers.len() as u32), MAX_NODES)?;
     if (wanted as usize) < brokers.len() {
         return Err(PlanError::Shrink { name: name(), has: brokers.len(), wanted });
     }
 
-    let log_dirs = counted("log directories", spec.log_dirs.unwrap_or(observed.log_dirs), MAX_LOG_DIRS)?;
+    let log_dirs = check_count("log directories", spec.log_dirs.unwrap_or(observed.log_dirs), MAX_LOG_DIRS)?;
     if log_dirs < observed.log_dirs {
         return Err(PlanError::LogDirs { name: name(), has: observed.log_dirs, wanted: log_dirs });
     }
@@ -336,7 +336,7 @@ fn plan_existing(spec: &Spec, observed: &State) -> Result<Plan, PlanError> {
     Ok(Plan { state, nodes })
 }
 
-fn counted(what: &'static str, count: u32, max: u32) -> Result<u32, PlanError> {
+fn check_count(what: &'static str, count: u32, max: u32) -> Result<u32, PlanError> {
     if (1..=max).contains(&count) { Ok(count) } else { Err(PlanError::Count { what, count, max }) }
 }
 
@@ -350,7 +350,7 @@ fn broker(spec: &Spec, index: u32, roles: Roles, first: Option<u16>) -> NodePlan
         controller_port: 0,
     };
     let broker_port = first.map_or(PortRule::Any, |first| PortRule::Exactly(first + index as u16));
-    let controller_port = roles.is_controller().then(|| controller_wish(first, index));
+    let controller_port = roles.is_controller().then(|| controller_port_rule(first, index));
     NodePlan { node, broker_port: Some(broker_port), controller_port }
 }
 
@@ -359,9 +359,9 @@ fn rack(racks: &[String], index: usize) -> Option<String> {
 }
 
 /// Returns the port rule of a controller. Users never type this port, so the next free one is fine.
-fn controller_wish(first: Option<u16>, index: u32) -> PortRule {
-    let wished = first.and_then(|first| first.checked_add(CONTROLLER_DISTANCE)?.checked_add(index as u16));
-    wished.map_or(PortRule::Any, PortRule::From)
+fn controller_port_rule(first: Option<u16>, index: u32) -> PortRule {
+    let preferred = first.and_then(|first| first.checked_add(CONTROLLER_DISTANCE)?.checked_add(index as u16));
+    preferred.map_or(PortRule::Any, PortRule::From)
 }
 
 /// Returns the port of the first broker, or `None` for any free ports. By default, it is the first port of a range that
@@ -397,7 +397,7 @@ mod tests {
     }
 
     /// Returns the state after the plan was executed and all requested ports were free.
-    fn carried_out(plan: Plan) -> State {
+    fn state_after(plan: Plan) -> State {
         let mut state = plan.state;
         let granted = |rule: Option<PortRule>| match rule {
             Some(PortRule::Exactly(port) | PortRule::From(port)) => port,
@@ -422,7 +422,7 @@ mod tests {
         let plan = fresh(&spec()).expect("a plan");
         let combined = Roles::Combined.as_str();
         assert_eq!(shape(&plan), [(1, combined), (2, combined), (3, combined)]);
-        assert_eq!(carried_out(plan).ports().collect::<Vec<_>>(), [9092, 19092, 9093, 19093, 9094, 19094]);
+        assert_eq!(state_after(plan).ports().collect::<Vec<_>>(), [9092, 19092, 9093, 19093, 9094, 19094]);
     }
 
     #[test]
@@ -445,7 +445,7 @@ mod tests {
     #[test]
     fn log_directories_are_added_and_never_removed() {
         let with = |log_dirs| Spec { log_dirs: Some(log_dirs), ..spec() };
-        let state = carried_out(fresh(&with(2)).expect("a plan"));
+        let state = state_after(fresh(&with(2)).expect("a plan"));
         assert_eq!(state.nodes[0].log_dir_names(state.log_dirs), ["node-1", "node-1-dir-2"]);
         let again = |spec: &Spec| plan(spec, None, Some(&state), &BTreeSet::new(), String::new());
         assert_eq!(again(&spec()).expect("a plan").state.log_dirs, 2);
@@ -486,7 +486,7 @@ mod tests {
     #[test]
     fn existing_cluster_keeps_identity_ports_and_properties() {
         let first = Spec { properties: [("num.partitions".to_owned(), "1".to_owned())].into(), ..spec() };
-        let state = carried_out(fresh(&first).expect("a plan"));
+        let state = state_after(fresh(&first).expect("a plan"));
         let again = Spec {
             properties: [("fetch.max.bytes".to_owned(), "2".to_owned())].into(),
             profile: Some(Profile::Real),
@@ -498,7 +498,7 @@ mod tests {
         assert_eq!(plan.state.profile, Profile::Real);
         assert_eq!(plan.state.properties.len(), 2);
         assert_eq!(plan.nodes[2].broker_port, Some(PortRule::Exactly(9094)));
-        assert_eq!(carried_out(plan).nodes, state.nodes);
+        assert_eq!(state_after(plan).nodes, state.nodes);
     }
 
     #[test]
@@ -517,12 +517,12 @@ mod tests {
         let separate = Spec { layout: Some(Layout::Separate), controllers: Some(1), ..spec() };
         assert_eq!(shape(&planned(&separate, None).expect("a plan"))[3], (201, "controller"));
         assert!(planned(&Spec { nodes: Some(3), ..spec() }, None).is_err());
-        assert!(planned(&spec(), Some(&carried_out(plan))).is_err());
+        assert!(planned(&spec(), Some(&state_after(plan))).is_err());
     }
 
     #[test]
     fn more_nodes_are_added_as_brokers_after_the_last_port() {
-        let state = carried_out(fresh(&spec()).expect("a plan"));
+        let state = state_after(fresh(&spec()).expect("a plan"));
         let more = Spec { nodes: Some(5), ..spec() };
         let plan = plan(&more, None, Some(&state), &BTreeSet::new(), String::new()).expect("a plan");
         assert_eq!(shape(&plan)[3..], [(4, "broker"), (5, "broker")]);
@@ -531,7 +531,7 @@ mod tests {
 
     #[test]
     fn changes_of_fixed_settings_are_rejected() {
-        let state = carried_out(fresh(&spec()).expect("a plan"));
+        let state = state_after(fresh(&spec()).expect("a plan"));
         let refused = |spec: Spec| {
             plan(&spec, None, Some(&state), &BTreeSet::new(), String::new()).expect_err("refused").to_string()
         };
@@ -550,11 +550,11 @@ mod tests {
             ..spec()
         };
         assert_eq!(check(&open), Ok(()));
-        let state = carried_out(fresh(&open).expect("a plan"));
+        let state = state_after(fresh(&open).expect("a plan"));
         assert_eq!((state.listen, state.advertise.clone()), (open.listen, open.advertise.clone()));
         let again = plan(&spec(), None, Some(&state), &BTreeSet::new(), String::new()).expect("a plan").state;
         assert_eq!((again.listen, again.advertise), (None, None));
-        assert_eq!(check(&Spec { listen: None, ..open.clone() }), Err(PlanError::NobodyToTell));
+        assert_eq!(check(&Spec { listen: None, ..open.clone() }), Err(PlanError::AdvertiseWithoutListen));
         let high = Spec { advertise: Some("box:65534".parse().expect("an address")), ..open };
         assert_eq!(fresh(&high), Err(PlanError::PortRange { first: 65_534, count: 3 }));
     }

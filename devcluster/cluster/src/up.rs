@@ -28,10 +28,10 @@ use crate::spec::Spec;
 use crate::state_file::{State, StateError};
 
 /// Maximum time to wait for a process that has the lock but does not respond.
-const BUSY_PATIENCE: Duration = Duration::from_secs(10);
+const BUSY_TIMEOUT: Duration = Duration::from_secs(10);
 const BUSY_POLL: Duration = Duration::from_millis(20);
 /// Maximum time to wait for a port of another `kr`, which may be shutting down.
-const PORT_PATIENCE: Duration = Duration::from_secs(1);
+const PORT_TIMEOUT: Duration = Duration::from_secs(1);
 /// Number of notices that a slow receiver can be behind before it loses some.
 const NOTICES: usize = 256;
 
@@ -61,7 +61,7 @@ pub async fn up(root: &Path, spec: &Spec) -> Result<Up, UpError> {
         }
         return Ok(Up::Running(Remote::new(place.control_socket())));
     };
-    let observed = match observe(&place, spec) {
+    let observed = match existing_state(&place, spec) {
         Ok(observed) => observed,
         Err(error) => {
             if !place.holds_state() {
@@ -71,8 +71,8 @@ pub async fn up(root: &Path, spec: &Spec) -> Result<Up, UpError> {
         }
     };
     let is_new = observed.is_none();
-    let begun = Begun { seed, observed, started };
-    let started = begin(root, spec, &place, lock.clone(), begun).await;
+    let begun = StartInputs { seed, observed, started };
+    let started = plan_and_start(root, spec, &place, lock.clone(), begun).await;
     if started.is_err() && is_new {
         // A new cluster that failed to start leaves no files behind. Errors are ignored, because leftover files do no
         // harm. The lock is still held, so no other process can start a cluster here in the meantime.
@@ -90,21 +90,21 @@ fn seed(path: &Path) -> Result<Arc<Seed>, UpError> {
 }
 
 /// Inputs that are collected before a cluster is planned.
-struct Begun {
+struct StartInputs {
     seed: Option<Arc<Seed>>,
     observed: Option<State>,
     started: Instant,
 }
 
 /// Plans the cluster and starts it.
-async fn begin(
+async fn plan_and_start(
     root: &Path,
     spec: &Spec,
     place: &ClusterDir,
     lock: ClusterLock,
-    Begun { seed, observed, started }: Begun,
+    StartInputs { seed, observed, started }: StartInputs,
 ) -> Result<Cluster, UpError> {
-    let others = others(root, &spec.name);
+    let others = ports_of_other_clusters(root, &spec.name);
     let taken = others.keys().copied().collect();
     let new_id = kr_wire::ids::uuid_text(random_id());
     let plan = plan::plan(spec, seed.as_deref(), observed.as_ref(), &taken, new_id)?;
@@ -121,7 +121,7 @@ async fn lock(place: &ClusterDir, name: &str) -> Result<Option<ClusterLock>, UpE
             Ok(Some(lock)) => return Ok(Some(lock)),
             Ok(None) => {}
             // An ephemeral cluster that was ending has deleted the directory.
-            Err(error) if error.kind() == io::ErrorKind::NotFound && began.elapsed() < BUSY_PATIENCE => {
+            Err(error) if error.kind() == io::ErrorKind::NotFound && began.elapsed() < BUSY_TIMEOUT => {
                 continue;
             }
             Err(source) => return Err(UpError::disk("lock", place.dir(), source)),
@@ -129,7 +129,7 @@ async fn lock(place: &ClusterDir, name: &str) -> Result<Option<ClusterLock>, UpE
         if remote.status().await.is_ok() {
             return Ok(None);
         }
-        if began.elapsed() > BUSY_PATIENCE {
+        if began.elapsed() > BUSY_TIMEOUT {
             return Err(UpError::Busy { name: name.to_owned() });
         }
         tokio::time::sleep(BUSY_POLL).await;
@@ -137,7 +137,7 @@ async fn lock(place: &ClusterDir, name: &str) -> Result<Option<ClusterLock>, UpE
 }
 
 /// Returns the state of the existing cluster, if any. Data that must not be kept is deleted first.
-fn observe(place: &ClusterDir, spec: &Spec) -> Result<Option<State>, UpError> {
+fn existing_state(place: &ClusterDir, spec: &Spec) -> Result<Option<State>, UpError> {
     let dir = place.dir();
     let state = match place.state() {
         Ok(state) => state,
@@ -166,7 +166,7 @@ fn observe(place: &ClusterDir, spec: &Spec) -> Result<Option<State>, UpError> {
 }
 
 /// Returns the ports that are reserved for other clusters, with the names of these clusters.
-fn others(root: &Path, name: &str) -> BTreeMap<u16, String> {
+fn ports_of_other_clusters(root: &Path, name: &str) -> BTreeMap<u16, String> {
     let states = ClusterDir::all(root).into_iter().filter_map(|place| {
         let state = place.state().ok()??;
         // An ephemeral cluster that is not running keeps no ports.
@@ -190,7 +190,7 @@ async fn start(
     for planned in &plan.nodes {
         check_identity(&place, &state, planned, &disk)?;
     }
-    let hosts = take_ports_patiently(&plan.nodes, others, state.listen).await?;
+    let hosts = reserve_ports_with_retry(&plan.nodes, others, state.listen).await?;
     state.nodes = hosts.iter().map(|host| host.node.clone()).collect();
     state.pid = Some(std::process::id());
     state.write(place.dir()).map_err(|source| UpError::disk("write", place.dir(), source))?;
@@ -235,16 +235,16 @@ fn check_identity(
 
 /// Reserves the ports of all nodes. Waits for a port that another `kr` uses, because that process may be about to end
 /// after its directory was deleted. While it ends, the port has no visible owner.
-async fn take_ports_patiently(
+async fn reserve_ports_with_retry(
     planned: &[NodePlan],
     others: &BTreeMap<u16, String>,
     listen: Option<IpAddr>,
 ) -> Result<Vec<Host>, UpError> {
     let began = Instant::now();
     loop {
-        match take_ports(planned.to_owned(), others, listen) {
+        match reserve_ports(planned.to_owned(), others, listen) {
             Err(PortError::Taken { by, .. })
-                if by.as_ref().is_none_or(|by| by.starts_with("kr (")) && began.elapsed() < PORT_PATIENCE =>
+                if by.as_ref().is_none_or(|by| by.starts_with("kr (")) && began.elapsed() < PORT_TIMEOUT =>
             {
                 tokio::time::sleep(BUSY_POLL).await;
             }
@@ -253,7 +253,7 @@ async fn take_ports_patiently(
     }
 }
 
-fn take_ports(
+fn reserve_ports(
     planned: Vec<NodePlan>,
     others: &BTreeMap<u16, String>,
     listen: Option<IpAddr>,

@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 
 use kr_devcluster::{Action, Cluster, ClusterDir, Remote, Spec, State, Target, Up, UpError, up};
 
-const PATIENCE: Duration = Duration::from_secs(30);
+const TIMEOUT: Duration = Duration::from_secs(30);
 
 fn spec() -> Spec {
     Spec { port: Some(0), ..Spec::named("test") }
@@ -17,7 +17,7 @@ fn spec() -> Spec {
 async fn start(root: &Path, spec: &Spec) -> Cluster {
     match up(root, spec).await.expect("it comes up") {
         Up::Started(cluster) => {
-            cluster.ready(PATIENCE).await.expect("it becomes ready");
+            cluster.ready(TIMEOUT).await.expect("it becomes ready");
             cluster
         }
         Up::Running(_) => panic!("nobody else runs it"),
@@ -87,7 +87,7 @@ async fn second_up_returns_the_running_cluster() {
     let status = remote.status().await.expect("it answers");
     assert_eq!(status.cluster_id, cluster.state().cluster_id);
     assert_eq!(status.nodes.len(), 3);
-    remote.ready(PATIENCE).await.expect("it is ready");
+    remote.ready(TIMEOUT).await.expect("it is ready");
     remote.down().await.expect("it goes down");
     cluster.ended().await;
     assert!(remote.status().await.is_err());
@@ -104,12 +104,12 @@ async fn killed_node_refuses_connections_and_restarts_on_its_port() {
     assert!(began.elapsed() < Duration::from_secs(1));
     assert_eq!(act(&cluster, Action::Kill, "2").await, "killed");
     assert_eq!(act(&cluster, Action::Start, "2").await, "running");
-    cluster.ready(PATIENCE).await.expect("it becomes ready");
+    cluster.ready(TIMEOUT).await.expect("it becomes ready");
     dial(&cluster, 2).expect("it listens");
     assert_eq!(act(&cluster, Action::Stop, "2").await, "stopped");
     assert_eq!(dial(&cluster, 2).expect_err("down").kind(), io::ErrorKind::ConnectionRefused);
     assert_eq!(act(&cluster, Action::Start, "2").await, "running");
-    cluster.ready(PATIENCE).await.expect("it becomes ready");
+    cluster.ready(TIMEOUT).await.expect("it becomes ready");
     cluster.down().await;
 }
 
@@ -125,7 +125,7 @@ async fn paused_node_is_frozen_but_connected() {
     let reports = cluster.act(Action::Stop, &targets(&["3"])).await.expect("the target exists");
     assert!(reports[0].error.as_ref().is_some_and(|error| error.contains("paused")), "{reports:?}");
     assert_eq!(act(&cluster, Action::Resume, "3").await, "running");
-    cluster.ready(PATIENCE).await.expect("it becomes ready");
+    cluster.ready(TIMEOUT).await.expect("it becomes ready");
     cluster.down().await;
 }
 
@@ -292,7 +292,7 @@ async fn isolated_controller_is_replaced_and_rejoins_when_links_are_restored() {
         if let Some(new) = others.clone().find(|node| node.quorum.as_deref() == Some("leader")) {
             break new.id;
         }
-        assert!(began.elapsed() < PATIENCE, "nobody took over: {status:?}");
+        assert!(began.elapsed() < TIMEOUT, "nobody took over: {status:?}");
         tokio::time::sleep(Duration::from_millis(10)).await;
     };
     assert_ne!(new, old);
@@ -303,7 +303,7 @@ async fn isolated_controller_is_replaced_and_rejoins_when_links_are_restored() {
 
     let reports = cluster.heal().await;
     assert!(reports.iter().all(|report| report.state == "running" && report.changed), "{reports:?}");
-    cluster.ready(PATIENCE).await.expect("it becomes ready");
+    cluster.ready(TIMEOUT).await.expect("it becomes ready");
     assert!(cluster.status().await.nodes.iter().all(|node| node.cut_off.is_empty()));
     cluster.down().await;
 }
@@ -320,7 +320,7 @@ async fn heal_undoes_all_faults() {
     assert_eq!(error.to_string(), "no node is left for the other side");
     let reports = remote.heal().await.expect("it answers");
     assert!(reports.iter().all(|report| report.error.is_none()), "{reports:?}");
-    cluster.ready(PATIENCE).await.expect("it becomes ready");
+    cluster.ready(TIMEOUT).await.expect("it becomes ready");
     assert!(cluster.heal().await.iter().all(|report| !report.changed));
     cluster.down().await;
 }

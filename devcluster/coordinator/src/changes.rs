@@ -167,7 +167,7 @@ impl GroupShard {
             self.apply(record);
         }
         for record in &change.records {
-            self.follow_with_timers(&id, record, now);
+            self.update_member_timers(&id, record, now);
         }
         self.replace_group(&id, change.group);
         if let Some(Group::Classic(group)) = self.groups.get_mut(&id) {
@@ -210,7 +210,7 @@ impl GroupShard {
 
     /// Updates the timers of a member after a record was applied: starts the rebalance timeout if the member must
     /// revoke partitions, and removes the timers of a deleted member.
-    fn follow_with_timers(&mut self, group: &Arc<str>, record: &GroupRecord, now: Now) {
+    fn update_member_timers(&mut self, group: &Arc<str>, record: &GroupRecord, now: Now) {
         match record {
             GroupRecord::ConsumerGroupCurrentMemberAssignment(key, Some(_))
             | GroupRecord::StreamsGroupCurrentMemberAssignment(key, Some(_)) => {

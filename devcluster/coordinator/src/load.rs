@@ -14,7 +14,7 @@ use crate::modern::{ModernGroup, ModernRecord};
 use crate::mutants::mutant;
 use crate::offsets::{OffsetKey, Offsets};
 use crate::settle::answer;
-use crate::shard::{Group, GroupProtocol, GroupShard, Life, Replayed};
+use crate::shard::{Group, GroupProtocol, GroupShard, Lifecycle, Replayed};
 use crate::share::Share;
 use crate::streams::Streams;
 
@@ -63,7 +63,7 @@ impl GroupShard {
 
     /// Activates the shard after all records were replayed, and starts the sessions of its members.
     pub fn loaded(&mut self, now: Now) {
-        self.life = Life::Active;
+        self.lifecycle = Lifecycle::Active;
         self.adopt_offsets(now);
         for group in self.groups.values_mut() {
             if let Group::Classic(group) = group {
@@ -81,7 +81,7 @@ impl GroupShard {
     /// Deactivates the shard because another broker has become the coordinator. Pending and further requests are
     /// answered with NOT_COORDINATOR.
     pub fn unload(&mut self) {
-        self.life = Life::Unloaded;
+        self.lifecycle = Lifecycle::Unloaded;
         let error = Err(ErrorCode::NOT_COORDINATOR);
         for group in self.groups.values_mut() {
             if let Group::Classic(group) = group {

@@ -12,7 +12,7 @@ use crate::shard::{Group, GroupShard, Token};
 
 impl GroupShard {
     /// Handles the timeout of a request that waits for an append. The append itself may still succeed.
-    pub(crate) fn give_up(&mut self, append: AppendId, waiting: Completion, now: Now) {
+    pub(crate) fn on_request_timeout(&mut self, append: AppendId, waiting: Completion, now: Now) {
         let timed_out = Err(ErrorCode::REQUEST_TIMED_OUT);
         match waiting {
             Completion::Delete(..) => {
@@ -35,7 +35,7 @@ impl GroupShard {
         match waiting {
             Completion::NewGroup(id) => {
                 if let Err(error) = result {
-                    self.take_back_new_group(&id, append_error(error));
+                    self.revert_new_group(&id, append_error(error));
                 }
             }
             Completion::Assignment { group, assignments } => {
@@ -74,7 +74,7 @@ impl GroupShard {
     }
 
     /// Removes a new group whose first record could not be written.
-    fn take_back_new_group(&mut self, id: &str, error: ErrorCode) {
+    fn revert_new_group(&mut self, id: &str, error: ErrorCode) {
         if let Some(Group::Classic(group)) = self.groups.get_mut(id)
             && group.is_in_first_join()
         {

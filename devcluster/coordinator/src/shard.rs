@@ -124,9 +124,9 @@ impl Group {
     }
 
     /// Returns true if the members are consumers, whose subscriptions are known.
-    pub(crate) fn is_of_consumers(&self) -> bool {
+    pub(crate) fn members_are_consumers(&self) -> bool {
         match self {
-            Self::Classic(group) => group.is_of_consumers(),
+            Self::Classic(group) => group.members_are_consumers(),
             Self::Consumer(_) | Self::Streams(_) => true,
             Self::Share(_) => false,
         }
@@ -182,7 +182,7 @@ impl Group {
 
 /// Life cycle of a shard.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Life {
+pub(crate) enum Lifecycle {
     /// Records are being replayed.
     Loading,
     /// This broker is the coordinator.
@@ -210,7 +210,7 @@ pub(crate) enum Life {
 /// their records are replicated.
 #[derive(Debug)]
 pub struct GroupShard {
-    pub(crate) life: Life,
+    pub(crate) lifecycle: Lifecycle,
     pub(crate) groups: BTreeMap<Arc<str>, Group>,
     pub(crate) changes: Changes,
     pub(crate) cluster: Arc<ClusterMetadata>,
@@ -224,7 +224,7 @@ impl GroupShard {
     /// COORDINATOR_LOAD_IN_PROGRESS. The seed determines the member ids that it generates.
     pub fn new(config: GroupConfig, seed: u64) -> Self {
         Self {
-            life: Life::Loading,
+            lifecycle: Lifecycle::Loading,
             groups: BTreeMap::new(),
             changes: Changes::new(),
             cluster: Arc::default(),
@@ -337,18 +337,18 @@ impl GroupShard {
         match timer {
             Timer::Append(id) => {
                 if let Some(waiting) = self.fx.appends.stop_waiting(id) {
-                    self.give_up(id, waiting, now);
+                    self.on_request_timeout(id, waiting, now);
                 }
             }
             Timer::Session { group, member } => {
-                self.with_classic(&group, |group, fx| group.session_is_over(&member, fx, now));
+                self.with_classic(&group, |group, fx| group.on_session_timeout(&member, fx, now));
                 self.remove_expired_member(&group, &member, now);
             }
             Timer::Join(group) => {
-                self.with_classic(&group, |group, fx| group.join_time_is_up(fx, now));
+                self.with_classic(&group, |group, fx| group.on_join_timeout(fx, now));
             }
             Timer::Sync(group) => {
-                self.with_classic(&group, |group, fx| group.sync_time_is_up(fx, now));
+                self.with_classic(&group, |group, fx| group.on_sync_timeout(fx, now));
             }
             Timer::Revocation { group, member }
             | Timer::Rejoin { group, member }
@@ -381,7 +381,7 @@ impl GroupShard {
 
     /// Deletes the committed offsets of deleted partitions.
     pub fn partitions_deleted(&mut self, topics: &TopicPartitions, now: Now) {
-        if self.life == Life::Active {
+        if self.lifecycle == Lifecycle::Active {
             self.forget_partitions(topics, now);
             self.forget_share_topics(topics, now);
         }
@@ -399,10 +399,10 @@ impl GroupShard {
 
     /// Checks that the shard is active and the group id and session timeout are valid.
     fn check(&self, request: &GroupRequest) -> Result<(), ErrorCode> {
-        match self.life {
-            Life::Loading => return Err(ErrorCode::COORDINATOR_LOAD_IN_PROGRESS),
-            Life::Unloaded => return Err(ErrorCode::NOT_COORDINATOR),
-            Life::Active => {}
+        match self.lifecycle {
+            Lifecycle::Loading => return Err(ErrorCode::COORDINATOR_LOAD_IN_PROGRESS),
+            Lifecycle::Unloaded => return Err(ErrorCode::NOT_COORDINATOR),
+            Lifecycle::Active => {}
         }
         match request {
             // Other requests accept an empty group id, because old clients committed offsets with it.

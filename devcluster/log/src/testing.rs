@@ -231,9 +231,9 @@ impl State {
     }
 
     /// Invalidates the handles of files that were renamed or deleted.
-    fn unname(&mut self, files: &[usize], emptied: bool) {
+    fn invalidate_handles(&mut self, files: &[usize], emptied: bool) {
         for file in files {
-            self.files[*file].unname(emptied);
+            self.files[*file].invalidate_handles(emptied);
         }
     }
 }
@@ -290,8 +290,8 @@ impl Disk for MemDisk {
     fn rename(&self, from: &Path, to: &Path) -> io::Result<()> {
         self.state().atomic_operation(|state| {
             let renamed = state.names.rename(from, to)?;
-            state.unname(&renamed.moved, false);
-            state.unname(&renamed.replaced, false);
+            state.invalidate_handles(&renamed.moved, false);
+            state.invalidate_handles(&renamed.replaced, false);
             Ok(())
         })
     }
@@ -301,7 +301,7 @@ impl Disk for MemDisk {
         let file = state.file_at(path)?;
         state.atomic_operation(|state| {
             state.names.remove(path);
-            state.unname(&[file], false);
+            state.invalidate_handles(&[file], false);
             Ok(())
         })
     }
@@ -310,7 +310,7 @@ impl Disk for MemDisk {
         self.state().atomic_operation(|state| match state.names.find(path) {
             Some(_) => {
                 let removed = state.names.remove(path);
-                state.unname(&removed, false);
+                state.invalidate_handles(&removed, false);
                 Ok(())
             }
             None => Err(not_found(path)),
@@ -325,7 +325,7 @@ impl Disk for MemDisk {
         state.atomic_operation(|state| {
             let gone = state.names.sync(path);
             // These files can no longer reappear after a crash, so their memory is released.
-            state.unname(&gone, true);
+            state.invalidate_handles(&gone, true);
             Ok(())
         })
     }

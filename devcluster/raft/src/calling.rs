@@ -33,7 +33,7 @@ impl Raft {
                 self.ask_for_votes(voters, false);
             }
             State::Leader(leader) => {
-                let voters = leader.untold.iter().copied().collect();
+                let voters = leader.unacknowledged.iter().copied().collect();
                 self.begin_quorum_epoch(voters);
             }
             State::Resigned(state) => {
@@ -127,7 +127,7 @@ impl Raft {
 
     /// Fetches records. A voter waits until its whole log is flushed, because its fetch offset confirms that.
     fn fetch(&mut self, peer: Peer) {
-        if !self.may_promise_log_end() && !mutant!(self.config, fetches_before_flush) {
+        if !self.may_report_log_end() && !mutant!(self.config, fetches_before_flush) {
             return;
         }
         let (offset, last_epoch) = (self.log.end, self.log.last_epoch());

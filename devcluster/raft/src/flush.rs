@@ -11,14 +11,14 @@ use crate::state::State;
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Flushes {
     next: u64,
-    under_way: Option<(FlushId, Offset)>,
+    in_flight: Option<(FlushId, Offset)>,
 }
 
 impl Flushes {
     /// Limits the running flush to the records below `to`, because the records after it were truncated. The flush does
     /// not cover the records that replace them.
     pub(crate) fn truncate(&mut self, to: Offset) {
-        if let Some((_, up_to)) = &mut self.under_way {
+        if let Some((_, up_to)) = &mut self.in_flight {
             *up_to = (*up_to).min(to);
         }
     }
@@ -26,30 +26,30 @@ impl Flushes {
 
 impl Raft {
     /// Requests a flush if this replica needs one and none is running.
-    pub(crate) fn want_flush(&mut self) {
-        if !self.must_flush() || self.flushes.under_way.is_some() || self.log.flushed >= self.log.end {
+    pub(crate) fn request_flush(&mut self) {
+        if !self.must_flush() || self.flushes.in_flight.is_some() || self.log.flushed >= self.log.end {
             return;
         }
         self.flushes.next += 1;
         let (id, up_to) = (FlushId(self.flushes.next), self.log.end);
-        self.flushes.under_way = Some((id, up_to));
+        self.flushes.in_flight = Some((id, up_to));
         self.emit(Output::Flush { id, up_to });
     }
 
     /// Returns true if this replica may send its log end offset in a fetch. A voter must have flushed all records
     /// first.
-    pub(crate) fn may_promise_log_end(&self) -> bool {
+    pub(crate) fn may_report_log_end(&self) -> bool {
         !self.must_flush() || self.log.flushed >= self.log.end
     }
 
     /// Handles a finished flush. On the leader, this can commit records.
     pub(crate) fn on_flushed(&mut self, id: FlushId) {
-        let Some((_, up_to)) = self.flushes.under_way.filter(|(under_way, _)| *under_way == id) else {
+        let Some((_, up_to)) = self.flushes.in_flight.filter(|(in_flight, _)| *in_flight == id) else {
             return;
         };
-        self.flushes.under_way = None;
+        self.flushes.in_flight = None;
         self.log.flushed = self.log.flushed.max(up_to.min(self.log.end));
-        self.want_flush();
+        self.request_flush();
         if let State::Leader(_) = self.state {
             self.advance_high_watermark();
         }

@@ -20,7 +20,7 @@ impl Raft {
             }
         }
         self.log.append(epoch, end);
-        self.want_flush();
+        self.request_flush();
         self.answer_fetches_with_records();
         // This planted bug advances the high watermark without waiting for the flush.
         if mutant!(self.config, leader_counts_unflushed) {
@@ -60,7 +60,7 @@ impl Raft {
     }
 
     /// Handles a sign of life from a voter. Once a majority has been heard, the deadline to resign moves.
-    pub(crate) fn hear_voter(&mut self, voter: NodeId) {
+    pub(crate) fn record_voter_contact(&mut self, voter: NodeId) {
         if voter == self.config.node_id || !self.config.voters.contains(voter) {
             return;
         }
@@ -90,7 +90,7 @@ impl Raft {
         }
         if leader.begin_deadline <= now {
             leader.begin_deadline = next_begin;
-            leader.untold.extend(self.config.voters.others(self.config.node_id));
+            leader.unacknowledged.extend(self.config.voters.others(self.config.node_id));
             leader.progress.expire(now, self.config.timers.observer_session);
         }
         for (id, _) in leader.unpark(|parked| parked.deadline <= now) {

@@ -28,7 +28,7 @@ impl Raft {
             stored
         };
         self.state = State::Unattached(self.first_unattached(election));
-        self.want_flush();
+        self.request_flush();
         let own = self.own_key();
         let votes_for_itself = election.voted.is_some_and(|voted| voted.matches(own));
         match election.leader {
@@ -125,7 +125,7 @@ impl Raft {
     }
 
     /// Completes the shutdown when there is a new leader or the deadline has passed.
-    pub(crate) fn stop_when_succeeded(&mut self) {
+    pub(crate) fn maybe_finish_shutdown(&mut self) {
         let Some(deadline) = self.stopping else { return };
         if self.reachable_leader().is_some() || deadline <= self.now.mono {
             self.halt(Output::Stopped);

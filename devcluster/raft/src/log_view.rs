@@ -109,7 +109,7 @@ impl LogView {
 
     /// Compares the position of a fetcher with this log (KIP-595: log reconciliation; KIP-630: when to load a
     /// snapshot).
-    pub(crate) fn standing(&self, offset: Offset, last_epoch: LeaderEpoch) -> FetchPosition {
+    pub(crate) fn fetch_position(&self, offset: Offset, last_epoch: LeaderEpoch) -> FetchPosition {
         let latest = self.latest_snapshot();
         if let Some(latest) = latest
             && offset == Offset::ZERO
@@ -232,8 +232,8 @@ mod tests {
         })
     }
 
-    fn standing(log: &LogView, offset: i64, epoch: i32) -> FetchPosition {
-        log.standing(Offset(offset), LeaderEpoch(epoch))
+    fn fetch_position(log: &LogView, offset: i64, epoch: i32) -> FetchPosition {
+        log.fetch_position(Offset(offset), LeaderEpoch(epoch))
     }
 
     fn diverged(epoch: i32, end: i64) -> FetchPosition {
@@ -243,37 +243,37 @@ mod tests {
     #[test]
     fn position_in_the_same_epoch_is_a_prefix() {
         let log = log(0, 20, &[(1, 0), (3, 10)], &[]);
-        assert_eq!(standing(&log, 0, 0), FetchPosition::Prefix);
-        assert_eq!(standing(&log, 10, 1), FetchPosition::Prefix);
-        assert_eq!(standing(&log, 20, 3), FetchPosition::Prefix);
+        assert_eq!(fetch_position(&log, 0, 0), FetchPosition::Prefix);
+        assert_eq!(fetch_position(&log, 10, 1), FetchPosition::Prefix);
+        assert_eq!(fetch_position(&log, 20, 3), FetchPosition::Prefix);
     }
 
     #[test]
     fn position_beyond_its_epoch_diverges_at_the_epochs_end() {
         let log = log(0, 20, &[(1, 0), (3, 10)], &[]);
-        assert_eq!(standing(&log, 12, 1), diverged(1, 10));
-        assert_eq!(standing(&log, 21, 3), diverged(3, 20));
+        assert_eq!(fetch_position(&log, 12, 1), diverged(1, 10));
+        assert_eq!(fetch_position(&log, 21, 3), diverged(3, 20));
     }
 
     #[test]
     fn position_in_an_unknown_epoch_diverges_at_the_epoch_below() {
-        assert_eq!(standing(&log(0, 20, &[(1, 0), (3, 10)], &[]), 12, 2), diverged(1, 10));
+        assert_eq!(fetch_position(&log(0, 20, &[(1, 0), (3, 10)], &[]), 12, 2), diverged(1, 10));
     }
 
     #[test]
     fn position_before_the_log_start_needs_the_latest_snapshot() {
         let log = log(10, 20, &[(1, 10), (3, 15)], &[id(10, 1), id(16, 3)]);
-        assert_eq!(standing(&log, 9, 1), FetchPosition::NeedsSnapshot(id(16, 3)));
-        assert_eq!(standing(&log, 10, 0), FetchPosition::NeedsSnapshot(id(16, 3)));
-        assert_eq!(standing(&log, 0, 0), FetchPosition::NeedsSnapshot(id(16, 3)));
-        assert_eq!(standing(&log, 10, 1), FetchPosition::Prefix);
-        assert_eq!(standing(&log, 12, 1), FetchPosition::Prefix);
+        assert_eq!(fetch_position(&log, 9, 1), FetchPosition::NeedsSnapshot(id(16, 3)));
+        assert_eq!(fetch_position(&log, 10, 0), FetchPosition::NeedsSnapshot(id(16, 3)));
+        assert_eq!(fetch_position(&log, 0, 0), FetchPosition::NeedsSnapshot(id(16, 3)));
+        assert_eq!(fetch_position(&log, 10, 1), FetchPosition::Prefix);
+        assert_eq!(fetch_position(&log, 12, 1), FetchPosition::Prefix);
     }
 
     #[test]
     fn epoch_older_than_all_snapshots_needs_a_snapshot() {
         let log = log(10, 20, &[(3, 10)], &[id(10, 2)]);
-        assert_eq!(standing(&log, 14, 1), FetchPosition::NeedsSnapshot(id(10, 2)));
+        assert_eq!(fetch_position(&log, 14, 1), FetchPosition::NeedsSnapshot(id(10, 2)));
     }
 
     #[test]
@@ -281,7 +281,7 @@ mod tests {
         let mut log = log(0, 20, &[(1, 0)], &[]);
         log.install(Snapshot { id: id(50, 4), size: 10 });
         assert_eq!((log.last_epoch(), log.end), (LeaderEpoch(4), Offset(50)));
-        assert_eq!(standing(&log, 50, 4), FetchPosition::Prefix);
+        assert_eq!(fetch_position(&log, 50, 4), FetchPosition::Prefix);
     }
 
     #[test]

@@ -203,7 +203,7 @@ impl Raft {
             return;
         }
         self.announce();
-        self.stop_when_succeeded();
+        self.maybe_finish_shutdown();
         if !self.is_halted {
             self.send_calls();
         }
@@ -228,7 +228,7 @@ impl Raft {
             State::Unattached(_) | State::Follower(_) | State::Candidate(_) => self.become_prospective(),
             State::Prospective(_) => self.stop_being_prospective(),
             State::Resigned(_) => {
-                let Some(epoch) = self.epoch_after_this() else { return true };
+                let Some(epoch) = self.next_epoch() else { return true };
                 self.become_unattached(epoch, None);
             }
             State::Leader(_) => return false,
@@ -294,7 +294,7 @@ impl Raft {
     }
 
     /// Returns the next epoch. Stops the state machine if the largest possible epoch has been reached.
-    pub(crate) fn epoch_after_this(&mut self) -> Option<LeaderEpoch> {
+    pub(crate) fn next_epoch(&mut self) -> Option<LeaderEpoch> {
         let epoch = self.state.epoch();
         if epoch.0 == i32::MAX {
             self.fail(format!("epoch {epoch} is the last there is"));

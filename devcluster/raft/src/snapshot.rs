@@ -34,7 +34,7 @@ impl Download {
     }
 
     /// Checks a part that was received without an error.
-    pub(crate) fn judge(self, response: &FetchSnapshotResponse) -> Piece {
+    pub(crate) fn check_piece(self, response: &FetchSnapshotResponse) -> Piece {
         let end = response.position.saturating_add(response.bytes);
         if response.snapshot != self.id
             || response.position != self.written
@@ -61,9 +61,9 @@ mod tests {
 
     const ID: SnapshotId = SnapshotId { end: Offset(10), epoch: LeaderEpoch(2) };
 
-    fn judge(position: i64, bytes: i64, size: i64) -> Piece {
+    fn check_piece(position: i64, bytes: i64, size: i64) -> Piece {
         let head = Head { error: None, leader: None, epoch: LeaderEpoch(2), endpoints: Vec::new() };
-        Download { id: ID, written: 8 }.judge(&FetchSnapshotResponse {
+        Download { id: ID, written: 8 }.check_piece(&FetchSnapshotResponse {
             head,
             snapshot: ID,
             size,
@@ -74,11 +74,11 @@ mod tests {
 
     #[test]
     fn piece_must_continue_the_partial_file() {
-        assert_eq!(judge(8, 4, 20), Piece::More);
-        assert_eq!(judge(8, 12, 20), Piece::Last);
-        assert_eq!(judge(8, 0, 20), Piece::Empty);
-        assert_eq!(judge(4, 4, 20), Piece::Misplaced);
-        assert_eq!(judge(8, 13, 20), Piece::Misplaced);
-        assert_eq!(judge(8, -1, 20), Piece::Misplaced);
+        assert_eq!(check_piece(8, 4, 20), Piece::More);
+        assert_eq!(check_piece(8, 12, 20), Piece::Last);
+        assert_eq!(check_piece(8, 0, 20), Piece::Empty);
+        assert_eq!(check_piece(4, 4, 20), Piece::Misplaced);
+        assert_eq!(check_piece(8, 13, 20), Piece::Misplaced);
+        assert_eq!(check_piece(8, -1, 20), Piece::Misplaced);
     }
 }

@@ -61,7 +61,7 @@ impl Raft {
             State::Unattached(state) => state.election_deadline.filter(|_| self.stopping.is_none()),
             State::Prospective(state) => Some(state.election_deadline),
             State::Candidate(state) => Some(state.election_deadline),
-            State::Follower(state) => Some(state.patience()).filter(|_| self.is_voter()),
+            State::Follower(state) => Some(state.election_deadline()).filter(|_| self.is_voter()),
             State::Resigned(state) => Some(state.election_deadline),
             State::Leader(leader) => leader
                 .parked

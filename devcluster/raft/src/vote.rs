@@ -46,7 +46,7 @@ fn may_grant_pre_vote(state: &State, ballot: Ballot) -> bool {
     match state {
         State::Leader(_) => false,
         // A follower that still hears from its leader does not help to replace it.
-        State::Follower(follower) => ballot.is_up_to_date && !follower.hears_leader(),
+        State::Follower(follower) => ballot.is_up_to_date && !follower.is_leader_alive(),
         State::Unattached(_) | State::Prospective(_) | State::Candidate(_) | State::Resigned(_) => {
             ballot.is_up_to_date
         }

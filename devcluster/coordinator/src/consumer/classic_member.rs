@@ -18,7 +18,7 @@ use kr_wire::messages::{
 };
 use kr_wire::time::Now;
 
-use super::draft::{Draft, Surroundings};
+use super::draft::{Draft, GroupContext};
 use super::embedded_protocol::{Subscription, by_id, read_subscription, write_assignment};
 use super::heartbeat::{Before, sorted};
 use super::member::without_epochs;
@@ -84,9 +84,9 @@ impl GroupShard {
             let refusal = Refusal::new(ErrorCode::MEMBER_ID_REQUIRED, "join again with this member id");
             return Err((member_id.to_string(), refusal));
         }
-        let around = self.surroundings(self.consumer_settings(&id), now);
+        let context = self.group_context(self.consumer_settings(&id), now);
         let mut draft = Draft::new(id, group);
-        self.join_as_classic_member(&mut draft, request, &member_id, caller, &around).map_err(refuse)?;
+        self.join_as_classic_member(&mut draft, request, &member_id, caller, &context).map_err(refuse)?;
         let member = draft.group.member(&member_id).map_err(refuse)?;
         let protocol = member.classic_protocols().first().map(|protocol| protocol.name.clone());
         let response = JoinGroupResponse::default()
@@ -105,10 +105,10 @@ impl GroupShard {
         request: &JoinGroupRequest,
         member_id: &Arc<str>,
         caller: &Caller,
-        around: &Surroundings,
+        context: &GroupContext,
     ) -> Result<(), Refusal> {
         let subscription = first_subscription(request)?;
-        let owned = by_id(&subscription.owned, &around.cluster);
+        let owned = by_id(&subscription.owned, &context.cluster);
         let assignor = draft.group.preferred_assignor().map(str::to_owned);
         let holder =
             request.group_instance_id.as_deref().and_then(|id| draft.group.static_member(id)).cloned();
@@ -129,18 +129,18 @@ impl GroupShard {
         let before = Before { member, assignor };
         let mut member = before.member.clone();
         update(&mut member, request, subscription, caller);
-        let subscription_changed = draft.subscribe(&member, &before, around)?;
+        let subscription_changed = draft.subscribe(&member, &before, context)?;
         let is_last = holder.is_some_and(|holder| !holder.is_classic());
         if !(is_last && self.can_downgrade_without(&draft.group, &[])) {
-            draft.update_target(around);
-            return draft.reconcile(member_id, subscription_changed, Some(&owned), &around.cluster);
+            draft.update_target(context);
+            return draft.reconcile(member_id, subscription_changed, Some(&owned), &context.cluster);
         }
         if !draft.group.is_assignment_outdated() {
-            draft.reconcile(member_id, subscription_changed, Some(&owned), &around.cluster)?;
+            draft.reconcile(member_id, subscription_changed, Some(&owned), &context.cluster)?;
         }
         // Without a rebalance, members that still wait for partitions would never receive them.
         let rebalances = !draft.group.is_stable();
-        draft.downgrade(&[], rebalances, around);
+        draft.downgrade(&[], rebalances, context);
         Ok(())
     }
 
@@ -242,8 +242,8 @@ impl GroupShard {
         let response: LeaveGroupResponse = leave_response(responses.collect(), api_version);
         let mut draft = Draft::new(id.clone(), group);
         if !left.is_empty() {
-            let around = self.surroundings(self.consumer_settings(id), now);
-            self.remove_members(&mut draft, &left, &around);
+            let context = self.group_context(self.consumer_settings(id), now);
+            self.remove_members(&mut draft, &left, &context);
         }
         self.write_draft(draft, Completion::reply(token, GroupResponse::Leave(response)), now);
     }

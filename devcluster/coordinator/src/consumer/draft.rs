@@ -18,7 +18,7 @@ use crate::config::ConsumerSettings;
 use crate::modern::{self, Refusal, STATIC_MEMBER_LEFT, group_key};
 
 /// Time, configs and topics that the rules of a group depend on.
-pub(crate) type Surroundings = modern::Surroundings<ConsumerSettings>;
+pub(crate) type GroupContext = modern::GroupContext<ConsumerSettings>;
 
 /// Changed consumer group with the records that change it.
 pub(crate) type Draft = modern::Draft<Consumer>;
@@ -37,7 +37,7 @@ impl Draft {
     }
 
     /// Marks a static member as temporarily gone. It keeps its partitions until its session expires.
-    pub(super) fn leave_for_a_while(&mut self, member: &ConsumerMember) {
+    pub(super) fn leave_temporarily(&mut self, member: &ConsumerMember) {
         let mut left = member.clone();
         left.epoch = STATIC_MEMBER_LEFT;
         left.pending_revocation.clear();
@@ -50,10 +50,10 @@ impl Draft {
     }
 
     /// Deletes members. A new group epoch distributes their partitions to the other members.
-    pub(super) fn delete_members(&mut self, members: &[Arc<str>], around: &Surroundings) {
+    pub(super) fn delete_members(&mut self, members: &[Arc<str>], context: &GroupContext) {
         members.iter().for_each(|member| self.remove_member(member));
         self.delete_unused_regexes();
-        let hash = metadata_hash(&self.group.subscribed_topics(), &around.cluster);
+        let hash = metadata_hash(&self.group.subscribed_topics(), &context.cluster);
         self.bump_epoch(hash);
         if self.group.is_empty() {
             self.write_target_epoch(0);
@@ -62,16 +62,16 @@ impl Draft {
 
     /// Updates the group for changed subscriptions and topics. The group epoch increases if they changed or if
     /// `must_bump` is set.
-    pub(super) fn update_subscriptions(&mut self, must_bump: bool, around: &Surroundings) {
-        let regexes_changed = self.resolve_regexes(around);
-        let hash = metadata_hash(&self.group.subscribed_topics(), &around.cluster);
+    pub(super) fn update_subscriptions(&mut self, must_bump: bool, context: &GroupContext) {
+        let regexes_changed = self.resolve_regexes(context);
+        let hash = metadata_hash(&self.group.subscribed_topics(), &context.cluster);
         if must_bump || regexes_changed || hash != self.group.own.metadata_hash {
             self.bump_epoch(hash);
         }
         if self.group.own.has_partition_metadata {
             self.write(GroupRecord::ConsumerGroupPartitionMetadata(group_key(&self.id), None));
         }
-        Arc::make_mut(&mut self.group).own.compared_metadata = Some(around.cluster.version());
+        Arc::make_mut(&mut self.group).own.compared_metadata = Some(context.cluster.version());
     }
 
     /// Increments the group epoch.
@@ -93,20 +93,20 @@ impl Draft {
     /// of a member may have changed.
     ///
     /// Kafka does this in the background, at most once every ten seconds.
-    fn resolve_regexes(&mut self, around: &Surroundings) -> bool {
+    fn resolve_regexes(&mut self, context: &GroupContext) -> bool {
         self.delete_unused_regexes();
         let group = Arc::clone(&self.group);
         let mut changed = false;
         for pattern in group.subscribed_regexes() {
-            let topics = regex::matching_topics(pattern, &around.cluster);
+            let topics = regex::matching_topics(pattern, &context.cluster);
             if group.own.regexes.get(pattern).is_some_and(|resolved| resolved.topics == topics) {
                 continue;
             }
             changed = true;
             let value = ConsumerGroupRegularExpressionValue {
                 topics,
-                version: around.cluster.version(),
-                timestamp: around.now.wall_ms,
+                version: context.cluster.version(),
+                timestamp: context.now.wall_ms,
             };
             let key = regex_key(&self.id, pattern);
             self.write(GroupRecord::ConsumerGroupRegularExpression(key, Some(value)));
@@ -116,22 +116,22 @@ impl Draft {
 
     /// Computes a new target assignment if the group has changed since the last one and `assignment_interval` has
     /// passed.
-    pub(super) fn update_target(&mut self, around: &Surroundings) {
+    pub(super) fn update_target(&mut self, context: &GroupContext) {
         let group = Arc::clone(&self.group);
-        let interval = around.settings.times.assignment_interval;
-        if !group.is_assignment_outdated() || group.must_delay_assignment(interval, around.now) {
+        let interval = context.settings.times.assignment_interval;
+        if !group.is_assignment_outdated() || group.must_delay_assignment(interval, context.now) {
             return;
         }
         let subscriber = |member: &Arc<ConsumerMember>| Subscriber {
             id: Arc::clone(&member.id),
             instance_id: member.metadata.instance_id.clone(),
-            topics: group.subscribed_topic_ids(member, &around.cluster),
+            topics: group.subscribed_topic_ids(member, &context.cluster),
             previous: group.target_of(&member.id),
         };
         let subscribers: Vec<Subscriber> = group.members().map(subscriber).collect();
         let preferred = group.preferred_assignor().and_then(Assignor::from_name);
-        let assignor = preferred.unwrap_or(around.settings.default_assignor);
-        self.write_targets(assign(assignor, &subscribers, &around.cluster), around.now);
+        let assignor = preferred.unwrap_or(context.settings.default_assignor);
+        self.write_targets(assign(assignor, &subscribers, &context.cluster), context.now);
     }
 
     /// Moves a member towards its target assignment as far as possible.

@@ -8,7 +8,7 @@ use kr_wire::message::StrBytes;
 use kr_wire::messages::consumer_group_heartbeat_response::{Assignment as SentAssignment, TopicPartitions};
 use kr_wire::messages::{ConsumerGroupHeartbeatRequest, ConsumerGroupHeartbeatResponse};
 
-use super::draft::{Draft, Surroundings};
+use super::draft::{Draft, GroupContext};
 use super::member::{Assignment, Partitions};
 use super::{ConsumerMember, regex};
 use crate::modern::{JOIN, Refusal};
@@ -27,7 +27,7 @@ pub(super) fn heartbeat(
     request: &ConsumerGroupHeartbeatRequest,
     member_id: &Arc<str>,
     caller: &Caller,
-    around: &Surroundings,
+    context: &GroupContext,
 ) -> Result<ConsumerGroupHeartbeatResponse, Refusal> {
     let owned = request.topic_partitions.as_ref().map(|topics| {
         let topic = |topic: &kr_wire::messages::consumer_group_heartbeat_request::TopicPartitions| {
@@ -43,9 +43,9 @@ pub(super) fn heartbeat(
     let before = Before { member, assignor };
     let mut member = before.member.clone();
     update(&mut member, request, caller);
-    let subscription_changed = draft.subscribe(&member, &before, around)?;
-    draft.update_target(around);
-    draft.reconcile(member_id, subscription_changed, owned.as_ref(), &around.cluster)?;
+    let subscription_changed = draft.subscribe(&member, &before, context)?;
+    draft.update_target(context);
+    draft.reconcile(member_id, subscription_changed, owned.as_ref(), &context.cluster)?;
 
     let member = draft.group.member(member_id)?;
     let is_full_request = request.rebalance_timeout_ms != -1
@@ -53,7 +53,7 @@ pub(super) fn heartbeat(
         && request.topic_partitions.is_some();
     let tells_assignment =
         request.member_epoch == JOIN || is_full_request || member.assigned != before.member.assigned;
-    let interval = i32::try_from(around.settings.times.heartbeat_interval.as_millis()).unwrap_or(i32::MAX);
+    let interval = i32::try_from(context.settings.times.heartbeat_interval.as_millis()).unwrap_or(i32::MAX);
     Ok(ConsumerGroupHeartbeatResponse::default()
         .with_member_id(Some(StrBytes::from_string(member_id.to_string())))
         .with_member_epoch(member.epoch)
@@ -111,7 +111,7 @@ impl Draft {
         &mut self,
         member: &ConsumerMember,
         before: &Before,
-        around: &Surroundings,
+        context: &GroupContext,
     ) -> Result<bool, Refusal> {
         let subscription = |member: &ConsumerMember| {
             (member.metadata.subscribed_topic_names.clone(), member.regex().map(str::to_owned))
@@ -125,12 +125,12 @@ impl Draft {
         if member.metadata != before.member.metadata {
             self.write_member(member);
         }
-        let default = around.settings.default_assignor.name();
+        let default = context.settings.default_assignor.name();
         let assignor = self.group.preferred_assignor().unwrap_or(default);
         let assignor_changed = assignor != before.assignor.as_deref().unwrap_or(default);
-        let topics_may_differ = self.group.own.compared_metadata != Some(around.cluster.version());
+        let topics_may_differ = self.group.own.compared_metadata != Some(context.cluster.version());
         if subscription_changed || assignor_changed || topics_may_differ {
-            self.update_subscriptions(subscription_changed || assignor_changed, around);
+            self.update_subscriptions(subscription_changed || assignor_changed, context);
         }
         Ok(subscription_changed)
     }

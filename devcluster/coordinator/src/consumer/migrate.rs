@@ -11,7 +11,7 @@ use kr_wire::group_records::{ClassicMemberMetadata, ClassicProtocol, ConsumerGro
 use kr_wire::primitives::DecodeError;
 use kr_wire::time::Now;
 
-use super::draft::{Draft, Surroundings};
+use super::draft::{Draft, GroupContext};
 use super::embedded_protocol::{by_id, read_assignment, read_subscription, write_assignment};
 use super::heartbeat::sorted;
 use super::member::{Partitions, with_epoch};
@@ -34,7 +34,7 @@ impl GroupShard {
         if !config.migration.allows_upgrade() {
             return refuse("group.consumer.migration.policy does not allow it");
         }
-        if !group.is_of_consumers() {
+        if !group.members_are_consumers() {
             return refuse("its members are not consumers");
         }
         if group.members().count() > config.max_size {
@@ -70,19 +70,19 @@ impl GroupShard {
 impl Draft {
     /// Converts the group to a classic group without the removed members. The others keep their target assignment until
     /// the next rebalance.
-    pub(super) fn downgrade(&mut self, removed: &[Arc<str>], rebalances: bool, around: &Surroundings) {
+    pub(super) fn downgrade(&mut self, removed: &[Arc<str>], rebalances: bool, context: &GroupContext) {
         let group = Arc::clone(&self.group);
         let rest = group.members().filter(|member| !removed.contains(&member.id));
         let mut classic = ClassicGroup::stable(
             self.id.clone(),
             group.epoch,
             rest.map(|member| classic_member(member)).collect(),
-            around.now.wall_ms,
+            context.now.wall_ms,
         );
         let protocol = classic.protocol().unwrap_or_default().to_owned();
         classic.assign(|member| {
             let version = read_subscription(&member.metadata(&protocol)).map_or(0, |read| read.version);
-            write_assignment(&group.target_of(&member.id), version, &around.cluster)
+            write_assignment(&group.target_of(&member.id), version, &context.cluster)
         });
         self.records.extend(group.tombstones(&self.id));
         self.records.push(classic.group_record(classic.recorded()));

@@ -8,7 +8,7 @@ use kr_wire::messages::consumer_group_describe_response::DescribedGroup;
 use kr_wire::messages::{ConsumerGroupHeartbeatRequest, ConsumerGroupHeartbeatResponse, GroupId};
 use kr_wire::time::Now;
 
-use super::draft::{Draft, Surroundings};
+use super::draft::{Draft, GroupContext};
 use super::{Consumer, heartbeat, request_check};
 use crate::appends::Completion;
 use crate::config::ConsumerSettings;
@@ -53,12 +53,12 @@ impl GroupShard {
             id => id.into(),
         };
         let mut draft = self.open_consumer_group(&id, request.member_epoch == JOIN, now)?;
-        let around = self.surroundings(self.consumer_settings(&id), now);
+        let context = self.group_context(self.consumer_settings(&id), now);
         if matches!(request.member_epoch, LEAVE | STATIC_MEMBER_LEFT) {
             let member = draft.group.leaving_member(&member_id, request.instance_id.as_deref())?;
             match request.member_epoch {
-                STATIC_MEMBER_LEFT => draft.leave_for_a_while(&member),
-                _ => self.remove_members(&mut draft, std::slice::from_ref(&member.id), &around),
+                STATIC_MEMBER_LEFT => draft.leave_temporarily(&member),
+                _ => self.remove_members(&mut draft, std::slice::from_ref(&member.id), &context),
             }
             let response = ConsumerGroupHeartbeatResponse::default()
                 .with_member_id(Some(request.member_id.clone()))
@@ -71,8 +71,8 @@ impl GroupShard {
         if mutant!(self.fx.config, revocation_not_awaited) {
             request.to_mut().topic_partitions = Some(Vec::new());
         }
-        let response = heartbeat::heartbeat(&mut draft, &request, &member_id, caller, &around)?;
-        self.fx.start_session(&id, &member_id, around.settings.times.session_timeout, now.mono);
+        let response = heartbeat::heartbeat(&mut draft, &request, &member_id, caller, &context)?;
+        self.fx.start_session(&id, &member_id, context.settings.times.session_timeout, now.mono);
         Ok((draft, response))
     }
 
@@ -92,16 +92,16 @@ impl GroupShard {
     /// Removes a member whose timeout expired.
     pub(crate) fn remove_expired_consumer(&mut self, id: &Arc<str>, member: &Arc<str>, now: Now) {
         let Some(mut draft) = self.draft_for_expired(id, member) else { return };
-        let around = self.surroundings(self.consumer_settings(id), now);
-        self.remove_members(&mut draft, std::slice::from_ref(member), &around);
+        let context = self.group_context(self.consumer_settings(id), now);
+        self.remove_members(&mut draft, std::slice::from_ref(member), &context);
         self.write_draft(draft, Completion::Nothing, now);
     }
 
     /// Removes members from a group. If only members of the classic protocol remain, the group becomes a classic group.
-    pub(super) fn remove_members(&self, draft: &mut Draft, members: &[Arc<str>], around: &Surroundings) {
+    pub(super) fn remove_members(&self, draft: &mut Draft, members: &[Arc<str>], context: &GroupContext) {
         match self.can_downgrade_without(&draft.group, members) {
-            true => draft.downgrade(members, true, around),
-            false => draft.delete_members(members, around),
+            true => draft.downgrade(members, true, context),
+            false => draft.delete_members(members, context),
         }
     }
 

@@ -175,7 +175,7 @@ impl ClassicGroup {
     }
 
     /// Returns true if the current or former members are consumers.
-    pub(crate) fn is_of_consumers(&self) -> bool {
+    pub(crate) fn members_are_consumers(&self) -> bool {
         self.protocol_type.as_deref() == Some(CONSUMER)
     }
 
@@ -189,7 +189,7 @@ impl ClassicGroup {
     pub(crate) fn is_subscribed_to(&self, topic: &str) -> bool {
         match &self.subscribed {
             Some(topics) => topics.contains(topic),
-            None => self.is_of_consumers(),
+            None => self.members_are_consumers(),
         }
     }
 
@@ -302,7 +302,7 @@ impl ClassicGroup {
     /// Reads the subscriptions of consumers from their metadata for the chosen protocol.
     fn read_subscriptions(&mut self) {
         self.subscribed = None;
-        if !self.is_of_consumers() {
+        if !self.members_are_consumers() {
             return;
         }
         let mut topics = BTreeSet::new();

@@ -58,7 +58,7 @@ impl ClassicGroup {
 
     /// Handles the end of the join timeout. If members joined during the initial delay, extends it, up to the rebalance
     /// timeout.
-    pub(crate) fn join_time_is_up(&mut self, fx: &mut Effects, now: Now) {
+    pub(crate) fn on_join_timeout(&mut self, fx: &mut Effects, now: Now) {
         let Phase::PreparingRebalance { initial } = &mut self.phase else { return };
         if let Some(initial) = initial
             && initial.member_added

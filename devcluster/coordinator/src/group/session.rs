@@ -46,7 +46,7 @@ impl ClassicGroup {
     }
 
     /// Handles the session timeout of a member, or of a member id that has not joined yet.
-    pub(crate) fn session_is_over(&mut self, member_id: &Arc<str>, fx: &mut Effects, now: Now) {
+    pub(crate) fn on_session_timeout(&mut self, member_id: &Arc<str>, fx: &mut Effects, now: Now) {
         if self.pending.contains(member_id) {
             self.remove(member_id);
             return self.maybe_complete_join(fx, now);

@@ -122,7 +122,7 @@ impl ClassicGroup {
     }
 
     /// Handles the sync timeout: removes members that have not synced and starts a rebalance.
-    pub(crate) fn sync_time_is_up(&mut self, fx: &mut Effects, now: Now) {
+    pub(crate) fn on_sync_timeout(&mut self, fx: &mut Effects, now: Now) {
         let (Phase::CompletingRebalance { unsynced, .. } | Phase::Stable { unsynced }) = &self.phase else {
             return;
         };

@@ -13,7 +13,7 @@ use super::{ModernGroup, ModernMember, ModernProtocol, group_key, member_key};
 use crate::cluster_metadata::ClusterMetadata;
 
 /// Time, configs and topics that the rules of a group depend on.
-pub(crate) struct Surroundings<S> {
+pub(crate) struct GroupContext<S> {
     pub(crate) cluster: Arc<ClusterMetadata>,
     /// Effective configs of the group.
     pub(crate) settings: S,

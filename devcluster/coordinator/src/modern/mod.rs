@@ -23,7 +23,7 @@ use kr_wire::messages::list_groups_response::ListedGroup;
 use kr_wire::time::Now;
 
 pub(crate) use commit::Committer;
-pub(crate) use draft::{Draft, Surroundings};
+pub(crate) use draft::{Draft, GroupContext};
 pub(crate) use heartbeat::{JOIN, LEAVE};
 pub(crate) use member::{MemberState, ModernMember, STATIC_MEMBER_LEFT};
 pub(crate) use refusal::{Refusal, unknown_group};

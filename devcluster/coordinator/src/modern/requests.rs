@@ -6,7 +6,7 @@ use std::time::Duration;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::time::Now;
 
-use super::{Draft, Refusal, Surroundings};
+use super::{Draft, GroupContext, Refusal};
 use crate::shard::{Group, GroupProtocol, GroupShard};
 use crate::timers::Timer;
 
@@ -48,8 +48,8 @@ impl GroupShard {
     }
 
     /// Returns the time, configs and topics that the rules of a group depend on.
-    pub(crate) fn surroundings<S>(&self, settings: S, now: Now) -> Surroundings<S> {
-        Surroundings { cluster: Arc::clone(&self.cluster), settings, now }
+    pub(crate) fn group_context<S>(&self, settings: S, now: Now) -> GroupContext<S> {
+        GroupContext { cluster: Arc::clone(&self.cluster), settings, now }
     }
 
     /// Starts the timers of a group's members after the shard was loaded.

@@ -21,10 +21,10 @@ impl GroupShard {
             let response = refused(ErrorCode::INVALID_GROUP_ID);
             return self.fx.reply(token, GroupResponse::OffsetDelete(response));
         }
-        let (response, doomed) = match self.groups.get(request.group_id.as_str()) {
+        let (response, to_delete) = match self.groups.get(request.group_id.as_str()) {
             // The offsets of a share group are deleted with DeleteShareGroupOffsets.
             None | Some(Group::Share(_)) => (refused(ErrorCode::GROUP_ID_NOT_FOUND), Vec::new()),
-            Some(group) if !group.is_empty() && !group.is_of_consumers() => {
+            Some(group) if !group.is_empty() && !group.members_are_consumers() => {
                 (refused(ErrorCode::NON_EMPTY_GROUP), Vec::new())
             }
             Some(group) => {
@@ -32,10 +32,10 @@ impl GroupShard {
                 choose(request, group, known)
             }
         };
-        if doomed.is_empty() {
+        if to_delete.is_empty() {
             return self.fx.reply(token, GroupResponse::OffsetDelete(response));
         }
-        self.delete_offsets(doomed, Completion::OffsetDelete(token, response), now);
+        self.delete_offsets(to_delete, Completion::OffsetDelete(token, response), now);
     }
 
     /// Deletes an empty group and its offsets. The share coordinators delete the state of a share group first.
@@ -60,12 +60,12 @@ impl GroupShard {
             let response = DeletableGroupResult::default().with_group_id(id.clone()).with_error_code(error.0);
             return self.fx.reply(token, GroupResponse::Delete(response));
         };
-        let doomed = self.offsets.keys_of_group(&key);
-        let mut records: Vec<_> = doomed.iter().map(|key| key.record(None)).collect();
+        let to_delete = self.offsets.keys_of_group(&key);
+        let mut records: Vec<_> = to_delete.iter().map(|key| key.record(None)).collect();
         records.extend(group.tombstones(&key));
         let waiting = Completion::Delete(token, id.clone(), Box::new(group));
         let append = self.fx.append(records, waiting, now);
-        self.offsets.stage(append, doomed.into_iter().map(|key| (key, None)).collect());
+        self.offsets.stage(append, to_delete.into_iter().map(|key| (key, None)).collect());
     }
 
     /// Deletes the offsets of deleted partitions.
@@ -74,18 +74,18 @@ impl GroupShard {
         for group in groups {
             let is_gone =
                 |key: &OffsetKey| topics.get(&*key.topic).is_some_and(|gone| gone.contains(&key.partition));
-            let doomed = self.offsets.keys_of_group(&group);
-            let doomed: Vec<_> = doomed.into_iter().filter(is_gone).collect();
-            if !doomed.is_empty() {
-                self.delete_offsets(doomed, Completion::Nothing, now);
+            let to_delete = self.offsets.keys_of_group(&group);
+            let to_delete: Vec<_> = to_delete.into_iter().filter(is_gone).collect();
+            if !to_delete.is_empty() {
+                self.delete_offsets(to_delete, Completion::Nothing, now);
             }
         }
     }
 
-    fn delete_offsets(&mut self, doomed: Vec<OffsetKey>, waiting: Completion, now: Now) {
-        let records = doomed.iter().map(|key| key.record(None)).collect();
+    fn delete_offsets(&mut self, to_delete: Vec<OffsetKey>, waiting: Completion, now: Now) {
+        let records = to_delete.iter().map(|key| key.record(None)).collect();
         let append = self.fx.append(records, waiting, now);
-        self.offsets.stage(append, doomed.into_iter().map(|key| (key, None)).collect());
+        self.offsets.stage(append, to_delete.into_iter().map(|key| (key, None)).collect());
     }
 }
 
@@ -103,8 +103,8 @@ fn choose(
     for topic in &request.topics {
         named.extend(topic.partitions.iter().map(|p| (topic.name.as_str(), p.partition_index)));
     }
-    let mut doomed = known;
-    doomed
+    let mut to_delete = known;
+    to_delete
         .retain(|key| named.contains(&(&*key.topic, key.partition.0)) && !group.is_subscribed_to(&key.topic));
     let topics = request.topics.iter().map(|topic| {
         let error = match group.is_subscribed_to(&topic.name) {
@@ -120,5 +120,5 @@ fn choose(
             .with_name(topic.name.clone())
             .with_partitions(partitions.collect())
     });
-    (OffsetDeleteResponse::default().with_topics(topics.collect()), doomed)
+    (OffsetDeleteResponse::default().with_topics(topics.collect()), to_delete)
 }

@@ -36,7 +36,7 @@ impl GroupShard {
         let Some(group) = self.groups.get(id) else { return };
         let known = self.offsets.keys_of_group(id);
         let open = self.offsets.unstable(id);
-        let doomed: Vec<OffsetKey> = match age_from(group) {
+        let to_delete: Vec<OffsetKey> = match age_from(group) {
             None => Vec::new(),
             Some(age_from) => {
                 let is_expired = |key: &OffsetKey| {
@@ -50,8 +50,8 @@ impl GroupShard {
                 known.iter().filter(|key| is_expired(key)).cloned().collect()
             }
         };
-        let mut records: Vec<_> = doomed.iter().map(|key| key.record(None)).collect();
-        let is_last = doomed.len() == known.len() && open.is_empty();
+        let mut records: Vec<_> = to_delete.iter().map(|key| key.record(None)).collect();
+        let is_last = to_delete.len() == known.len() && open.is_empty();
         if is_last && group.is_disposable() {
             records.extend(group.tombstones(id));
             self.groups.remove(id);
@@ -60,7 +60,7 @@ impl GroupShard {
             return;
         }
         let append = self.fx.append(records, Completion::Nothing, now);
-        self.offsets.stage(append, doomed.into_iter().map(|key| (key, None)).collect());
+        self.offsets.stage(append, to_delete.into_iter().map(|key| (key, None)).collect());
     }
 
     fn is_expired(&self, committed: &OffsetCommitValue, from: AgeFrom, now: Now) -> bool {
@@ -90,7 +90,7 @@ fn age_from(group: &Group) -> Option<AgeFrom> {
     match group.phase() {
         Phase::Empty => Some(group.phase_since_ms().map_or(AgeFrom::Commit, AgeFrom::Departure)),
         // Only offsets of topics that the members no longer subscribe to can expire.
-        Phase::Stable { .. } if group.is_of_consumers() && group.knows_subscriptions() => {
+        Phase::Stable { .. } if group.members_are_consumers() && group.knows_subscriptions() => {
             Some(AgeFrom::Commit)
         }
         _ => None,

@@ -38,21 +38,21 @@ pub(super) fn assign(members: &[Subscriber], partitions: &Partitions) -> Targets
     if members.iter().all(|member| member.topics == first.topics) {
         let subscribers: Vec<&Subscriber> = members.iter().collect();
         let shared = first.topics.iter().flat_map(|topic| all(*topic)).collect();
-        share_out(&subscribers, &shared, &mut targets);
+        distribute(&subscribers, &shared, &mut targets);
         return targets;
     }
     let topics: BTreeSet<TopicId> = members.iter().flat_map(|member| &member.topics).copied().collect();
     for topic in topics {
         let subscribers: Vec<&Subscriber> =
             members.iter().filter(|member| member.topics.contains(&topic)).collect();
-        share_out(&subscribers, &all(topic).collect(), &mut targets);
+        distribute(&subscribers, &all(topic).collect(), &mut targets);
     }
     targets
 }
 
 /// Assigns each partition to the same number of members, and the same number of partitions to each member, or one more.
 /// Members keep as many of their previous partitions as possible.
-fn share_out(members: &[&Subscriber], partitions: &BTreeSet<TopicPartition>, targets: &mut Targets) {
+fn distribute(members: &[&Subscriber], partitions: &BTreeSet<TopicPartition>, targets: &mut Targets) {
     if partitions.is_empty() {
         return;
     }

@@ -40,19 +40,19 @@ impl GroupShard {
         };
         let cluster = Arc::clone(&self.cluster);
         let mut responses = Vec::new();
-        let mut doomed = Partitions::new();
+        let mut to_delete = Partitions::new();
         for topic in &request.topics {
             let known = cluster.topic(&topic.topic_name);
             let state = known.and_then(|known| draft.group.state_of(known));
             responses.push(response(&topic.topic_name, known, state.is_some()));
-            doomed.extend(known.map(|known| known.id).zip(state));
+            to_delete.extend(known.map(|known| known.id).zip(state));
         }
         let response = DeleteShareGroupOffsetsResponse::default().with_responses(responses);
-        if doomed.is_empty() {
+        if to_delete.is_empty() {
             return self.fx.reply(token, GroupResponse::DeleteShareOffsets(response));
         }
-        draft.change_state(|state| doomed.keys().for_each(|topic| state.delete(*topic)));
-        let requests = delete_requests(&id, &doomed);
+        draft.change_state(|state| to_delete.keys().for_each(|topic| state.delete(*topic)));
+        let requests = delete_requests(&id, &to_delete);
         let call = ShareCall { group: id, requests, purpose: Purpose::DeleteOffsets(token, response) };
         self.write_draft(draft, Completion::ShareState(Box::new(call)), now);
     }
@@ -62,12 +62,12 @@ impl GroupShard {
     pub(crate) fn delete_share_state(&mut self, id: &str, token: Token, now: Now) -> bool {
         let id: Arc<str> = id.into();
         let Ok(mut draft) = self.open_empty_share_group(&id, false) else { return false };
-        let doomed = draft.group.all_state(&self.cluster);
-        if doomed.is_empty() {
+        let to_delete = draft.group.all_state(&self.cluster);
+        if to_delete.is_empty() {
             return false;
         }
-        draft.change_state(|state| doomed.keys().for_each(|topic| state.delete(*topic)));
-        let requests = delete_requests(&id, &doomed);
+        draft.change_state(|state| to_delete.keys().for_each(|topic| state.delete(*topic)));
+        let requests = delete_requests(&id, &to_delete);
         let call = ShareCall { group: id, requests, purpose: Purpose::DeleteGroup(token) };
         self.write_draft(draft, Completion::ShareState(Box::new(call)), now);
         true
@@ -127,8 +127,8 @@ impl ShareGroup {
     }
 }
 
-fn delete_requests(id: &str, doomed: &Partitions) -> Vec<ShareStateRequest> {
-    let all = doomed.iter().flat_map(|(topic, partitions)| partitions.iter().map(move |at| (*topic, *at)));
+fn delete_requests(id: &str, to_delete: &Partitions) -> Vec<ShareStateRequest> {
+    let all = to_delete.iter().flat_map(|(topic, partitions)| partitions.iter().map(move |at| (*topic, *at)));
     all.map(|(topic, at)| request(id, topic, at, ShareStateAction::Delete)).collect()
 }
 

@@ -14,7 +14,7 @@ use crate::consumer::{Partitions, metadata_hash};
 use crate::modern::{self, Draft, group_key};
 
 /// Inputs of the rules: topics, settings and time.
-pub(super) type Surroundings = modern::Surroundings<EffectiveTimes>;
+pub(super) type GroupContext = modern::GroupContext<EffectiveTimes>;
 
 /// Draft of a share group.
 pub(crate) type ShareDraft = Draft<Share>;
@@ -49,21 +49,21 @@ impl ShareDraft {
     }
 
     /// Computes a target assignment if the group has changed and the assignment interval has passed.
-    pub(super) fn update_target(&mut self, around: &Surroundings) {
+    pub(super) fn update_target(&mut self, context: &GroupContext) {
         let group = Arc::clone(&self.group);
-        let interval = around.settings.assignment_interval;
-        if !group.is_assignment_outdated() || group.must_delay_assignment(interval, around.now) {
+        let interval = context.settings.assignment_interval;
+        if !group.is_assignment_outdated() || group.must_delay_assignment(interval, context.now) {
             return;
         }
         let subscriber = |member: &Arc<ShareMember>| Subscriber {
             id: Arc::clone(&member.id),
-            topics: member.subscribed_topic_ids(&around.cluster).collect(),
+            topics: member.subscribed_topic_ids(&context.cluster).collect(),
             previous: group.target_of(&member.id),
         };
         let subscribers: Vec<Subscriber> = group.members().map(subscriber).collect();
         let initialized = group.own.state.initialized.iter();
         let partitions = initialized.map(|(topic, known)| (*topic, known.partitions.clone())).collect();
-        self.write_targets(assign(&subscribers, &partitions), around.now);
+        self.write_targets(assign(&subscribers, &partitions), context.now);
     }
 
     /// Gives a member the subscribed part of its target assignment.

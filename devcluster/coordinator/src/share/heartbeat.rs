@@ -8,7 +8,7 @@ use kr_wire::messages::share_group_heartbeat_response::{Assignment, TopicPartiti
 use kr_wire::messages::{ShareGroupHeartbeatRequest, ShareGroupHeartbeatResponse};
 
 use super::ShareMember;
-use super::draft::{ShareDraft, Surroundings};
+use super::draft::{GroupContext, ShareDraft};
 use crate::cluster_metadata::ClusterMetadata;
 use crate::consumer::Partitions;
 use crate::modern::{JOIN, LEAVE, Refusal};
@@ -55,7 +55,7 @@ pub(super) fn heartbeat(
     request: &ShareGroupHeartbeatRequest,
     caller: &Caller,
     max_size: usize,
-    around: &Surroundings,
+    context: &GroupContext,
 ) -> Result<ShareGroupHeartbeatResponse, Refusal> {
     draft.group.check_room(&request.member_id, None, max_size)?;
     let member_id = request.member_id.as_str().into();
@@ -65,21 +65,21 @@ pub(super) fn heartbeat(
     if member.metadata != before.metadata {
         draft.write_member(&member);
     }
-    draft.change_state(|state| state.forget_deleted_topics(&around.cluster));
+    draft.change_state(|state| state.forget_deleted_topics(&context.cluster));
     let subscription_changed =
         member.metadata.subscribed_topic_names != before.metadata.subscribed_topic_names;
     let is_settled = !draft.group.is_assignment_outdated();
     let must_bump = subscription_changed || (is_settled && draft.group.has_outdated_partitions());
-    let has_changed = draft.update_subscriptions(must_bump, &around.cluster);
-    draft.update_target(around);
-    draft.reconcile(&member, has_changed, &around.cluster);
-    draft.request_state(around);
+    let has_changed = draft.update_subscriptions(must_bump, &context.cluster);
+    draft.update_target(context);
+    draft.reconcile(&member, has_changed, &context.cluster);
+    draft.request_state(context);
 
     let member = draft.group.member(&request.member_id)?;
     let tells_assignment = request.member_epoch == JOIN
         || request.subscribed_topic_names.is_some()
         || member.assigned != before.assigned;
-    let interval = i32::try_from(around.settings.heartbeat_interval.as_millis()).unwrap_or(i32::MAX);
+    let interval = i32::try_from(context.settings.heartbeat_interval.as_millis()).unwrap_or(i32::MAX);
     Ok(ShareGroupHeartbeatResponse::default()
         .with_member_id(Some(request.member_id.clone()))
         .with_member_epoch(member.epoch)
@@ -110,10 +110,10 @@ fn sent(assigned: &Partitions) -> Assignment {
 
 impl ShareDraft {
     /// Marks subscribed partitions without state, so that the share coordinators are asked to create it.
-    fn request_state(&mut self, around: &Surroundings) {
+    fn request_state(&mut self, context: &GroupContext) {
         let group = Arc::clone(&self.group);
         let subscribed = group.subscribed_topics();
-        let topics = subscribed.iter().filter_map(|name| around.cluster.topic(name));
+        let topics = subscribed.iter().filter_map(|name| context.cluster.topic(name));
         self.change_state(|state| {
             for topic in topics {
                 state.initialize(topic.id, &topic.name, state.missing(topic));

@@ -48,15 +48,15 @@ impl GroupShard {
         heartbeat::check(request)?;
         let id: Arc<str> = request.group_id.as_str().into();
         let mut draft = self.open_group(&id, request.member_epoch == JOIN)?;
-        let around = self.surroundings(self.share_settings(&id), now);
+        let context = self.group_context(self.share_settings(&id), now);
         if request.member_epoch == LEAVE {
-            let response = heartbeat::leave(&mut draft, request, &around.cluster)?;
+            let response = heartbeat::leave(&mut draft, request, &context.cluster)?;
             return Ok((draft, response));
         }
         let max_size = self.fx.config.share.max_size;
-        let response = heartbeat::heartbeat(&mut draft, request, caller, max_size, &around)?;
+        let response = heartbeat::heartbeat(&mut draft, request, caller, max_size, &context)?;
         let member: Arc<str> = request.member_id.as_str().into();
-        self.fx.start_session(&id, &member, around.settings.session_timeout, now.mono);
+        self.fx.start_session(&id, &member, context.settings.session_timeout, now.mono);
         Ok((draft, response))
     }
 

@@ -141,7 +141,7 @@ impl SharePartition {
                 let to = match what {
                     AcknowledgeType::Accept => DeliveryState::Acknowledged,
                     AcknowledgeType::Release => config.released(range.deliveries),
-                    AcknowledgeType::Reject => config.given_up(DeadLetterCause::Rejected),
+                    AcknowledgeType::Reject => config.discarded(DeadLetterCause::Rejected),
                     AcknowledgeType::Gap => DeliveryState::Archived,
                     AcknowledgeType::Renew => {
                         lock.until = now + config.lock_duration;

@@ -42,11 +42,11 @@ impl ShareConfig {
     /// Returns the state of a record that is released after this many deliveries.
     pub(super) fn released(&self, deliveries: i16) -> DeliveryState {
         let is_last = deliveries >= self.delivery_limit || mutant!(self, share_release_loses_records);
-        if is_last { self.given_up(DeadLetterCause::DeliveryLimit) } else { DeliveryState::Available }
+        if is_last { self.discarded(DeadLetterCause::DeliveryLimit) } else { DeliveryState::Available }
     }
 
     /// State of a record that is not delivered again.
-    pub(super) fn given_up(&self, cause: DeadLetterCause) -> DeliveryState {
+    pub(super) fn discarded(&self, cause: DeadLetterCause) -> DeliveryState {
         if self.has_dead_letter_topic { DeliveryState::Archiving(cause) } else { DeliveryState::Archived }
     }
 

@@ -8,7 +8,7 @@ use kr_wire::time::Now;
 
 use super::shard::{ShareStateShard, key_of};
 use super::state::PartitionState;
-use crate::shard::{Life, Replayed};
+use crate::shard::{Lifecycle, Replayed};
 
 impl ShareStateShard {
     /// Applies the record at an offset of the partition, in log order. Unknown types are skipped.
@@ -24,14 +24,14 @@ impl ShareStateShard {
 
     /// Activates the shard after all records were replayed.
     pub fn loaded(&mut self, now: Now) {
-        self.life = Life::Active;
+        self.lifecycle = Lifecycle::Active;
         self.schedule_maintenance(now);
     }
 
     /// Deactivates the shard because another broker has become the coordinator. Pending and further requests are
     /// answered with NOT_COORDINATOR.
     pub fn unload(&mut self) {
-        self.life = Life::Unloaded;
+        self.lifecycle = Lifecycle::Unloaded;
         for mut entry in std::mem::take(&mut self.entries).into_values() {
             for token in entry.take_waiting() {
                 self.reply(token, Err(ErrorCode::NOT_COORDINATOR));

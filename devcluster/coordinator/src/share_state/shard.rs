@@ -15,7 +15,7 @@ use super::rules::{self, Facts};
 use super::state::PartitionState;
 use crate::appends::AppendId;
 use crate::effects::append_error;
-use crate::shard::{Life, Token};
+use crate::shard::{Lifecycle, Token};
 use crate::timers::Timers;
 
 /// Effect that the driver performs, in order.
@@ -89,7 +89,7 @@ pub(super) enum Work {
 /// all pending requests, and the driver drops the shard.
 #[derive(Debug)]
 pub struct ShareStateShard {
-    pub(super) life: Life,
+    pub(super) lifecycle: Lifecycle,
     pub(super) config: ShareStateConfig,
     pub(super) entries: BTreeMap<SharePartitionKey, Entry>,
     pub(super) timers: Timers<ShareStateTimer>,
@@ -109,7 +109,7 @@ impl ShareStateShard {
     /// COORDINATOR_LOAD_IN_PROGRESS.
     pub fn new(config: ShareStateConfig) -> Self {
         Self {
-            life: Life::Loading,
+            lifecycle: Lifecycle::Loading,
             config,
             entries: BTreeMap::new(),
             timers: Timers::default(),
@@ -124,10 +124,10 @@ impl ShareStateShard {
 
     /// Handles a request. `partitions` is the number of partitions of its topic, 0 if the topic does not exist.
     pub fn handle(&mut self, request: ShareStateRequest, partitions: i32, token: Token, now: Now) {
-        match self.life {
-            Life::Loading => return self.reply(token, Err(ErrorCode::COORDINATOR_LOAD_IN_PROGRESS)),
-            Life::Unloaded => return self.reply(token, Err(ErrorCode::NOT_COORDINATOR)),
-            Life::Active => {}
+        match self.lifecycle {
+            Lifecycle::Loading => return self.reply(token, Err(ErrorCode::COORDINATOR_LOAD_IN_PROGRESS)),
+            Lifecycle::Unloaded => return self.reply(token, Err(ErrorCode::NOT_COORDINATOR)),
+            Lifecycle::Active => {}
         }
         let key = request.key.clone();
         self.timers.set(ShareStateTimer::Request(token, key.clone()), now.mono + self.config.write_timeout);
@@ -165,7 +165,7 @@ impl ShareStateShard {
     pub fn tick(&mut self, now: Now) {
         while let Some(timer) = self.timers.pop_due(now.mono) {
             match timer {
-                ShareStateTimer::Request(token, key) => self.give_up(token, &key),
+                ShareStateTimer::Request(token, key) => self.on_request_timeout(token, &key),
                 ShareStateTimer::ColdSnapshots => self.snapshot_cold_states(now),
                 ShareStateTimer::Prune => self.prune(now),
             }
@@ -229,7 +229,7 @@ impl ShareStateShard {
     }
 
     /// Rejects a request that has timed out. Its pending change may still take effect.
-    fn give_up(&mut self, token: Token, key: &SharePartitionKey) {
+    fn on_request_timeout(&mut self, token: Token, key: &SharePartitionKey) {
         if let Some(entry) = self.entries.get_mut(key) {
             entry
                 .waiting

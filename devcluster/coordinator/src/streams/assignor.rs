@@ -68,7 +68,7 @@ impl Quota {
     }
 
     /// Records that a member now has `count` tasks. If that fills its quota, recomputes the quota of the others.
-    fn took(&mut self, count: usize) {
+    fn record_load(&mut self, count: usize) {
         if count == self.per_member && self.members > 0 {
             *self = Self::new(self.tasks.saturating_sub(count), self.members - 1);
             if self.members == 0 {
@@ -84,9 +84,9 @@ struct Quotas {
 }
 
 impl Quotas {
-    fn took(&mut self, count: usize) {
-        self.active.took(count);
-        self.total.took(count);
+    fn record_load(&mut self, count: usize) {
+        self.active.record_load(count);
+        self.total.record_load(count);
     }
 }
 
@@ -158,7 +158,7 @@ impl Balance {
         let tasks = &mut self.assigned[member];
         let tasks = if is_active { &mut tasks.active } else { &mut tasks.standby };
         tasks.insert(task.clone());
-        quotas.took(self.count(member));
+        quotas.record_load(self.count(member));
     }
 
     fn assign_active(&mut self, mut tasks: Vec<TaskId>, quotas: &mut Quotas) {

@@ -13,11 +13,11 @@ use super::{Draft, StreamsGroup, StreamsMember};
 use crate::modern::{self, Refusal, STATIC_MEMBER_LEFT, group_key};
 
 /// Time, configs and topics that the rules of a group depend on.
-pub(crate) type Surroundings = modern::Surroundings<StreamsSettings>;
+pub(crate) type GroupContext = modern::GroupContext<StreamsSettings>;
 
 impl Draft {
     /// Marks a static member as temporarily absent. It keeps its tasks until its session expires.
-    pub(super) fn leave_for_a_while(&mut self, member: &StreamsMember) {
+    pub(super) fn leave_temporarily(&mut self, member: &StreamsMember) {
         let mut left = member.clone();
         left.epoch = STATIC_MEMBER_LEFT;
         left.pending_revocation = Default::default();
@@ -44,14 +44,14 @@ impl Draft {
     }
 
     /// Computes a new target assignment if the group has changed since the last one. Returns `false` if that must wait.
-    pub(super) fn update_target(&mut self, around: &Surroundings) -> bool {
+    pub(super) fn update_target(&mut self, context: &GroupContext) -> bool {
         if !self.group.is_assignment_outdated() {
             return true;
         }
-        if self.group.must_delay_assignment(around.settings.times.assignment_interval, around.now) {
+        if self.group.must_delay_assignment(context.settings.times.assignment_interval, context.now) {
             return false;
         }
-        self.write_targets(self.group.compute_targets(around.settings.standby_replicas), around.now);
+        self.write_targets(self.group.compute_targets(context.settings.standby_replicas), context.now);
         true
     }
 

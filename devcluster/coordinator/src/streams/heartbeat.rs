@@ -11,7 +11,7 @@ use kr_wire::messages::streams_group_heartbeat_response::Status;
 use kr_wire::messages::{StreamsGroupHeartbeatRequest, StreamsGroupHeartbeatResponse};
 
 use super::configured_topology::{ConfiguredTopology, Problem};
-use super::draft::{Surroundings, recorded_configs};
+use super::draft::{GroupContext, recorded_configs};
 use super::request_check::check_tasks;
 use super::tasks::{Tasks, respond};
 use super::{Draft, StreamsMember, status, topology};
@@ -36,7 +36,7 @@ pub(super) fn heartbeat(
     draft: &mut Draft,
     request: &StreamsGroupHeartbeatRequest,
     caller: &Caller,
-    around: &Surroundings,
+    context: &GroupContext,
     is_delayed: bool,
 ) -> Result<Answer, Refusal> {
     let member_id: Arc<str> = request.member_id.as_str().into();
@@ -52,7 +52,7 @@ pub(super) fn heartbeat(
         draft.write_member(&member);
     }
     let stale = update_topology(draft, request, &member)?;
-    let (hash, configured) = configure_topology(draft, around)?;
+    let (hash, configured) = configure_topology(draft, context)?;
     if configured.is_ready() {
         check_tasks(request, &configured)?;
     }
@@ -62,8 +62,8 @@ pub(super) fn heartbeat(
     }
 
     let must_bump = member_changed && (request.instance_id.is_none() || is_relevant(&before, &member));
-    update_epoch(draft, must_bump, hash, &configured, around);
-    let is_current = !is_delayed && draft.update_target(around);
+    update_epoch(draft, must_bump, hash, &configured, context);
+    let is_current = !is_delayed && draft.update_target(context);
     draft.reconcile(&member_id, owned.as_ref(), is_delayed)?;
     if request.shutdown_application {
         request_shutdown(draft, &member_id);
@@ -77,9 +77,9 @@ pub(super) fn heartbeat(
     statuses.extend(configured.problem.clone());
     statuses.extend(shutdown_status(draft));
     if caller.api_version >= FIRST_WITH_CLIENT_TAG_STATUS {
-        statuses.extend(missing_tags(&member, around));
+        statuses.extend(missing_tags(&member, context));
     }
-    let response = respond_to(draft, request, owned.as_ref(), &before, around)?;
+    let response = respond_to(draft, request, owned.as_ref(), &before, context)?;
     let statuses = statuses.into_iter().map(|problem| {
         Status::default()
             .with_status_code(problem.code)
@@ -162,9 +162,9 @@ fn update_topology(
 /// Compares the topology with the topics of the cluster if these changed. Returns the hash of the topics too.
 fn configure_topology(
     draft: &mut Draft,
-    around: &Surroundings,
+    context: &GroupContext,
 ) -> Result<(i64, Arc<ConfiguredTopology>), Refusal> {
-    let version = around.cluster.version();
+    let version = context.cluster.version();
     let group = &draft.group;
     if let Some((compared, configured)) = &group.own.unrecorded.configured
         && *compared == version
@@ -174,8 +174,8 @@ fn configure_topology(
     let Some(topology) = &group.own.topology else {
         return Err(Refusal::new(ErrorCode::UNKNOWN_SERVER_ERROR, "the group has no topology"));
     };
-    let hash = metadata_hash(&topology::required_topics(topology), &around.cluster);
-    let configured = Arc::new(ConfiguredTopology::new(topology, &around.cluster)?);
+    let hash = metadata_hash(&topology::required_topics(topology), &context.cluster);
+    let configured = Arc::new(ConfiguredTopology::new(topology, &context.cluster)?);
     Arc::make_mut(&mut draft.group).own.unrecorded.configured = Some((version, Arc::clone(&configured)));
     Ok((hash, configured))
 }
@@ -186,11 +186,11 @@ fn update_epoch(
     must_bump: bool,
     hash: i64,
     configured: &ConfiguredTopology,
-    around: &Surroundings,
+    context: &GroupContext,
 ) {
     let topology_epoch = draft.group.own.topology.as_ref().map_or(-1, |topology| topology.epoch);
     let validated = if configured.is_ready() { topology_epoch } else { -1 };
-    let configs = recorded_configs(&around.settings);
+    let configs = recorded_configs(&context.settings);
     let known = &draft.group.own.metadata;
     if must_bump
         || hash != known.metadata_hash
@@ -217,9 +217,9 @@ fn shutdown_status(draft: &Draft) -> Option<Problem> {
     Some(Problem::new(status::SHUTDOWN_APPLICATION, detail))
 }
 
-fn missing_tags(member: &StreamsMember, around: &Surroundings) -> Option<Problem> {
+fn missing_tags(member: &StreamsMember, context: &GroupContext) -> Option<Problem> {
     let tags: BTreeSet<&str> = member.metadata.client_tags.iter().map(|tag| tag.key.as_str()).collect();
-    let required = around.settings.rack_aware_tags.iter().map(String::as_str);
+    let required = context.settings.rack_aware_tags.iter().map(String::as_str);
     let missing: Vec<&str> = required.filter(|tag| !tags.contains(tag)).collect();
     let detail =
         format!("Client tags are missing: {}. Set client.tag.NAME for each of them.", missing.join(", "));
@@ -235,14 +235,14 @@ fn respond_to(
     request: &StreamsGroupHeartbeatRequest,
     owned: Option<&Tasks>,
     before: &StreamsMember,
-    around: &Surroundings,
+    context: &GroupContext,
 ) -> Result<StreamsGroupHeartbeatResponse, Refusal> {
     let member = Arc::clone(draft.group.member(&request.member_id)?);
     let millis = |span: std::time::Duration| i32::try_from(span.as_millis()).unwrap_or(i32::MAX);
     let mut response = StreamsGroupHeartbeatResponse::default()
         .with_member_id(request.member_id.clone())
         .with_member_epoch(member.epoch)
-        .with_heartbeat_interval_ms(millis(around.settings.times.heartbeat_interval))
+        .with_heartbeat_interval_ms(millis(context.settings.times.heartbeat_interval))
         .with_task_offset_interval_ms(TASK_OFFSET_INTERVAL_MS)
         .with_acceptable_recovery_lag(ACCEPTABLE_RECOVERY_LAG);
     let tasks_changed = member.assigned != before.assigned;
@@ -258,7 +258,7 @@ fn respond_to(
     }
     let endpoint_epoch = draft.group.own.unrecorded.endpoint_epoch;
     if endpoint_epoch != request.endpoint_information_epoch {
-        response.partitions_by_user_endpoint = Some(draft.group.partitions_by_endpoint(&around.cluster));
+        response.partitions_by_user_endpoint = Some(draft.group.partitions_by_endpoint(&context.cluster));
     }
     Ok(response.with_endpoint_information_epoch(endpoint_epoch))
 }

@@ -57,7 +57,7 @@ impl GroupShard {
                 request_shutdown(&mut draft, &member_id);
             }
             match request.member_epoch {
-                STATIC_MEMBER_LEFT => draft.leave_for_a_while(&member),
+                STATIC_MEMBER_LEFT => draft.leave_temporarily(&member),
                 _ => draft.delete_member(&member.id),
             }
             let response = StreamsGroupHeartbeatResponse::default()
@@ -67,8 +67,8 @@ impl GroupShard {
             return Ok((draft, (response, Vec::new())));
         }
         draft.group.check_room(&member_id, instance_id, self.fx.config.streams.max_size)?;
-        let around = self.surroundings(self.streams_settings(&id), now);
-        let delay = around.settings.initial_rebalance_delay;
+        let context = self.group_context(self.streams_settings(&id), now);
+        let delay = context.settings.initial_rebalance_delay;
         let starts_delay = draft.group.is_empty() && !delay.is_zero();
         let timer = Timer::FirstAssignment(id.clone());
         let is_delayed = starts_delay || self.fx.timers.is_set(&timer);
@@ -79,11 +79,11 @@ impl GroupShard {
             request.standby_tasks = Some(Vec::new());
             request.warmup_tasks = Some(Vec::new());
         }
-        let answer = heartbeat(&mut draft, &request, caller, &around, is_delayed)?;
+        let answer = heartbeat(&mut draft, &request, caller, &context, is_delayed)?;
         if starts_delay {
             self.fx.timers.set_if_absent(timer, now.mono + delay);
         }
-        self.fx.start_session(&id, &member_id, around.settings.times.session_timeout, now.mono);
+        self.fx.start_session(&id, &member_id, context.settings.times.session_timeout, now.mono);
         Ok((draft, answer))
     }
 
@@ -105,7 +105,7 @@ impl GroupShard {
         if draft.group.is_empty() || draft.group.configured().is_none() {
             return;
         }
-        draft.update_target(&self.surroundings(self.streams_settings(id), now));
+        draft.update_target(&self.group_context(self.streams_settings(id), now));
         self.write_draft(draft, Completion::Nothing, now);
     }
 

@@ -11,12 +11,12 @@ use kr_wire::messages::{
     ShareGroupHeartbeatRequest, StreamsGroupDescribeResponse, SyncGroupRequest,
 };
 
-use super::consumer::Beat;
+use super::consumer::Heartbeat;
 use super::{Commit, Join, Rig, group_id, streams};
 use crate::{GroupRequest, GroupResponse, join_offset_fetch};
 
 /// Builds the complete response of an API from the response of a shard.
-fn whole(response: GroupResponse, api_version: i16) -> (ApiKey, ResponseKind) {
+fn full_response(response: GroupResponse, api_version: i16) -> (ApiKey, ResponseKind) {
     match response {
         GroupResponse::Join(response) => (ApiKey::JoinGroup, ResponseKind::JoinGroup(response)),
         GroupResponse::Sync(response) => (ApiKey::SyncGroup, ResponseKind::SyncGroup(response)),
@@ -75,7 +75,7 @@ fn whole(response: GroupResponse, api_version: i16) -> (ApiKey, ResponseKind) {
 }
 
 fn encodes(response: GroupResponse, api_version: i16) {
-    let (key, response) = whole(response, api_version);
+    let (key, response) = full_response(response, api_version);
     let encoded = encode_response(1, key as i16, api_version, &response);
     assert!(encoded.is_ok(), "{key:?} v{api_version}: {encoded:?} of {response:?}");
 }
@@ -98,7 +98,7 @@ fn requests(member: &str) -> Vec<(ApiKey, GroupRequest)> {
         (ApiKey::ListGroups, GroupRequest::List(ListGroupsRequest::default())),
         (ApiKey::DescribeGroups, GroupRequest::Describe(g())),
         (ApiKey::DescribeGroups, GroupRequest::Describe(group_id("unknown"))),
-        (ApiKey::ConsumerGroupHeartbeat, GroupRequest::ConsumerHeartbeat(Beat::join(member).request)),
+        (ApiKey::ConsumerGroupHeartbeat, GroupRequest::ConsumerHeartbeat(Heartbeat::join(member).request)),
         (ApiKey::ConsumerGroupDescribe, GroupRequest::ConsumerDescribe(g())),
         (ApiKey::StreamsGroupHeartbeat, GroupRequest::StreamsHeartbeat(streams::joining(member))),
         (ApiKey::StreamsGroupDescribe, GroupRequest::StreamsDescribe(group_id("wc"))),

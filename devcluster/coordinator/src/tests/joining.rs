@@ -27,7 +27,7 @@ fn new_member_is_given_an_id_before_it_may_join() {
     let (id, token) = rig.join_with_new_id(Join::new());
     assert!(id.starts_with("client-"));
     assert!(rig.is_parked(token));
-    rig.pass(3_000);
+    rig.advance(3_000);
     assert_eq!(rig.joined(token).member_id.as_str(), id);
 }
 
@@ -35,7 +35,7 @@ fn new_member_is_given_an_id_before_it_may_join() {
 fn old_client_joins_without_an_id() {
     let mut rig = Rig::new();
     let token = rig.join(Join::new().version(3));
-    rig.pass(3_000);
+    rig.advance(3_000);
     let joined = rig.joined(token);
     assert_eq!(joined.error_code, 0);
     assert_eq!(joined.leader, joined.member_id);
@@ -47,7 +47,7 @@ fn unused_member_id_expires_after_the_session_timeout() {
     let mut rig = Rig::new();
     let token = rig.join(Join::new());
     let id = rig.joined(token).member_id.to_string();
-    rig.pass(10_000);
+    rig.advance(10_000);
     assert_eq!(rig.join_refused(Join::new().member(&id)), ErrorCode::UNKNOWN_MEMBER_ID);
 }
 
@@ -94,11 +94,11 @@ fn initial_delay_grows_while_members_join() {
     let mut rig = Rig::new();
     let (_, first) = rig.join_with_new_id(Join::new());
     rig.replicate();
-    rig.pass(2_999);
+    rig.advance(2_999);
     let (_, second) = rig.join_with_new_id(Join::new());
-    rig.pass(3_000);
+    rig.advance(3_000);
     assert!(rig.is_parked(first), "the second member extends the delay by another 3 s");
-    rig.pass(1);
+    rig.advance(1);
     assert_eq!(rig.joined(first).members.len(), 2);
     assert_eq!(rig.joined(second).members.len(), 0);
 }
@@ -112,7 +112,7 @@ fn initial_delay_ends_at_the_rebalance_timeout() {
     let mut waited = 0;
     while rig.is_parked(first) {
         rig.join_with_new_id(impatient.clone());
-        rig.pass(500);
+        rig.advance(500);
         waited += 500;
     }
     assert_eq!(waited, 5_000);
@@ -153,7 +153,7 @@ fn protocol_with_most_votes_among_common_ones_wins() {
     let tokens: Vec<_> =
         preferences.iter().map(|names| rig.join_with_new_id(Join::new().protocols(names)).1).collect();
     rig.replicate();
-    rig.pass(10_000);
+    rig.advance(10_000);
     for token in tokens {
         assert_eq!(rig.joined(token).protocol_name.as_deref(), Some("range"));
     }
@@ -182,7 +182,7 @@ fn oversized_group_rejects_the_last_members_to_rejoin_after_loading() {
     rig.shard = shard;
     let token = rig.join(Join::new().member(&follower));
     assert_eq!(rig.join_refused(Join::new().member(&leader)), ErrorCode::GROUP_MAX_SIZE_REACHED);
-    rig.pass(60_000);
+    rig.advance(60_000);
     assert_eq!(rig.joined(token).leader.as_str(), follower);
 }
 
@@ -216,7 +216,7 @@ fn changed_member_or_leader_that_joins_again_starts_a_rebalance() {
 fn lost_join_response_is_sent_again() {
     let mut rig = Rig::new();
     let (id, token) = rig.join_with_new_id(Join::new());
-    rig.pass(3_000);
+    rig.advance(3_000);
     let first = rig.joined(token);
     let token = rig.join(Join::new().member(&id));
     assert_eq!(rig.joined(token), first);
@@ -229,11 +229,11 @@ fn member_that_does_not_rejoin_in_time_is_removed() {
     let (leader, follower) = rig.stable_pair();
     let token = rig.join(Join::new().member(&leader));
     for _ in 0..11 {
-        rig.pass(5_000);
+        rig.advance(5_000);
         assert_eq!(rig.heartbeat(&follower, 1), ErrorCode::REBALANCE_IN_PROGRESS);
     }
     assert!(rig.is_parked(token));
-    rig.pass(5_000);
+    rig.advance(5_000);
     assert_eq!(rig.joined(token).members.len(), 1);
     assert_eq!(rig.heartbeat(&follower, 2), ErrorCode::UNKNOWN_MEMBER_ID);
 }
@@ -243,7 +243,7 @@ fn leader_that_does_not_rejoin_is_replaced() {
     let mut rig = Rig::new();
     let (_, follower) = rig.stable_pair();
     let token = rig.join(Join::new().member(&follower).protocols(&["sticky", "range"]));
-    rig.pass(60_000);
+    rig.advance(60_000);
     let joined = rig.joined(token);
     assert_eq!((joined.leader.as_str(), joined.generation_id), (follower.as_str(), 2));
 }
@@ -256,7 +256,7 @@ fn retried_join_replaces_the_pending_one() {
     let superseded = rig.joined(first);
     assert_eq!(ErrorCode(superseded.error_code), ErrorCode::REBALANCE_IN_PROGRESS);
     assert_eq!(superseded.member_id.as_str(), id);
-    rig.pass(3_000);
+    rig.advance(3_000);
     assert_eq!(rig.joined(second).error_code, 0);
 }
 
@@ -265,13 +265,13 @@ fn first_join_of_a_dead_client_ends_after_five_minutes() {
     let mut rig = Rig::new();
     let patient = Join::new().rebalance_timeout(900_000).version(3);
     let first = rig.join(patient.clone());
-    rig.pass(3_000);
+    rig.advance(3_000);
     let id = rig.joined(first).member_id.to_string();
     let second = rig.join(patient);
     for _ in 0..60 {
         assert!(rig.is_parked(second));
         rig.heartbeat(&id, 1);
-        rig.pass(5_000);
+        rig.advance(5_000);
     }
     let ended = rig.joined(second);
     assert_eq!(ErrorCode(ended.error_code), ErrorCode::UNKNOWN_MEMBER_ID);
@@ -327,7 +327,7 @@ fn static_member_that_rejoins_during_sync_starts_a_rebalance() {
     let mut rig = Rig::new();
     let first = rig.join(Join::new().instance("i"));
     rig.replicate();
-    rig.pass(3_000);
+    rig.advance(3_000);
     let old = rig.joined(first).member_id.to_string();
     let sync = rig.sync(&old, 1, &[]);
     let second = rig.join(Join::new().instance("i"));
@@ -344,7 +344,7 @@ fn static_member_keeps_its_place_when_it_does_not_rejoin() {
     let (_, token) = rig.join_with_new_id(Join::new());
     for _ in 0..12 {
         rig.heartbeat(&absent, 1);
-        rig.pass(5_000);
+        rig.advance(5_000);
     }
     let joined = rig.joined(token);
     assert_eq!((joined.generation_id, joined.members.len()), (2, 2));
@@ -359,7 +359,7 @@ fn join_phase_does_not_complete_with_only_absent_static_members() {
     rig.leave_by_id(&other);
     for _ in 0..30 {
         rig.heartbeat(&absent, 1);
-        rig.pass(5_000);
+        rig.advance(5_000);
     }
     assert_eq!(rig.state(), "PreparingRebalance");
     assert_eq!(rig.heartbeat(&absent, 1), ErrorCode::REBALANCE_IN_PROGRESS);
@@ -370,6 +370,6 @@ fn zero_initial_delay_completes_at_the_next_tick() {
     let config = GroupConfig { initial_rebalance_delay: Duration::ZERO, ..GroupConfig::default() };
     let mut rig = Rig::with(config);
     let (_, token) = rig.join_with_new_id(Join::new());
-    rig.pass(0);
+    rig.advance(0);
     assert_eq!(rig.joined(token).generation_id, 1);
 }

@@ -48,7 +48,7 @@ struct Rig {
     /// All emitted records, except those of failed appends.
     log: Vec<KeyValue>,
     /// Pending requests to the share coordinators.
-    questions: VecDeque<(ShareCallId, Vec<ShareStateRequest>)>,
+    share_calls: VecDeque<(ShareCallId, Vec<ShareStateRequest>)>,
 }
 
 impl Rig {
@@ -64,7 +64,7 @@ impl Rig {
             answers: BTreeMap::new(),
             appends: VecDeque::new(),
             log: Vec::new(),
-            questions: VecDeque::new(),
+            share_calls: VecDeque::new(),
         };
         rig.shard.loaded(rig.now);
         rig
@@ -105,7 +105,7 @@ impl Rig {
                     assert_eq!(before, None, "request {token:?} was answered twice");
                 }
                 Output::Append { id, records, .. } => self.appends.push_back((id, records)),
-                Output::ShareState { id, requests } => self.questions.push_back((id, requests)),
+                Output::ShareState { id, requests } => self.share_calls.push_back((id, requests)),
             }
         }
     }
@@ -128,7 +128,7 @@ impl Rig {
     }
 
     /// Advances the clock and handles all timers in order.
-    fn pass(&mut self, ms: u64) {
+    fn advance(&mut self, ms: u64) {
         let end = self.now.mono + Duration::from_millis(ms);
         while let Some(at) = self.shard.next_deadline().filter(|at| *at <= end) {
             self.set_clock(at.max(self.now.mono));
@@ -265,7 +265,7 @@ impl Rig {
         let (leader, first) = self.join_with_new_id(Join::new());
         let (follower, second) = self.join_with_new_id(Join::new());
         self.replicate();
-        self.pass(6_000);
+        self.advance(6_000);
         assert_eq!(self.joined(first).generation_id, 1);
         assert_eq!(self.joined(second).leader.as_str(), leader);
         let second = self.sync(&follower, 1, &[]);
@@ -280,7 +280,7 @@ impl Rig {
     fn stable_static(&mut self) -> String {
         let token = self.join(Join::new().instance("i"));
         self.replicate();
-        self.pass(3_000);
+        self.advance(3_000);
         let id = self.joined(token).member_id.to_string();
         let token = self.sync(&id, 1, &[(&id, "one")]);
         self.replicate();

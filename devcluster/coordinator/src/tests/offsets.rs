@@ -123,7 +123,7 @@ fn failed_commit_changes_nothing_and_returns_an_error() {
 fn commit_that_is_not_replicated_in_time_may_still_take_effect() {
     let mut rig = Rig::new();
     let token = rig.commit(Commit::at(1));
-    rig.pass(5_000);
+    rig.advance(5_000);
     assert_eq!(rig.committed(token), ErrorCode::COORDINATOR_NOT_AVAILABLE);
     assert_eq!(rig.fetch("g", "t"), -1);
     rig.replicate();
@@ -313,7 +313,7 @@ fn join_during_deletion_creates_a_new_group() {
     let (_, join) = rig.join_with_new_id(Join::new());
     rig.replicate();
     assert_eq!(deleted(&mut rig, token), ErrorCode::NONE);
-    rig.pass(3_000);
+    rig.advance(3_000);
     assert_eq!(rig.joined(join).generation_id, 1);
     assert_eq!(rig.reloaded().state(), "Empty", "the new group's record follows the deletion");
 }
@@ -341,10 +341,10 @@ fn offsets_of_topics_in_use_are_not_deleted() {
 fn offset_delete_requires_a_non_consumer_group_to_be_empty() {
     let mut rig = Rig::new();
     let (_, token) = rig.join_with_new_id(Join::new().protocol_type("connect"));
-    rig.pass(3_000);
+    rig.advance(3_000);
     rig.joined(token);
     assert_eq!(offset_delete(&mut rig, "g", "t"), (ErrorCode::NON_EMPTY_GROUP, None));
-    rig.pass(90_000);
+    rig.advance(90_000);
     assert_eq!(offset_delete(&mut rig, "g", "t"), (ErrorCode::NONE, Some(ErrorCode::NONE)));
 }
 
@@ -372,9 +372,9 @@ fn offsets_expire_a_week_after_the_last_member_left() {
     rig.leave_by_id(&leader);
     rig.leave_by_id(&follower);
     rig.replicate();
-    rig.pass(WEEK_MS - 1);
+    rig.advance(WEEK_MS - 1);
     assert_eq!(rig.fetch("g", "t"), 1);
-    rig.pass(600_000);
+    rig.advance(600_000);
     rig.replicate();
     assert_eq!(rig.fetch("g", "t"), -1);
     assert_eq!(rig.state(), "Dead");
@@ -391,7 +391,7 @@ fn offsets_of_a_group_in_use_do_not_expire() {
     while passed < WEEK_MS + 600_000 {
         rig.heartbeat(&leader, 1);
         rig.heartbeat(&follower, 1);
-        rig.pass(9_000);
+        rig.advance(9_000);
         passed += 9_000;
     }
     rig.replicate();
@@ -404,10 +404,10 @@ fn offsets_without_members_expire_a_week_after_their_commit() {
     let mut rig = Rig::new();
     rig.commit(Commit::at(1));
     rig.replicate();
-    rig.pass(WEEK_MS / 2);
+    rig.advance(WEEK_MS / 2);
     rig.commit(Commit::at(1).topic("u"));
     rig.replicate();
-    rig.pass(WEEK_MS / 2 + 600_000);
+    rig.advance(WEEK_MS / 2 + 600_000);
     rig.replicate();
     assert_eq!((rig.fetch("g", "t"), rig.fetch("g", "u")), (-1, 1));
     assert_eq!(rig.state(), "Empty");
@@ -422,7 +422,7 @@ fn commit_can_override_the_retention_time() {
     let value = rig.appends[0].1[0].1.clone().expect("a value");
     assert_eq!(value[..2], [0, 1], "only version 1 has an expiry");
     rig.replicate();
-    rig.pass(601_000);
+    rig.advance(601_000);
     rig.replicate();
     assert_eq!(rig.fetch("g", "t"), -1);
 }
@@ -432,11 +432,11 @@ fn expiry_is_retried_after_a_failed_append() {
     let mut rig = Rig::new();
     rig.commit(Commit::at(1));
     rig.replicate();
-    rig.pass(WEEK_MS);
-    rig.pass(600_000);
+    rig.advance(WEEK_MS);
+    rig.advance(600_000);
     rig.fail(ErrorCode::NOT_ENOUGH_REPLICAS);
     assert_eq!(rig.fetch("g", "t"), 1);
-    rig.pass(600_000);
+    rig.advance(600_000);
     rig.replicate();
     assert_eq!(rig.fetch("g", "t"), -1);
 }

@@ -4,7 +4,7 @@ use kr_wire::error_code::ErrorCode;
 use kr_wire::group_records::{GroupRecord, KeyValue};
 use kr_wire::messages::ListGroupsRequest;
 
-use super::consumer::{Beat, records_of};
+use super::consumer::{Heartbeat, records_of};
 use super::{Commit, Join, Rig};
 use crate::shard::Group;
 use crate::{GroupConfig, GroupRequest, GroupResponse, GroupShard, Replayed, partition_for};
@@ -56,7 +56,7 @@ fn kafkas_classic_group_is_loaded() {
     assert_eq!((group.group_state.as_str(), group.protocol_data.as_str()), ("Stable", "range"));
     assert_eq!(group.members[0].client_host.as_str(), "/127.0.0.1");
     assert_eq!(group.members[0].client_id.as_str(), "rdkafka");
-    rig.pass(400_000);
+    rig.advance(400_000);
     assert_eq!(rig.describe("kc").group_state.as_str(), "Empty", "nobody sends heartbeats");
     let mut rig = load(16, 3);
     assert_eq!(rig.describe("kc").group_state.as_str(), "Empty");
@@ -116,7 +116,7 @@ fn classic_member_may_take_over_an_empty_consumer_group() {
     join.request.group_id = super::group_id("g2");
     let (_, token) = rig.join_with_new_id(join);
     rig.replicate();
-    rig.pass(3_000);
+    rig.advance(3_000);
     assert_eq!(rig.joined(token).generation_id, 1);
     assert_eq!(rig.fetch("g2", "orders"), 30);
     let keys: Vec<u8> = rig.log.iter().map(|(key, _)| key[1]).collect();
@@ -166,7 +166,7 @@ fn members_survive_a_coordinator_failover() {
 #[test]
 fn member_epoch_is_not_reused_if_the_group_record_was_lost() {
     let mut rig = Rig::with_topics();
-    rig.heard(Beat::join("a"));
+    rig.call_heartbeat(Heartbeat::join("a"));
     let (epoch, _) = rig.epochs_of("g");
     let is_lost = |(key, value): &KeyValue| match GroupRecord::decode(key, value.as_deref()) {
         Ok(Some(GroupRecord::ConsumerGroupMetadata(_, Some(group)))) => group.epoch == epoch,

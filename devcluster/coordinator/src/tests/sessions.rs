@@ -12,7 +12,7 @@ fn heartbeat_error_code_reflects_group_and_member_state() {
     let mut rig = Rig::new();
     assert_eq!(rig.heartbeat("x", 0), ErrorCode::UNKNOWN_MEMBER_ID);
     let (id, token) = rig.join_with_new_id(Join::new());
-    rig.pass(3_000);
+    rig.advance(3_000);
     rig.joined(token);
     assert_eq!(rig.heartbeat(&id, 1), ErrorCode::NONE, "the leader may be assigning");
     assert_eq!(rig.heartbeat(&id, 0), ErrorCode::ILLEGAL_GENERATION);
@@ -24,9 +24,9 @@ fn heartbeat_error_code_reflects_group_and_member_state() {
 fn member_without_heartbeats_is_removed() {
     let mut rig = Rig::new();
     let (leader, follower) = rig.stable_pair();
-    rig.pass(9_000);
+    rig.advance(9_000);
     assert_eq!(rig.heartbeat(&leader, 1), ErrorCode::NONE);
-    rig.pass(1_000);
+    rig.advance(1_000);
     assert_eq!(rig.heartbeat(&leader, 1), ErrorCode::REBALANCE_IN_PROGRESS);
     assert_eq!(rig.heartbeat(&follower, 1), ErrorCode::UNKNOWN_MEMBER_ID);
 }
@@ -35,7 +35,7 @@ fn member_without_heartbeats_is_removed() {
 fn group_without_heartbeats_is_recorded_as_empty() {
     let mut rig = Rig::new();
     rig.stable_pair();
-    rig.pass(70_000);
+    rig.advance(70_000);
     assert_eq!(rig.state(), "Empty");
     let recorded = rig.last_group_record().expect("a record of the group");
     assert_eq!((recorded.generation, recorded.protocol_type.as_str()), (2, "consumer"));
@@ -47,7 +47,7 @@ fn commit_keeps_a_member_alive() {
     let mut rig = Rig::new();
     let (leader, follower) = rig.stable_pair();
     for offset in 0..4 {
-        rig.pass(5_000);
+        rig.advance(5_000);
         rig.commit(Commit::at(offset).by(&leader, 1));
         rig.replicate();
         rig.heartbeat(&follower, 1);

@@ -111,11 +111,11 @@ impl World {
             184 => self.move_coordinator(),
             185..199 => {
                 let ms = self.below(500);
-                self.rig.pass(ms);
+                self.rig.advance(ms);
             }
             _ => {
                 let ms = self.below(12_000);
-                self.rig.pass(ms);
+                self.rig.advance(ms);
             }
         }
         self.deliver();
@@ -375,7 +375,7 @@ impl World {
             }
             self.rig.replicate();
             self.deliver();
-            self.rig.pass(200);
+            self.rig.advance(200);
             self.deliver();
         }
         let mut generations = BTreeSet::new();

@@ -11,7 +11,7 @@ fn assigning_pair(rig: &mut Rig) -> (String, String) {
     let (leader, first) = rig.join_with_new_id(Join::new());
     let (follower, second) = rig.join_with_new_id(Join::new());
     rig.replicate();
-    rig.pass(6_000);
+    rig.advance(6_000);
     rig.joined(first);
     rig.joined(second);
     (leader, follower)
@@ -66,9 +66,9 @@ fn assignment_that_is_not_replicated_in_time_starts_a_rebalance() {
     let mut rig = Rig::new();
     let (leader, _) = assigning_pair(&mut rig);
     let token = rig.sync(&leader, 1, &[(&leader, "one")]);
-    rig.pass(4_999);
+    rig.advance(4_999);
     assert!(rig.is_parked(token));
-    rig.pass(1);
+    rig.advance(1);
     assert_eq!(error(&mut rig, token), ErrorCode::COORDINATOR_NOT_AVAILABLE);
     rig.replicate();
     assert_eq!(rig.state(), "PreparingRebalance", "what is replicated late is void");
@@ -138,7 +138,7 @@ fn member_that_does_not_sync_in_time_is_removed() {
     for _ in 0..12 {
         assert_eq!(rig.heartbeat(&leader, 1), ErrorCode::NONE);
         assert_eq!(rig.heartbeat(&follower, 1), ErrorCode::NONE);
-        rig.pass(5_000);
+        rig.advance(5_000);
     }
     assert_eq!(rig.heartbeat(&follower, 1), ErrorCode::UNKNOWN_MEMBER_ID);
     assert_eq!(rig.heartbeat(&leader, 1), ErrorCode::REBALANCE_IN_PROGRESS);
@@ -151,7 +151,7 @@ fn group_whose_members_never_sync_becomes_empty() {
     for _ in 0..12 {
         rig.heartbeat(&leader, 1);
         rig.heartbeat(&follower, 1);
-        rig.pass(5_000);
+        rig.advance(5_000);
     }
     assert_eq!(rig.state(), "Empty");
 }

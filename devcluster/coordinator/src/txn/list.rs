@@ -45,7 +45,7 @@ impl TxnShard {
         now: Now,
     ) -> Result<Vec<ListedTransaction>, ErrorCode> {
         let pattern = match request.transactional_id_pattern.as_deref().filter(|text| !text.is_empty()) {
-            Some(text) => Some(whole(text)?),
+            Some(text) => Some(compile_anchored(text)?),
             None => None,
         };
         let passes = |id: &str, current: &Transaction| {
@@ -71,6 +71,6 @@ impl TxnShard {
 }
 
 /// Compiles a pattern that must match the whole transactional id.
-fn whole(pattern: &str) -> Result<Regex, ErrorCode> {
+fn compile_anchored(pattern: &str) -> Result<Regex, ErrorCode> {
     Regex::new(&format!(r"\A(?:{pattern})\z")).map_err(|_| ErrorCode::INVALID_REGULAR_EXPRESSION)
 }

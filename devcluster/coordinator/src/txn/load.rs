@@ -10,7 +10,7 @@ use kr_wire::txn_records::TxnRecord;
 use super::shard::{Entry, TxnShard};
 use super::state::Transaction;
 use crate::mutants::mutant;
-use crate::shard::{Life, Replayed};
+use crate::shard::{Lifecycle, Replayed};
 
 impl TxnShard {
     /// Applies a record of the partition, in log order. Unknown types and states are skipped.
@@ -37,21 +37,21 @@ impl TxnShard {
     /// Activates the shard after all records were replayed, and completes transactions whose outcome is already
     /// decided.
     pub fn loaded(&mut self, now: Now) {
-        self.life = Life::Active;
-        self.search_expired(now);
+        self.lifecycle = Lifecycle::Active;
+        self.schedule_expiry_check(now);
         if mutant!(self.config, markers_not_resumed) {
             return;
         }
         let ids: Vec<Arc<str>> = self.entries.keys().cloned().collect();
         for id in ids {
-            self.entered(&id, now);
+            self.on_state_entered(&id, now);
         }
     }
 
     /// Deactivates the shard because another broker has become the coordinator. Pending and further requests are
     /// answered with NOT_COORDINATOR.
     pub fn unload(&mut self) {
-        self.life = Life::Unloaded;
+        self.lifecycle = Lifecycle::Unloaded;
         for mut entry in std::mem::take(&mut self.entries).into_values() {
             if let Some((token, response)) = entry.take_waiting() {
                 self.reply(token, response.failed(ErrorCode::NOT_COORDINATOR));

@@ -20,7 +20,7 @@ use super::state::{Ending, State, TopicPartition, Transaction, tombstone};
 use crate::appends::AppendId;
 use crate::effects::append_error;
 use crate::mutants::mutant;
-use crate::shard::{Life, Token};
+use crate::shard::{Lifecycle, Token};
 use crate::timers::Timers;
 
 /// Effect that the driver performs, in order.
@@ -91,13 +91,13 @@ pub(crate) struct Change {
 /// shard.
 #[derive(Debug)]
 pub struct TxnShard {
-    pub(crate) life: Life,
+    pub(crate) lifecycle: Lifecycle,
     pub(crate) config: TxnConfig,
     pub(crate) entries: BTreeMap<Arc<str>, Entry>,
     pub(crate) timers: Timers<TxnTimer>,
     appends: BTreeMap<AppendId, Arc<str>>,
     next_append: u64,
-    searches_timeouts: bool,
+    is_timeout_check_scheduled: bool,
     pub(crate) outputs: VecDeque<TxnOutput>,
 }
 
@@ -106,13 +106,13 @@ impl TxnShard {
     /// COORDINATOR_LOAD_IN_PROGRESS.
     pub fn new(config: TxnConfig) -> Self {
         Self {
-            life: Life::Loading,
+            lifecycle: Lifecycle::Loading,
             config,
             entries: BTreeMap::new(),
             timers: Timers::default(),
             appends: BTreeMap::new(),
             next_append: 0,
-            searches_timeouts: false,
+            is_timeout_check_scheduled: false,
             outputs: VecDeque::new(),
         }
     }
@@ -155,7 +155,7 @@ impl TxnShard {
                 if let Some((token, response)) = waiting {
                     self.reply(token, response);
                 }
-                self.entered(&id, now);
+                self.on_state_entered(&id, now);
             }
             Err(error) => {
                 if let Some((token, response)) = waiting {
@@ -189,10 +189,10 @@ impl TxnShard {
 
     /// Checks that the shard is active and the transactional id and timeout are valid.
     fn check(&self, request: &TxnRequest) -> Result<(), ErrorCode> {
-        match self.life {
-            Life::Loading => return Err(ErrorCode::COORDINATOR_LOAD_IN_PROGRESS),
-            Life::Unloaded => return Err(ErrorCode::NOT_COORDINATOR),
-            Life::Active => {}
+        match self.lifecycle {
+            Lifecycle::Loading => return Err(ErrorCode::COORDINATOR_LOAD_IN_PROGRESS),
+            Lifecycle::Unloaded => return Err(ErrorCode::NOT_COORDINATOR),
+            Lifecycle::Active => {}
         }
         if request.transactional_id() == Some("") {
             return Err(ErrorCode::INVALID_REQUEST);
@@ -302,7 +302,7 @@ impl TxnShard {
     }
 
     /// Starts the actions that a new state requires.
-    pub(crate) fn entered(&mut self, id: &Arc<str>, now: Now) {
+    pub(crate) fn on_state_entered(&mut self, id: &Arc<str>, now: Now) {
         let Some(entry) = self.entries.get_mut(id) else { return };
         let Some(current) = &entry.current else {
             self.entries.remove(id);
@@ -313,7 +313,7 @@ impl TxnShard {
                 if entry.deadline.is_none() {
                     entry.deadline = Some(now.mono + current.time_left(now));
                 }
-                self.search_timeouts(now);
+                self.schedule_timeout_check(now);
             }
             State::Prepare(_) => {
                 entry.deadline = None;
@@ -341,9 +341,9 @@ impl TxnShard {
         self.timers.set(TxnTimer::Retry(id.clone()), now.mono + self.config.retry_backoff);
     }
 
-    fn search_timeouts(&mut self, now: Now) {
-        if !self.searches_timeouts {
-            self.searches_timeouts = true;
+    fn schedule_timeout_check(&mut self, now: Now) {
+        if !self.is_timeout_check_scheduled {
+            self.is_timeout_check_scheduled = true;
             let interval = self.config.timeout_check_interval.max(MIN_INTERVAL);
             self.timers.set(TxnTimer::Timeouts, now.mono + interval);
         }
@@ -351,7 +351,7 @@ impl TxnShard {
 
     /// Aborts timed-out transactions and fences their producers.
     fn abort_timed_out(&mut self, now: Now) {
-        self.searches_timeouts = false;
+        self.is_timeout_check_scheduled = false;
         let is_late = |entry: &Entry| {
             entry.change.is_none()
                 && entry.deadline.is_some_and(|at| at <= now.mono)
@@ -368,13 +368,13 @@ impl TxnShard {
             self.change(&id, Some(next), None);
         }
         if self.entries.values().any(|entry| entry.deadline.is_some()) {
-            self.search_timeouts(now);
+            self.schedule_timeout_check(now);
         }
     }
 
     /// Deletes expired transactional ids.
     fn expire_ids(&mut self, now: Now) {
-        self.search_expired(now);
+        self.schedule_expiry_check(now);
         let expiration = i64::try_from(self.config.id_expiration.as_millis()).unwrap_or(i64::MAX);
         let is_expired = |current: &Transaction| {
             matches!(current.state, State::Empty | State::Complete(_))
@@ -392,7 +392,7 @@ impl TxnShard {
     }
 
     /// Starts the timer for the next check for expired transactional ids.
-    pub(crate) fn search_expired(&mut self, now: Now) {
+    pub(crate) fn schedule_expiry_check(&mut self, now: Now) {
         let interval = self.config.id_expiration_check_interval.max(MIN_INTERVAL);
         self.timers.set(TxnTimer::Expiry, now.mono + interval);
     }

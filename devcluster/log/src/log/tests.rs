@@ -74,7 +74,7 @@ pub(super) fn batch(values: &[&str]) -> Bytes {
 }
 
 /// Creates a client's batch with one record and a size of 98 bytes. Ten of them fill a small segment.
-pub(super) fn hundred(n: i64) -> Bytes {
+pub(super) fn small_batch(n: i64) -> Bytes {
     let mut builder = BatchBuilder::new(Offset::ZERO);
     builder.push(NOW_MS + n, Some(b"key"), Some(format!("{n:027}").as_bytes()), &[]);
     let batch = builder.build();
@@ -89,7 +89,7 @@ pub(super) fn produce(log: &mut Log, batch: &Bytes) -> Appended {
 /// Appends `count` batches with one record each.
 pub(super) fn fill(log: &mut Log, count: i64) {
     for _ in 0..count {
-        let batch = hundred(log.end_offset().0);
+        let batch = small_batch(log.end_offset().0);
         produce(log, &batch);
     }
 }

@@ -41,7 +41,7 @@ impl Content {
         self.pending.len()
     }
 
-    pub(super) fn unname(&mut self, emptied: bool) {
+    pub(super) fn invalidate_handles(&mut self, emptied: bool) {
         self.name += 1;
         if emptied {
             self.bytes = Vec::new();

@@ -57,7 +57,7 @@ impl Change {
     }
 
     /// Returns true if the change determines which directory the path refers to.
-    fn offset_entries(&self, dir: &Path) -> bool {
+    fn affects_location_of(&self, dir: &Path) -> bool {
         match self {
             Self::Create(path, _) | Self::Remove(path) => dir.starts_with(path),
             Self::Rename(from, to, _) => dir.starts_with(from) || dir.starts_with(to),
@@ -129,7 +129,7 @@ impl Names {
         let mut lost = Vec::new();
         let mut kept = Vec::new();
         for change in std::mem::take(&mut self.pending) {
-            if change.touches(dir) || change.offset_entries(dir) {
+            if change.touches(dir) || change.affects_location_of(dir) {
                 lost.extend(apply(&mut self.durable, &change));
                 // Pending changes inside a renamed or deleted directory are renamed or deleted with it.
                 match &change {

@@ -48,7 +48,7 @@ impl Controller {
         for topic in &request.topics {
             *times.entry(topic.name.as_str()).or_default() += 1;
         }
-        let too_many = self.partitions_wanted(request) > MAX_RECORDS as i64;
+        let too_many = self.requested_partitions(request) > MAX_RECORDS as i64;
         let mut results = Vec::with_capacity(request.topics.len());
         let mut seen = BTreeSet::new();
         for topic in &request.topics {
@@ -78,7 +78,7 @@ impl Controller {
         Outcome::atomic(pending.records, CreateTopicsResponse::default().with_topics(results))
     }
 
-    fn partitions_wanted(&self, request: &CreateTopicsRequest) -> i64 {
+    fn requested_partitions(&self, request: &CreateTopicsRequest) -> i64 {
         let default = self.scope().broker_i64("num.partitions");
         let of = |topic: &CreatableTopic| match (topic.assignments.len(), topic.num_partitions) {
             (0, -1) => default,

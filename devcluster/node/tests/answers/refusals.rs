@@ -31,7 +31,10 @@ fn connection_is_closed_after_an_unknown_key_or_version() {
         let foreign = if listener == Listener::Broker { 52 } else { 3 };
         for (key, version) in [(999, 0), (-1, 0), (4, 0), (foreign, 0), (60, 99), (60, -1), (32, 0)] {
             for _ in 0..3 {
-                assert!(solo.is_hung_up_on(listener, &bare_request(key, version)), "{key} version {version}");
+                assert!(
+                    solo.closes_connection_after(listener, &bare_request(key, version)),
+                    "{key} version {version}"
+                );
             }
         }
     }

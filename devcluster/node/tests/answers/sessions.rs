@@ -14,9 +14,9 @@ fn broker_that_waits_for_a_slow_disk_keeps_its_leaderships() {
     created(&mut solo, "orders");
     let leader_epoch = |solo: &mut Solo| metadata(solo, "orders", false).topics[0].partitions[0].leader_epoch;
     let before = leader_epoch(&mut solo);
-    solo.disk_hangs();
+    solo.hold_flushes();
     solo.run_for(Duration::from_secs(5));
-    solo.disk_moves();
+    solo.release_flushes();
     solo.run_for(Duration::from_secs(1));
     assert_eq!(leader_epoch(&mut solo), before);
 }

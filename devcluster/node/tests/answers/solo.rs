@@ -17,7 +17,7 @@ use kr_wire::message::{self, RequestKind, ResponseKind};
 use kr_wire::time::{Mono, Now};
 
 /// Maximum time to wait for a response, on the simulated clock.
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Node with both roles, and a client connection to each of its listeners.
 pub struct Solo {
@@ -32,7 +32,7 @@ pub struct Solo {
     pub lines: Vec<String>,
     /// Number of connections that the node has closed. `None` if it must not close any.
     closed: Option<usize>,
-    /// Flushes that are held back until [`Solo::disk_moves`]. `None` if flushes complete immediately.
+    /// Flushes that are held back until [`Solo::release_flushes`]. `None` if flushes complete immediately.
     held: Option<Vec<FlushToken>>,
 }
 
@@ -135,9 +135,9 @@ impl Solo {
 
     /// Advances the clock until a condition is true. Panics if it takes too long.
     pub fn run_until(&mut self, what: &str, mut done: impl FnMut(&mut Self) -> bool) {
-        let deadline = self.now.mono + PATIENCE;
+        let deadline = self.now.mono + TIMEOUT;
         while !done(self) {
-            assert!(self.now.mono < deadline, "not within {PATIENCE:?}: {what}");
+            assert!(self.now.mono < deadline, "not within {TIMEOUT:?}: {what}");
             let next =
                 self.node.next_deadline().unwrap_or(deadline).max(self.now.mono + Duration::from_micros(1));
             self.now.wall_ms += i64::try_from((next - self.now.mono).as_millis()).expect("short");
@@ -200,7 +200,7 @@ impl Solo {
     }
 
     /// Sends a frame without its length. Returns true if the node closes the connection, which is then opened again.
-    pub fn is_hung_up_on(&mut self, listener: Listener, frame: &[u8]) -> bool {
+    pub fn closes_connection_after(&mut self, listener: Listener, frame: &[u8]) -> bool {
         self.closed = Some(0);
         self.handle(Event::Frame { conn: conn(listener), frame: Bytes::copy_from_slice(frame) });
         let is_closed = self.closed.take() == Some(1);
@@ -211,12 +211,12 @@ impl Solo {
     }
 
     /// Holds back all flushes from now on.
-    pub fn disk_hangs(&mut self) {
+    pub fn hold_flushes(&mut self) {
         self.held = Some(Vec::new());
     }
 
     /// Completes all flushes that were held back. Later ones complete immediately.
-    pub fn disk_moves(&mut self) {
+    pub fn release_flushes(&mut self) {
         for token in self.held.take().unwrap_or_default() {
             self.handle(Event::Flushed { token, result: Ok(()) });
         }

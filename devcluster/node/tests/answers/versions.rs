@@ -84,13 +84,13 @@ fn requests(api_key: i16, version: i16) -> Vec<RequestKind> {
         m::ApiKey::AlterConfigs | m::ApiKey::IncrementalAlterConfigs => alter_configs(key),
         _ => match crate::transactions::requests(key, version) {
             Some(request) => vec![request],
-            None => controllers(key, version),
+            None => controller_requests(key, version),
         },
     }
 }
 
 /// Returns requests that the active controller answers.
-fn controllers(key: m::ApiKey, version: i16) -> Vec<RequestKind> {
+fn controller_requests(key: m::ApiKey, version: i16) -> Vec<RequestKind> {
     let names = |n: &[&'static str]| n.iter().map(|t| topic(t)).collect::<Vec<_>>();
     let request = match key {
         m::ApiKey::CreateTopics => {

@@ -22,7 +22,7 @@ use kr_wire::messages::{CreateTopicsRequest, TopicName};
 use kr_wire::time::{Mono, Now};
 
 /// Maximum time to wait for a condition, on the simulated clock.
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Maximum number of events without progress of the clock. More indicate an endless loop.
 const MAX_BUSY: u32 = 10_000;
@@ -32,7 +32,7 @@ const CLIENT: ConnId = ConnId(0);
 
 /// Request from one node to another.
 #[derive(Clone, Debug)]
-pub struct Asked {
+pub struct PeerRequest {
     /// Id of the sender.
     pub from: i32,
     /// Header of the request.
@@ -42,7 +42,7 @@ pub struct Asked {
 }
 
 /// Handling of a request between nodes.
-pub enum Fate {
+pub enum Delivery {
     /// The request is delivered.
     Arrives,
     /// The request is lost.
@@ -51,7 +51,7 @@ pub enum Fate {
     Answered(Bytes),
 }
 
-type Censor = Box<dyn FnMut(&Asked) -> Fate>;
+type Interceptor = Box<dyn FnMut(&PeerRequest) -> Delivery>;
 
 struct Place {
     config: NodeConfig,
@@ -70,9 +70,9 @@ pub struct Bench {
     places: BTreeMap<i32, Place>,
     now: Now,
     due: VecDeque<(i32, Event)>,
-    censor: Censor,
+    interceptor: Interceptor,
     /// All requests between nodes since the start or the last [`Bench::forget`].
-    pub asked: Vec<Asked>,
+    pub asked: Vec<PeerRequest>,
     answers: VecDeque<Bytes>,
     /// Number of successive events without progress of the clock.
     busy: u32,
@@ -107,7 +107,7 @@ impl Bench {
             places: (1..=3).map(place).collect(),
             now: Now { mono: Mono(1_000_000), wall_ms: 1_700_000_000_000 },
             due: VecDeque::new(),
-            censor: Box::new(|_| Fate::Arrives),
+            interceptor: Box::new(|_| Delivery::Arrives),
             asked: Vec::new(),
             answers: VecDeque::new(),
             busy: 0,
@@ -152,8 +152,8 @@ impl Bench {
     }
 
     /// Sets the function that decides how requests between nodes are handled.
-    pub fn censor(&mut self, censor: impl FnMut(&Asked) -> Fate + 'static) {
-        self.censor = Box::new(censor);
+    pub fn intercept(&mut self, interceptor: impl FnMut(&PeerRequest) -> Delivery + 'static) {
+        self.interceptor = Box::new(interceptor);
     }
 
     /// Clears the list of requests.
@@ -178,9 +178,9 @@ impl Bench {
 
     /// Advances the clock until a condition is true. Panics if it takes too long.
     pub fn run_until(&mut self, what: &str, mut done: impl FnMut(&mut Self) -> bool) {
-        let deadline = self.now.mono + PATIENCE;
+        let deadline = self.now.mono + TIMEOUT;
         while !done(self) {
-            assert!(self.now.mono < deadline, "not within {PATIENCE:?}: {what}");
+            assert!(self.now.mono < deadline, "not within {TIMEOUT:?}: {what}");
             self.step(deadline);
         }
     }
@@ -274,11 +274,11 @@ impl Bench {
 
     fn drain(&mut self, id: i32) {
         while let Some(output) = self.place(id).node.as_mut().and_then(Node::poll_output) {
-            self.carry_out(id, output);
+            self.perform(id, output);
         }
     }
 
-    fn carry_out(&mut self, id: i32, output: Output) {
+    fn perform(&mut self, id: i32, output: Output) {
         match output {
             Output::Send { conn: CLIENT, frame } => {
                 let pieces = frame.into_iter().map(|piece| piece.into_bytes().expect("readable"));
@@ -297,11 +297,11 @@ impl Bench {
                 let bytes: Bytes = frame.concat().into();
                 let frame = bytes.slice(4..);
                 let (header, length) = RequestHeader::decode(&frame).expect("nodes ask in requests");
-                let asked = Asked { from: id, header, body: frame.slice(length..) };
-                match (self.censor)(&asked) {
-                    Fate::Arrives => self.due.push_back((to, Event::Frame { conn, frame })),
-                    Fate::Answered(frame) => self.due.push_back((id, Event::LinkFrame { link, frame })),
-                    Fate::Lost => {}
+                let asked = PeerRequest { from: id, header, body: frame.slice(length..) };
+                match (self.interceptor)(&asked) {
+                    Delivery::Arrives => self.due.push_back((to, Event::Frame { conn, frame })),
+                    Delivery::Answered(frame) => self.due.push_back((id, Event::LinkFrame { link, frame })),
+                    Delivery::Lost => {}
                 }
                 self.asked.push(asked);
             }

@@ -9,7 +9,7 @@ use kr_wire::ids::{Offset, TopicId};
 use kr_wire::message::RequestKind;
 use kr_wire::topic_ref::TopicRef;
 
-use super::bench::{Asked, Bench, Fate, topic};
+use super::bench::{Bench, Delivery, PeerRequest, topic};
 
 /// API key of Fetch.
 const FETCH: i16 = 1;
@@ -18,7 +18,7 @@ const FETCH: i16 = 1;
 const BACKOFF: Duration = Duration::from_millis(20);
 
 /// Decodes a fetch of a partition. Returns `None` for other requests and for fetches of the metadata log.
-pub fn fetch(asked: &Asked) -> Option<FetchRequest> {
+pub fn fetch(asked: &PeerRequest) -> Option<FetchRequest> {
     let is_fetch = asked.header.api_key == FETCH;
     let request = is_fetch.then(|| FetchRequest::decode(asked.header.api_version, &asked.body))?;
     let request = request.expect("nodes ask well-formed questions");
@@ -27,13 +27,13 @@ pub fn fetch(asked: &Asked) -> Option<FetchRequest> {
 }
 
 /// Answers a fetch with a prepared response.
-fn refusal(asked: &Asked, response: &FetchResponse) -> Fate {
+fn refusal(asked: &PeerRequest, response: &FetchResponse) -> Delivery {
     let frame = response.encode(asked.header.correlation_id, asked.header.api_version).expect("has ids");
     let bytes: Bytes = frame.concat().into();
-    Fate::Answered(bytes.slice(4..))
+    Delivery::Answered(bytes.slice(4..))
 }
 
-fn of_partitions(request: &FetchRequest, answer: &FetchPartitionResponse) -> FetchResponse {
+fn response_for_all_partitions(request: &FetchRequest, answer: &FetchPartitionResponse) -> FetchResponse {
     let topics = request.topics.iter().map(|topic| FetchTopicResponse {
         topic: topic.topic.clone(),
         partitions: topic
@@ -53,15 +53,18 @@ fn follower_pauses_when_its_leader_answers_at_once_with_an_error() {
     };
     let of_partition = |request: &FetchRequest| {
         let error = ErrorCode::UNKNOWN_LEADER_EPOCH;
-        of_partitions(request, &FetchPartitionResponse { error, ..FetchPartitionResponse::default() })
+        response_for_all_partitions(
+            request,
+            &FetchPartitionResponse { error, ..FetchPartitionResponse::default() },
+        )
     };
     let refusals: [fn(&FetchRequest) -> FetchResponse; 2] = [of_request, of_partition];
     for refused in refusals {
         let mut bench = Bench::start();
         bench.create_topic(1, "orders");
-        bench.censor(move |asked| match fetch(asked) {
+        bench.intercept(move |asked| match fetch(asked) {
             Some(request) => refusal(asked, &refused(&request)),
-            None => Fate::Arrives,
+            None => Delivery::Arrives,
         });
         bench.run_for(Duration::from_secs(1));
         bench.forget();
@@ -106,9 +109,9 @@ fn follower_restarts_its_log_if_the_leader_ends_below_its_log_start() {
         ..FetchPartitionResponse::default()
     };
     let next_fetch = |bench: &mut Bench, answer: FetchPartitionResponse| {
-        bench.censor(move |asked| match fetch(asked) {
-            Some(request) => refusal(asked, &of_partitions(&request, &answer)),
-            None => Fate::Arrives,
+        bench.intercept(move |asked| match fetch(asked) {
+            Some(request) => refusal(asked, &response_for_all_partitions(&request, &answer)),
+            None => Delivery::Arrives,
         });
         bench.run_for(Duration::from_secs(1));
         let fetches = bench.asked.iter().rev().filter_map(fetch);

@@ -11,7 +11,7 @@ use kr_wire::messages::metadata_response::MetadataResponsePartition;
 use kr_wire::messages::produce_request::{PartitionProduceData, TopicProduceData};
 use kr_wire::messages::{MetadataRequest, ProduceRequest, TopicName};
 
-use super::bench::{Bench, Fate, topic};
+use super::bench::{Bench, Delivery, topic};
 use super::following::fetch;
 
 pub const TOPIC: &str = "orders";
@@ -54,9 +54,9 @@ fn write_that_waits_for_a_failed_follower_is_complete_when_it_leaves_the_isr() {
     bench.create_topic(1, TOPIC);
     let leader = partition(&mut bench, 1).leader_id.0;
     let failed = if leader == 1 { 2 } else { 1 };
-    bench.censor(move |asked| match fetch(asked).is_some() && asked.from == failed {
-        true => Fate::Lost,
-        false => Fate::Arrives,
+    bench.intercept(move |asked| match fetch(asked).is_some() && asked.from == failed {
+        true => Delivery::Lost,
+        false => Delivery::Arrives,
     });
     let request = write_request(-1, Duration::from_secs(50));
     bench.send(leader, 9, &request);
@@ -101,7 +101,7 @@ fn isr_stays_below_its_minimum_while_followers_are_cut_off() {
     let leader = partition(&mut bench, 1).leader_id.0;
     assert_eq!(produce(&mut bench, leader, -1), ErrorCode::NONE);
 
-    bench.censor(|asked| if fetch(asked).is_some() { Fate::Lost } else { Fate::Arrives });
+    bench.intercept(|asked| if fetch(asked).is_some() { Delivery::Lost } else { Delivery::Arrives });
     assert_eq!(produce(&mut bench, leader, 1), ErrorCode::NONE);
     let isr =
         |bench: &mut Bench| partition(bench, leader).isr_nodes.iter().map(|id| id.0).collect::<Vec<_>>();
@@ -112,7 +112,7 @@ fn isr_stays_below_its_minimum_while_followers_are_cut_off() {
     }
     assert_eq!(produce(&mut bench, leader, -1), ErrorCode::NOT_ENOUGH_REPLICAS);
 
-    bench.censor(|_| Fate::Arrives);
+    bench.intercept(|_| Delivery::Arrives);
     bench.run_until("they are back", |bench| isr(bench).len() == 3);
     assert_eq!(produce(&mut bench, leader, -1), ErrorCode::NONE);
 }

@@ -3,7 +3,7 @@
 use kr_wire::message::RequestKind;
 use kr_wire::messages::BrokerRegistrationRequest;
 
-use super::bench::{Bench, Fate};
+use super::bench::{Bench, Delivery};
 
 /// Before the registration, the metadata still contains the leaderships of the previous run, whose records may be lost.
 #[test]
@@ -16,9 +16,9 @@ fn restarted_broker_hosts_no_partitions_until_it_has_registered() {
     let id = (1..=3).find(|id| !bench.node(*id).status().active_controller).expect("there is one controller");
     let before = bench.node(id).status().broker.and_then(|broker| broker.epoch);
     bench.kill(id);
-    bench.censor(move |asked| match asked.header.api_key == registration {
-        true => Fate::Lost,
-        false => Fate::Arrives,
+    bench.intercept(move |asked| match asked.header.api_key == registration {
+        true => Delivery::Lost,
+        false => Delivery::Arrives,
     });
     bench.start_node(id);
     bench.run_until("it has asked to be registered", |bench| {
@@ -31,7 +31,7 @@ fn restarted_broker_hosts_no_partitions_until_it_has_registered() {
     let broker = bench.node(id).status().broker.expect("it is a broker");
     assert_eq!((broker.partitions, broker.epoch), (0, None));
 
-    bench.censor(|_| Fate::Arrives);
+    bench.intercept(|_| Delivery::Arrives);
     bench.run_until("it serves", |bench| bench.is_unfenced(id));
     let broker = bench.node(id).status().broker.expect("it is a broker");
     assert_eq!(broker.partitions, 1);

@@ -21,9 +21,9 @@ impl Raft {
             return self.emit(Output::Reply { id, response });
         }
         if let Some(replica) = request.replica {
-            self.hear_voter(replica.id);
+            self.record_voter_contact(replica.id);
         }
-        match self.log.standing(request.offset, request.last_epoch) {
+        match self.log.fetch_position(request.offset, request.last_epoch) {
             FetchPosition::Diverged(end) => {
                 let response = FetchResponse { diverging: Some(end), ..self.fetch_accepted() };
                 self.emit(Output::Reply { id, response: Response::Fetch(response) });

@@ -37,13 +37,13 @@ impl Raft {
             is_useful
         };
         if is_useful {
-            self.put_off_election();
+            self.postpone_election();
         }
         is_useful
     }
 
     /// Restarts the fetch timer, because the leader is alive.
-    pub(super) fn put_off_election(&mut self) {
+    pub(super) fn postpone_election(&mut self) {
         let deadline = self.now.mono + self.config.timers.fetch_timeout;
         if let State::Follower(follower) = &mut self.state {
             follower.fetch_deadline = deadline;
@@ -99,7 +99,7 @@ impl Raft {
         }
         if self.log.end > old_end {
             self.emit(Output::AppendFetched { call, end: self.log.end });
-            self.want_flush();
+            self.request_flush();
         }
         batches.is_empty() || self.log.end > old_end
     }

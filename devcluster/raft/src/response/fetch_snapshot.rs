@@ -19,7 +19,7 @@ impl Raft {
         let State::Follower(follower) = &mut self.state else { return false };
         let Some(download) = follower.download.filter(|download| download.id == asked) else { return false };
         let piece = match response.head.error {
-            None => download.judge(response),
+            None => download.check_piece(response),
             Some(Refusal::SnapshotNotFound | Refusal::PositionOutOfRange) => Piece::Misplaced,
             Some(_) => return false,
         };
@@ -42,7 +42,7 @@ impl Raft {
             let written = download.written + response.bytes;
             follower.download = Some(Download { written, ..download });
         }
-        self.put_off_election();
+        self.postpone_election();
         true
     }
 

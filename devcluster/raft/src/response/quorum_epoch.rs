@@ -11,7 +11,7 @@ impl Raft {
         if let (State::Leader(leader), Peer::Node(voter)) = (&mut self.state, peer)
             && head.error.is_none()
         {
-            leader.untold.remove(&voter);
+            leader.unacknowledged.remove(&voter);
             return true;
         }
         false

@@ -26,7 +26,7 @@ impl Raft {
                 if state.tally.is_won() {
                     self.become_leader();
                 } else if !response.granted {
-                    self.hasten_next_election();
+                    self.shorten_election_timeout();
                 }
             }
             _ => {}
@@ -49,7 +49,7 @@ impl Raft {
     }
 
     /// Starts the next election earlier if another candidate has split the vote. Applies only with `hint_stagger`.
-    fn hasten_next_election(&mut self) {
+    fn shorten_election_timeout(&mut self) {
         if self.config.timers.hint_stagger.is_none() {
             return;
         }

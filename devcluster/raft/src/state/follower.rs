@@ -26,12 +26,12 @@ pub(crate) struct Follower {
 
 impl Follower {
     /// Returns true if the leader seems to be alive.
-    pub(crate) fn hears_leader(&self) -> bool {
+    pub(crate) fn is_leader_alive(&self) -> bool {
         self.has_fetched && self.suspected_until.is_none()
     }
 
     /// Returns the time at which a voter starts an election.
-    pub(crate) fn patience(&self) -> Mono {
+    pub(crate) fn election_deadline(&self) -> Mono {
         self.suspected_until.map_or(self.fetch_deadline, |until| until.min(self.fetch_deadline))
     }
 }

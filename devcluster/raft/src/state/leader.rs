@@ -35,7 +35,7 @@ pub(crate) struct Leader {
     /// Time of the next BeginQuorumEpoch to all voters.
     pub(crate) begin_deadline: Mono,
     /// Voters that have not acknowledged the current BeginQuorumEpoch.
-    pub(crate) untold: BTreeSet<NodeId>,
+    pub(crate) unacknowledged: BTreeSet<NodeId>,
     pub(crate) check_quorum: CheckQuorum,
     pub(crate) parked: BTreeMap<RequestId, Parked>,
 }

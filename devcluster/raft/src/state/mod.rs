@@ -94,7 +94,7 @@ impl State {
             Self::Unattached(state) => state.election_deadline,
             Self::Prospective(state) => Some(state.election_deadline),
             Self::Candidate(state) => Some(state.election_deadline),
-            Self::Follower(state) => Some(state.patience()),
+            Self::Follower(state) => Some(state.election_deadline()),
             Self::Resigned(state) => Some(state.election_deadline),
             Self::Leader(_) => None,
         }
@@ -148,7 +148,7 @@ impl Raft {
             matches!(self.state, State::Prospective(_)),
             "only a prospective replica becomes a candidate"
         );
-        let Some(epoch) = self.epoch_after_this() else { return };
+        let Some(epoch) = self.next_epoch() else { return };
         self.restart_as_candidate(epoch);
     }
 
@@ -178,7 +178,7 @@ impl Raft {
             high_watermark: None,
             progress: Progress::new(&self.config.voters),
             begin_deadline: self.now.mono + self.begin_interval(),
-            untold: self.config.voters.others(own).collect(),
+            unacknowledged: self.config.voters.others(own).collect(),
             check_quorum: CheckQuorum {
                 deadline: (!single).then(|| self.now.mono + self.check_quorum_timeout()),
                 heard: BTreeSet::new(),
@@ -190,7 +190,7 @@ impl Raft {
         let voters = self.config.voters.ids().collect();
         self.emit(Output::AppendLeaderChange { epoch, offset: epoch_start, leader: own, voters, granting });
         self.log.append(epoch, epoch_start + 1);
-        self.want_flush();
+        self.request_flush();
     }
 
     /// Follows the leader of this or a higher epoch.

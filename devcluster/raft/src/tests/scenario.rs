@@ -1,7 +1,7 @@
 //! Scenario files under `testdata`: commands, each followed by the exact log of its effects.
 //!
 //! `UPDATE=1` rewrites the logs; review the difference before you keep it. Lines with `#` are comments and lines with
-//! `>` are commands, see [`Story::command`]. A log position is written as `(epoch of the last record)@(log end
+//! `>` are commands, see [`Scenario::command`]. A log position is written as `(epoch of the last record)@(log end
 //! offset)`.
 
 use std::collections::BTreeMap;
@@ -18,14 +18,14 @@ use crate::{
 };
 
 /// State of a running scenario.
-struct Story {
+struct Scenario {
     voters: Vec<i32>,
     observers: Vec<i32>,
     timers: Timers,
     stage: Option<Stage>,
 }
 
-impl Story {
+impl Scenario {
     fn new() -> Self {
         Self { voters: Vec::new(), observers: Vec::new(), timers: Timers::real(), stage: None }
     }
@@ -203,13 +203,13 @@ fn request(kind: &str, fields: &Fields<'_>) -> Request {
 }
 
 /// Runs a scenario and returns its text with the actual log.
-fn played(text: &str) -> String {
-    let mut story = Story::new();
+fn run_scenario(text: &str) -> String {
+    let mut scenario = Scenario::new();
     let mut result = String::new();
     for line in text.lines() {
         if let Some(command) = line.strip_prefix('>') {
             result += &format!("{line}\n");
-            for entry in story.command(command) {
+            for entry in scenario.command(command) {
                 result += &format!("{entry}\n");
             }
         } else if line.starts_with('#') || line.is_empty() {
@@ -231,12 +231,12 @@ fn files(directory: &str) -> Vec<PathBuf> {
 }
 
 #[expect(clippy::disallowed_methods, reason = "scenarios are files, and UPDATE=1 rewrites them")]
-fn holds(directory: &str) {
+fn check_scenarios(directory: &str) {
     let files = files(directory);
     assert!(!files.is_empty(), "no scenarios in {directory}");
     for file in files {
         let expected = std::fs::read_to_string(&file).expect("scenario can be read");
-        let found = played(&expected);
+        let found = run_scenario(&expected);
         if std::env::var("UPDATE").is_ok() {
             std::fs::write(&file, found).expect("scenario can be written");
         } else {
@@ -251,32 +251,32 @@ fn holds(directory: &str) {
 
 #[test]
 fn elections_follow_their_scenarios() {
-    holds("election");
+    check_scenarios("election");
 }
 
 #[test]
 fn pre_votes_follow_their_scenarios() {
-    holds("prevote");
+    check_scenarios("prevote");
 }
 
 #[test]
 fn replication_follows_its_scenarios() {
-    holds("replication");
+    check_scenarios("replication");
 }
 
 #[test]
 fn diverging_logs_follow_their_scenarios() {
-    holds("divergence");
+    check_scenarios("divergence");
 }
 
 #[test]
 fn snapshots_follow_their_scenarios() {
-    holds("snapshot");
+    check_scenarios("snapshot");
 }
 
 #[test]
 fn resignations_follow_their_scenarios() {
-    holds("resignation");
+    check_scenarios("resignation");
 }
 
 #[test]

@@ -144,19 +144,19 @@ impl Sim {
         self.push(self.fault_interval(), Item::Fault);
         self.run_until(self.plan.chaos_ms * MS, |_| false)?;
         self.heal_all();
-        let patience = self.now + self.patience();
-        self.run_until(patience, Self::is_agreed)?;
+        let deadline = self.now + self.recovery_timeout();
+        self.run_until(deadline, Self::is_agreed)?;
         if !self.is_agreed() {
             return Err(format!(
                 "no agreement {} ms after healing: {}",
-                self.patience() / MS,
-                self.picture()
+                self.recovery_timeout() / MS,
+                self.describe_nodes()
             ));
         }
-        let (goal, patience) = (self.committed.len() + 5, self.now + self.patience());
+        let (goal, deadline) = (self.committed.len() + 5, self.now + self.recovery_timeout());
         let everywhere = |sim: &Self| sim.machines.values().all(|machine| machine.applied.len() >= goal);
-        self.run_until(patience, everywhere)?;
-        if everywhere(self) { Ok(()) } else { Err(format!("no progress: {}", self.picture())) }
+        self.run_until(deadline, everywhere)?;
+        if everywhere(self) { Ok(()) } else { Err(format!("no progress: {}", self.describe_nodes())) }
     }
 
     /// Runs until the given time, or until `done` returns true.
@@ -182,14 +182,14 @@ impl Sim {
                 }
                 _ => {
                     let (_, item) = self.queue.pop_first().expect("something is next");
-                    self.happen(item)?;
+                    self.process(item)?;
                 }
             }
         }
         Ok(())
     }
 
-    fn happen(&mut self, item: Item) -> Result<(), String> {
+    fn process(&mut self, item: Item) -> Result<(), String> {
         if item.node().is_some_and(|node| self.paused.contains(&node)) {
             self.push(5 * MS, item);
             return Ok(());
@@ -534,11 +534,11 @@ impl Sim {
     }
 
     /// Ends the long network delays.
-    pub(crate) fn calm(&mut self) {
+    pub(crate) fn end_long_delays(&mut self) {
         self.is_chaotic = false;
     }
 
-    fn picture(&self) -> String {
+    fn describe_nodes(&self) -> String {
         let nodes = self.machines.iter().map(|(id, machine)| match &machine.raft {
             Some(raft) => format!("{id} {:?}", raft.status()),
             None => format!("{id} down"),
@@ -568,7 +568,7 @@ impl Sim {
         self.plan.timers.election_timeout.as_micros() as u64 * 2
     }
 
-    fn patience(&self) -> u64 {
+    fn recovery_timeout(&self) -> u64 {
         40 * self.plan.timers.fetch_timeout.as_micros() as u64
     }
 

@@ -48,7 +48,7 @@ fn same_seed_gives_same_trace() {
     }
 }
 
-fn is_found(name: &str, mutants: Mutants) {
+fn assert_detected(name: &str, mutants: Mutants) {
     let seeds = number("SEEDS").unwrap_or(200) * 5;
     let found = (0..seeds).find(|seed| Sim::new(plan(*seed, mutants), *seed).run().is_err());
     assert!(found.is_some(), "{name} was not detected within {seeds} seeds");
@@ -56,37 +56,40 @@ fn is_found(name: &str, mutants: Mutants) {
 
 #[test]
 fn detects_commits_without_a_record_of_the_current_epoch() {
-    is_found("hw_ignores_own_epoch", Mutants { hw_ignores_own_epoch: true, ..Mutants::default() });
+    assert_detected("hw_ignores_own_epoch", Mutants { hw_ignores_own_epoch: true, ..Mutants::default() });
 }
 
 #[test]
 fn detects_votes_that_are_not_persisted() {
-    is_found("vote_not_persisted", Mutants { vote_not_persisted: true, ..Mutants::default() });
+    assert_detected("vote_not_persisted", Mutants { vote_not_persisted: true, ..Mutants::default() });
 }
 
 #[test]
 fn detects_two_votes_in_one_epoch() {
-    is_found("votes_twice", Mutants { votes_twice: true, ..Mutants::default() });
+    assert_detected("votes_twice", Mutants { votes_twice: true, ..Mutants::default() });
 }
 
 #[test]
 fn detects_votes_for_candidates_with_an_outdated_log() {
-    is_found("votes_ignore_log", Mutants { votes_ignore_log: true, ..Mutants::default() });
+    assert_detected("votes_ignore_log", Mutants { votes_ignore_log: true, ..Mutants::default() });
 }
 
 #[test]
 fn detects_commits_before_the_leaders_flush() {
-    is_found("leader_counts_unflushed", Mutants { leader_counts_unflushed: true, ..Mutants::default() });
+    assert_detected(
+        "leader_counts_unflushed",
+        Mutants { leader_counts_unflushed: true, ..Mutants::default() },
+    );
 }
 
 #[test]
 fn detects_fetches_before_a_voters_flush() {
-    is_found("fetches_before_flush", Mutants { fetches_before_flush: true, ..Mutants::default() });
+    assert_detected("fetches_before_flush", Mutants { fetches_before_flush: true, ..Mutants::default() });
 }
 
 #[test]
 fn detects_leaders_that_stay_without_a_majority() {
-    is_found("keeps_leading_alone", Mutants { keeps_leading_alone: true, ..Mutants::default() });
+    assert_detected("keeps_leading_alone", Mutants { keeps_leading_alone: true, ..Mutants::default() });
 }
 
 /// Runs without faults until all nodes follow a leader, kills the leader, and returns the milliseconds until the next
@@ -101,7 +104,7 @@ fn failover_ms(seed: u64, voters: i32) -> u64 {
         chaos_ms: 0,
     };
     let mut sim = Sim::new(plan, seed);
-    sim.calm();
+    sim.end_long_delays();
     sim.run_until(5_000_000, |sim| sim.is_agreed() && sim.leader().is_some()).expect("the guarantees hold");
     let killed = sim.leader().expect("a leader is elected at start");
     let settled = (sim.now_ms() + 300) * 1000;

@@ -28,7 +28,7 @@ pub(super) fn assign(members: &[Subscriber], topics: &BTreeMap<TopicId, i32>) ->
     let mut balance = Balance::new(members, topics);
     balance.assign_free_partitions(members, topics);
     for _ in 0..MAX_ROUNDS {
-        let moved = topics.keys().filter(|topic| balance.even_out(**topic)).count();
+        let moved = topics.keys().filter(|topic| balance.balance_topic(**topic)).count();
         if moved == 0 {
             break;
         }
@@ -88,7 +88,7 @@ impl Balance {
 
     /// Moves partitions of a topic until its subscribers are as balanced as possible. Returns `true` if any partition
     /// moved.
-    fn even_out(&mut self, topic: TopicId) -> bool {
+    fn balance_topic(&mut self, topic: TopicId) -> bool {
         let mut any_moved = false;
         loop {
             let loads = &self.loads;

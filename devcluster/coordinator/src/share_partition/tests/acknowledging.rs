@@ -39,7 +39,7 @@ fn failed_write_keeps_records_acquired_until_the_lock_expires() {
     assert_eq!(rig.partition.next_fetch_offset(), Offset(10));
     rig.acknowledge("a", 0, 9, Accept).unwrap();
     rig.partition.next_write().unwrap();
-    rig.pass(Duration::from_secs(30));
+    rig.advance(Duration::from_secs(30));
     assert_eq!(rig.partition.next_fetch_offset(), Offset(10), "it may still be saved");
     rig.partition.written(false, &rig.config, rig.now);
     assert_eq!(rig.acquire("b", 10), [(0, 10, 2)]);
@@ -53,7 +53,7 @@ fn only_the_member_with_the_lock_can_acknowledge() {
     assert_eq!(rig.acknowledge("a", 5, 15, Accept), Err(AcknowledgeError::NotAcquired));
     assert_eq!(rig.acknowledge("a", 15, 25, Accept), Err(AcknowledgeError::PastAcquired));
     assert!(!rig.partition.has_unsaved_changes(), "a rejected request changes nothing");
-    rig.pass(Duration::from_secs(30));
+    rig.advance(Duration::from_secs(30));
     assert_eq!(rig.acknowledge("a", 0, 9, Accept), Err(AcknowledgeError::NotAcquired));
 }
 
@@ -61,11 +61,11 @@ fn only_the_member_with_the_lock_can_acknowledge() {
 fn renewal_extends_the_lock() {
     let mut rig = Rig::new();
     rig.acquire("a", 10);
-    rig.pass(Duration::from_secs(20));
+    rig.advance(Duration::from_secs(20));
     assert_eq!(rig.acknowledge("a", 0, 4, Renew), Ok(None));
-    assert!(rig.pass(Duration::from_secs(10)));
+    assert!(rig.advance(Duration::from_secs(10)));
     assert_eq!(rig.acquire("b", 10), [(5, 10, 2), (10, 20, 1)]);
-    assert!(rig.pass(Duration::from_secs(20)));
+    assert!(rig.advance(Duration::from_secs(20)));
     assert_eq!(rig.partition.next_fetch_offset(), Offset(0));
     rig.acquire("a", 1);
     rig.config.allows_renewal = false;

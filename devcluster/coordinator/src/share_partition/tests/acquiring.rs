@@ -25,9 +25,9 @@ fn locked_records_are_delivered_again_after_their_lock_has_expired() {
     let mut rig = Rig::new();
     assert_eq!(rig.acquire("a", 10), [(0, 10, 1)]);
     assert_eq!(rig.acquire("b", 10), [(10, 20, 1)]);
-    assert!(!rig.pass(Duration::from_secs(29)));
+    assert!(!rig.advance(Duration::from_secs(29)));
     assert_eq!(rig.partition.next_fetch_offset(), Offset(20));
-    assert!(rig.pass(Duration::from_secs(1)));
+    assert!(rig.advance(Duration::from_secs(1)));
     assert_eq!(rig.acquire("b", 10), [(0, 10, 2)]);
 }
 

@@ -51,7 +51,7 @@ fn records_are_copied_at_the_delivery_limit() {
     }
     rig.settle("a", 0, 4, Release);
     assert_eq!(rig.partition.take_dead_letters(), [limit(0, 5)]);
-    rig.pass(Duration::from_secs(30));
+    rig.advance(Duration::from_secs(30));
     rig.save();
     assert_eq!(rig.partition.take_dead_letters(), [limit(5, 30)]);
 }

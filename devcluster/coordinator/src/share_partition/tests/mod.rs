@@ -94,7 +94,7 @@ impl Rig {
         writes
     }
 
-    fn pass(&mut self, time: Duration) -> bool {
+    fn advance(&mut self, time: Duration) -> bool {
         self.now = self.now + time;
         self.partition.tick(&self.config, self.now)
     }

@@ -14,7 +14,7 @@ fn writes_follow_each_other_and_never_overlap() {
     rig.acknowledge("a", 0, 9, AcknowledgeType::Accept).unwrap();
     assert_eq!(rig.partition.next_write(), None, "one write at a time");
     assert_eq!(rig.partition.written(true, &rig.config, rig.now).len(), 2);
-    rig.pass(Duration::from_secs(1));
+    rig.advance(Duration::from_secs(1));
     assert_eq!(rig.partition.next_write().unwrap().batches, [saved(0, 10, DeliveryState::Acknowledged, 1)]);
 }
 
@@ -22,9 +22,9 @@ fn writes_follow_each_other_and_never_overlap() {
 fn second_change_of_a_record_needs_a_separate_write() {
     let mut rig = Rig::new();
     rig.acquire("a", 10);
-    rig.pass(Duration::from_secs(30));
+    rig.advance(Duration::from_secs(30));
     rig.acquire("b", 10);
-    rig.pass(Duration::from_secs(30));
+    rig.advance(Duration::from_secs(30));
     let counts: Vec<_> = rig.save().iter().map(|write| write.batches[0].delivery_count).collect();
     assert_eq!(counts, [1, 2]);
 }

@@ -99,7 +99,7 @@ impl World {
             16 => self.write(false),
             17 => {
                 let time = Duration::from_secs(self.below(20).into());
-                self.rig.pass(time);
+                self.rig.advance(time);
             }
             18 => {
                 self.rig.partition.release_member(member, &self.rig.config);
@@ -190,7 +190,7 @@ impl World {
 
     /// Every record is processed as soon as all failures are over.
     fn finish(&mut self) {
-        self.rig.pass(Duration::from_secs(60));
+        self.rig.advance(Duration::from_secs(60));
         let end = self.rig.log.last().unwrap().end;
         for _ in 0..5_000 {
             self.write(true);

@@ -121,7 +121,7 @@ impl Rig {
         self.answers.remove(&token).expect("an answer")
     }
 
-    fn pass(&mut self, time: Duration) {
+    fn advance(&mut self, time: Duration) {
         self.now.mono = self.now.mono + time;
         self.now.wall_ms += i64::try_from(time.as_millis()).expect("a short time");
         self.shard.tick(self.now);

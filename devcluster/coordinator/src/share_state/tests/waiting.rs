@@ -35,7 +35,7 @@ fn timed_out_request_may_still_take_effect() {
     rig.ask(initialize(0, 0)).expect("accepted");
     let late = rig.send(0, write(5, &[]));
     let behind = rig.send(0, write(6, &[]));
-    rig.pass(rig.config.write_timeout);
+    rig.advance(rig.config.write_timeout);
     for token in [late, behind] {
         assert_eq!(rig.answers.remove(&token), Some(Err(ErrorCode::COORDINATOR_NOT_AVAILABLE)));
     }

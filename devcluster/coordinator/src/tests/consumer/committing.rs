@@ -4,7 +4,7 @@ use kr_wire::error_code::ErrorCode;
 use kr_wire::messages::offset_fetch_request::OffsetFetchRequestGroup;
 
 use super::super::{Commit, Rig, group_id};
-use super::{Beat, topic_id};
+use super::{Heartbeat, topic_id};
 use crate::{GroupRequest, GroupResponse};
 
 fn commit(offset: i64, member: &str, epoch: i32) -> Commit {
@@ -21,7 +21,7 @@ fn refused(rig: &mut Rig, commit: Commit) -> ErrorCode {
 #[test]
 fn member_commits_in_its_epoch() {
     let mut rig = Rig::with_topics();
-    rig.heard(Beat::join("a"));
+    rig.call_heartbeat(Heartbeat::join("a"));
     let token = rig.commit(commit(7, "a", 2));
     rig.replicate();
     assert_eq!(rig.committed(token), ErrorCode::NONE);
@@ -35,12 +35,12 @@ fn member_commits_in_its_epoch() {
 #[test]
 fn commit_with_an_old_epoch_is_accepted_only_for_partitions_owned_since_then() {
     let mut rig = Rig::with_topics();
-    rig.heard(Beat::join("a"));
-    rig.pass(1000);
-    rig.heard(Beat::join("b"));
-    rig.heard(Beat::quiet("a", 2));
-    rig.told(Beat::quiet("a", 2).owning(&["t-0", "t-1"]));
-    rig.told(Beat::quiet("b", 3));
+    rig.call_heartbeat(Heartbeat::join("a"));
+    rig.advance(1000);
+    rig.call_heartbeat(Heartbeat::join("b"));
+    rig.call_heartbeat(Heartbeat::quiet("a", 2));
+    rig.heartbeat_ok(Heartbeat::quiet("a", 2).owning(&["t-0", "t-1"]));
+    rig.heartbeat_ok(Heartbeat::quiet("b", 3));
     // Member "a" has owned partition 0 since epoch 2. Partition 2 moved to member "b" in epoch 3.
     let token = rig.commit(commit(7, "a", 2));
     rig.replicate();
@@ -56,12 +56,12 @@ fn commit_with_an_old_epoch_is_accepted_only_for_partitions_owned_since_then() {
 #[test]
 fn commit_of_a_member_that_is_being_removed_is_refused() {
     let mut rig = Rig::with_topics();
-    rig.heard(Beat::join("a"));
-    let left = rig.beat(Beat::quiet("a", -1));
+    rig.call_heartbeat(Heartbeat::join("a"));
+    let left = rig.send_heartbeat(Heartbeat::quiet("a", -1));
     let late = rig.commit(commit(9, "a", 2));
     assert!(rig.is_parked(late), "the group is being changed");
     rig.replicate();
-    assert_eq!(rig.beaten(left).error_code, 0);
+    assert_eq!(rig.heartbeat_response(left).error_code, 0);
     assert_eq!(rig.committed(late), ErrorCode::UNKNOWN_MEMBER_ID);
     assert_eq!(rig.fetch("g", "t"), -1);
 }
@@ -69,7 +69,7 @@ fn commit_of_a_member_that_is_being_removed_is_refused() {
 #[test]
 fn offset_fetch_checks_the_epoch_only_for_members() {
     let mut rig = Rig::with_topics();
-    rig.heard(Beat::join("a"));
+    rig.call_heartbeat(Heartbeat::join("a"));
     let mut fetch = |member: Option<&str>, epoch| {
         let group = OffsetFetchRequestGroup::default()
             .with_group_id(group_id("g"))
@@ -90,20 +90,20 @@ fn offset_fetch_checks_the_epoch_only_for_members() {
 fn offsets_expire_unless_a_member_subscribes_to_the_topic() {
     const DAY: u64 = 24 * 3600 * 1000;
     let mut rig = Rig::with_topics();
-    rig.heard(Beat::join("a").topics(&["u"]));
+    rig.call_heartbeat(Heartbeat::join("a").topics(&["u"]));
     for topic in ["t", "u"] {
         let token = rig.commit(commit(7, "a", 2).topic(topic));
         rig.replicate();
         assert_eq!(rig.committed(token), ErrorCode::NONE);
     }
     for _ in 0..8 * 24 * 90 {
-        rig.pass(DAY / 24 / 90);
+        rig.advance(DAY / 24 / 90);
         rig.replicate();
-        assert_eq!(rig.told(Beat::quiet("a", 2)).0, 2);
+        assert_eq!(rig.heartbeat_ok(Heartbeat::quiet("a", 2)).0, 2);
     }
     assert_eq!((rig.fetch("g", "t"), rig.fetch("g", "u")), (-1, 7));
-    rig.heard(Beat::quiet("a", -1));
-    rig.pass(DAY);
+    rig.call_heartbeat(Heartbeat::quiet("a", -1));
+    rig.advance(DAY);
     rig.replicate();
     assert_eq!(rig.shard.groups.len(), 0, "nothing is left of the group");
     assert_eq!(rig.reloaded().shard.groups.len(), 0);

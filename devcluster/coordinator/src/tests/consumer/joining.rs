@@ -6,13 +6,13 @@ use kr_wire::error_code::ErrorCode;
 use kr_wire::messages::ListGroupsRequest;
 
 use super::super::{Rig, group_id};
-use super::{Beat, owned};
+use super::{Heartbeat, owned};
 use crate::{ConsumerConfig, GroupConfig, GroupRequest, GroupResponse, GroupTimes};
 
 #[test]
 fn first_member_gets_all_partitions_in_its_first_answer() {
     let mut rig = Rig::with_topics();
-    let response = rig.heard(Beat::join("a"));
+    let response = rig.call_heartbeat(Heartbeat::join("a"));
     assert_eq!(response.member_id.as_deref(), Some("a"));
     assert_eq!(response.heartbeat_interval_ms, 5000);
     assert_eq!(super::assignment(&response), Some(owned(&["t-0", "t-1", "t-2", "t-3"])));
@@ -23,42 +23,42 @@ fn first_member_gets_all_partitions_in_its_first_answer() {
 #[test]
 fn unchanged_heartbeat_returns_no_assignment_and_writes_no_records() {
     let mut rig = Rig::with_topics();
-    rig.heard(Beat::join("a"));
+    rig.call_heartbeat(Heartbeat::join("a"));
     let written = rig.log.len();
-    assert_eq!(rig.told(Beat::quiet("a", 2)), (2, None));
+    assert_eq!(rig.heartbeat_ok(Heartbeat::quiet("a", 2)), (2, None));
     assert_eq!(rig.log.len(), written);
 }
 
 #[test]
 fn member_without_an_id_gets_one_before_version_1() {
     let mut rig = Rig::with_topics();
-    let response = rig.heard(Beat { api_version: 0, ..Beat::join("") });
+    let response = rig.call_heartbeat(Heartbeat { api_version: 0, ..Heartbeat::join("") });
     assert_eq!(response.member_id.map(|id| id.len()), Some(22));
-    assert_eq!(rig.beat_refused(Beat::join("")), ErrorCode::INVALID_REQUEST);
+    assert_eq!(rig.heartbeat_error(Heartbeat::join("")), ErrorCode::INVALID_REQUEST);
 }
 
 #[test]
 fn invalid_heartbeats_are_rejected() {
     let mut rig = Rig::with_topics();
-    let mut without_timeout = Beat::join("a");
+    let mut without_timeout = Heartbeat::join("a");
     without_timeout.request.rebalance_timeout_ms = -1;
-    let mut without_subscription = Beat::join("a");
+    let mut without_subscription = Heartbeat::join("a");
     without_subscription.request.subscribed_topic_names = None;
     let cases = [
         without_timeout,
         without_subscription,
-        Beat::join("a").owning(&["t-0"]),
-        Beat::join(" "),
-        Beat::join("a").instance(""),
-        Beat::quiet("a", -2),
-        Beat::quiet("a", -3),
+        Heartbeat::join("a").owning(&["t-0"]),
+        Heartbeat::join(" "),
+        Heartbeat::join("a").instance(""),
+        Heartbeat::quiet("a", -2),
+        Heartbeat::quiet("a", -3),
     ];
-    for beat in cases {
-        let request = beat.request.clone();
-        assert_eq!(rig.beat_refused(beat), ErrorCode::INVALID_REQUEST, "{request:?}");
+    for heartbeat in cases {
+        let request = heartbeat.request.clone();
+        assert_eq!(rig.heartbeat_error(heartbeat), ErrorCode::INVALID_REQUEST, "{request:?}");
     }
-    assert_eq!(rig.beat_refused(Beat::join("a").assignor("sticky")), ErrorCode::UNSUPPORTED_ASSIGNOR);
-    assert_eq!(rig.beat_refused(Beat::quiet("a", 1)), ErrorCode::GROUP_ID_NOT_FOUND);
+    assert_eq!(rig.heartbeat_error(Heartbeat::join("a").assignor("sticky")), ErrorCode::UNSUPPORTED_ASSIGNOR);
+    assert_eq!(rig.heartbeat_error(Heartbeat::quiet("a", 1)), ErrorCode::GROUP_ID_NOT_FOUND);
 }
 
 #[test]
@@ -66,29 +66,29 @@ fn full_group_rejects_new_members() {
     let consumer = ConsumerConfig { max_size: 1, ..ConsumerConfig::default() };
     let mut rig = Rig::with(GroupConfig { consumer, ..GroupConfig::default() });
     rig.set_topics(1, &[("t", 4)]);
-    rig.heard(Beat::join("a"));
-    assert_eq!(rig.beat_refused(Beat::join("b")), ErrorCode::GROUP_MAX_SIZE_REACHED);
-    assert_eq!(rig.told(Beat::quiet("a", 2)), (2, None));
+    rig.call_heartbeat(Heartbeat::join("a"));
+    assert_eq!(rig.heartbeat_error(Heartbeat::join("b")), ErrorCode::GROUP_MAX_SIZE_REACHED);
+    assert_eq!(rig.heartbeat_ok(Heartbeat::quiet("a", 2)), (2, None));
 }
 
 #[test]
 fn assignor_preferred_by_most_members_is_used() {
     let mut rig = Rig::with_topics();
-    rig.heard(Beat::join("a"));
+    rig.call_heartbeat(Heartbeat::join("a"));
     assert_eq!(rig.describe_consumers().assignor_name.as_str(), "uniform");
-    let (epoch, _) = rig.told(Beat::quiet("a", 2).assignor("range"));
+    let (epoch, _) = rig.heartbeat_ok(Heartbeat::quiet("a", 2).assignor("range"));
     assert_eq!(epoch, 2, "the last assignment is less than a second old");
-    rig.pass(1000);
-    assert_eq!(rig.told(Beat::quiet("a", 2)).0, 3);
+    rig.advance(1000);
+    assert_eq!(rig.heartbeat_ok(Heartbeat::quiet("a", 2)).0, 3);
     assert_eq!(rig.describe_consumers().assignor_name.as_str(), "range");
-    rig.heard(Beat::join("b").assignor("uniform"));
+    rig.call_heartbeat(Heartbeat::join("b").assignor("uniform"));
     assert_eq!(rig.describe_consumers().assignor_name.as_str(), "uniform", "as Kafka decides a tie");
 }
 
 #[test]
 fn group_is_listed_and_described_with_its_members() {
     let mut rig = Rig::with_topics();
-    rig.heard(Beat::join("a").instance("i"));
+    rig.call_heartbeat(Heartbeat::join("a").instance("i"));
     let GroupResponse::List(Ok(groups)) = rig.ask(GroupRequest::List(ListGroupsRequest::default()), 5) else {
         panic!("another answer");
     };
@@ -126,9 +126,9 @@ fn clock_set_back_does_not_delay_the_assignment() {
         let consumer = ConsumerConfig { times, ..ConsumerConfig::default() };
         let mut rig = Rig::with(GroupConfig { consumer, ..GroupConfig::default() });
         rig.set_topics(1, &[("t", 4), ("u", 2)]);
-        rig.heard(Beat::join("a"));
+        rig.call_heartbeat(Heartbeat::join("a"));
         rig.now.wall_ms -= 60_000;
-        rig.heard(Beat::join("b"));
+        rig.call_heartbeat(Heartbeat::join("b"));
         assert_eq!(rig.consumer_state(), ("Reconciling".to_owned(), 3, 3), "{assignment_interval:?}");
     }
 }

@@ -8,7 +8,7 @@ use kr_wire::messages::sync_group_request::SyncGroupRequestAssignment;
 use kr_wire::messages::{LeaveGroupRequest, SyncGroupRequest};
 
 use super::super::{Join, Rig};
-use super::{Beat, owned};
+use super::{Heartbeat, owned};
 use crate::{ConsumerConfig, GroupConfig, GroupRequest, GroupResponse, MigrationPolicy, Token};
 
 /// Encodes an assignment with partitions of topic `t`, in version 0.
@@ -33,7 +33,7 @@ impl Rig {
     fn classic_member(&mut self) -> String {
         let (id, token) = self.join_with_new_id(Join::new());
         self.replicate();
-        self.pass(3_000);
+        self.advance(3_000);
         assert_eq!(self.joined(token).generation_id, 1);
         let token = self.sync_bytes(&id, 1, &[(&id, embedded(&[0, 1, 2, 3]))]);
         self.replicate();
@@ -72,7 +72,7 @@ impl Rig {
 fn classic_group_becomes_a_consumer_group_and_back_without_losing_members() {
     let mut rig = Rig::with_topics();
     let classic = rig.classic_member();
-    let (epoch, assignment) = rig.told(Beat::join("new"));
+    let (epoch, assignment) = rig.heartbeat_ok(Heartbeat::join("new"));
     assert_eq!((epoch, assignment), (2, Some(owned(&[]))), "the classic member has everything");
     assert_eq!(rig.consumer_state(), ("Reconciling".to_owned(), 2, 2));
     assert_eq!(rig.describe_consumers().members.iter().map(|m| m.member_type).sum::<i8>(), 1);
@@ -81,9 +81,9 @@ fn classic_group_becomes_a_consumer_group_and_back_without_losing_members() {
     let (generation, assignment) = rig.rejoin(&classic);
     assert_eq!((generation, assignment), (2, embedded(&[0, 1])), "it gave up everything to join");
     assert_eq!(rig.heartbeat(&classic, 2), ErrorCode::NONE);
-    assert_eq!(rig.told(Beat::quiet("new", 2)), (2, Some(owned(&["t-2", "t-3"]))));
+    assert_eq!(rig.heartbeat_ok(Heartbeat::quiet("new", 2)), (2, Some(owned(&["t-2", "t-3"]))));
 
-    rig.heard(Beat::quiet("new", -1));
+    rig.call_heartbeat(Heartbeat::quiet("new", -1));
     assert_eq!(rig.state(), "PreparingRebalance", "it is a classic group again");
     assert_eq!(rig.heartbeat(&classic, 2), ErrorCode::REBALANCE_IN_PROGRESS);
     let token = rig.join(Join::new().member(&classic));
@@ -99,28 +99,28 @@ fn classic_group_becomes_a_consumer_group_and_back_without_losing_members() {
 fn classic_member_that_does_not_rejoin_is_removed() {
     let mut rig = Rig::with_topics();
     let classic = rig.classic_member();
-    rig.heard(Beat::join("new"));
+    rig.call_heartbeat(Heartbeat::join("new"));
     for _ in 0..60 {
         assert_eq!(rig.heartbeat(&classic, 1), ErrorCode::REBALANCE_IN_PROGRESS);
-        rig.told(Beat::quiet("new", 2));
-        rig.pass(1000);
+        rig.heartbeat_ok(Heartbeat::quiet("new", 2));
+        rig.advance(1000);
         rig.replicate();
     }
     assert_eq!(rig.heartbeat(&classic, 1), ErrorCode::UNKNOWN_MEMBER_ID);
-    assert_eq!(rig.told(Beat::quiet("new", 2)).1, Some(owned(&["t-0", "t-1", "t-2", "t-3"])));
+    assert_eq!(rig.heartbeat_ok(Heartbeat::quiet("new", 2)).1, Some(owned(&["t-0", "t-1", "t-2", "t-3"])));
 }
 
 #[test]
 fn classic_member_joins_and_leaves_a_consumer_group() {
     let mut rig = Rig::with_topics();
-    rig.heard(Beat::join("new"));
-    rig.pass(1000);
+    rig.call_heartbeat(Heartbeat::join("new"));
+    rig.advance(1000);
     let token = rig.join(Join::new());
     let id = rig.joined(token).member_id.to_string();
     let (generation, assignment) = rig.rejoin(&id);
-    assert_eq!((generation, assignment), (3, embedded_nothing()));
-    rig.heard(Beat::quiet("new", 2));
-    rig.told(Beat::quiet("new", 2).owning(&["t-0", "t-1"]));
+    assert_eq!((generation, assignment), (3, empty_assignment()));
+    rig.call_heartbeat(Heartbeat::quiet("new", 2));
+    rig.heartbeat_ok(Heartbeat::quiet("new", 2).owning(&["t-0", "t-1"]));
     let owners = rig.describe_consumers().members.len();
     assert_eq!(owners, 2);
     let unknown = MemberIdentity::default().with_member_id("nobody".into());
@@ -135,7 +135,7 @@ fn classic_member_joins_and_leaves_a_consumer_group() {
     assert_eq!(rig.describe_consumers().members.len(), 1);
 }
 
-fn embedded_nothing() -> Vec<u8> {
+fn empty_assignment() -> Vec<u8> {
     vec![0, 0, 0, 0, 0, 0, 0xff, 0xff, 0xff, 0xff]
 }
 
@@ -150,16 +150,16 @@ fn migration_policy_limits_conversions() {
     for migration in [MigrationPolicy::Downgrade, MigrationPolicy::Disabled] {
         let mut rig = with(migration);
         let classic = rig.classic_member();
-        assert_eq!(rig.beat_refused(Beat::join("new")), ErrorCode::GROUP_ID_NOT_FOUND);
+        assert_eq!(rig.heartbeat_error(Heartbeat::join("new")), ErrorCode::GROUP_ID_NOT_FOUND);
         assert_eq!(rig.heartbeat(&classic, 1), ErrorCode::NONE);
     }
     let mut rig = with(MigrationPolicy::Upgrade);
     rig.classic_member();
-    rig.heard(Beat::join("new"));
-    rig.heard(Beat::quiet("new", -1));
+    rig.call_heartbeat(Heartbeat::join("new"));
+    rig.call_heartbeat(Heartbeat::quiet("new", -1));
     assert_eq!(rig.consumer_state().0, "Assigning", "the last member is a classic one, the group is not");
     let mut rig = with(MigrationPolicy::Disabled);
-    rig.heard(Beat::join("new"));
+    rig.call_heartbeat(Heartbeat::join("new"));
     assert_eq!(rig.join_refused(Join::new()), ErrorCode::MEMBER_ID_REQUIRED, "the group stays what it is");
     let stranger = Join::new().protocol_type("connect");
     assert_eq!(rig.join_refused(stranger), ErrorCode::INCONSISTENT_GROUP_PROTOCOL);
@@ -168,8 +168,8 @@ fn migration_policy_limits_conversions() {
 #[test]
 fn static_member_can_restart_with_another_protocol() {
     let mut rig = Rig::with_topics();
-    rig.heard(Beat::join("new").instance("i"));
-    rig.heard(Beat::quiet("new", -2).instance("i"));
+    rig.call_heartbeat(Heartbeat::join("new").instance("i"));
+    rig.call_heartbeat(Heartbeat::quiet("new", -2).instance("i"));
     let token = rig.join(Join::new().instance("i"));
     rig.replicate();
     let joined = rig.joined(token);
@@ -177,7 +177,7 @@ fn static_member_can_restart_with_another_protocol() {
     assert_eq!(rig.state(), "Stable", "it was the only member");
     let token = rig.sync(&joined.member_id, 2, &[]);
     assert_eq!(rig.synced(token).assignment.to_vec(), embedded(&[0, 1, 2, 3]));
-    let (epoch, assignment) = rig.told(Beat::join("newer").instance("i"));
+    let (epoch, assignment) = rig.heartbeat_ok(Heartbeat::join("newer").instance("i"));
     assert_eq!((epoch, assignment), (2, Some(owned(&["t-0", "t-1", "t-2", "t-3"]))));
 }
 
@@ -187,15 +187,15 @@ fn consumer_group_with_only_classic_members_is_rebalanced() {
     let mut rig = Rig::with(GroupConfig { consumer, ..GroupConfig::default() });
     rig.set_topics(1, &[("t", 4)]);
     let classic = rig.classic_member();
-    rig.heard(Beat::join("new"));
+    rig.call_heartbeat(Heartbeat::join("new"));
     assert_eq!(rig.rejoin(&classic), (2, embedded(&[0, 1])));
-    rig.told(Beat::quiet("new", 2));
-    rig.heard(Beat::quiet("new", -1));
-    rig.pass(1000);
+    rig.heartbeat_ok(Heartbeat::quiet("new", 2));
+    rig.call_heartbeat(Heartbeat::quiet("new", -1));
+    rig.advance(1000);
     assert_eq!(rig.heartbeat(&classic, 2), ErrorCode::REBALANCE_IN_PROGRESS, "partitions have no owner");
     assert_eq!(rig.rejoin(&classic), (3, embedded(&[0, 1, 2, 3])));
     assert_eq!(rig.heartbeat(&classic, 3), ErrorCode::NONE);
-    rig.pass(1000);
+    rig.advance(1000);
     rig.set_topics(2, &[("t", 5)]);
     assert_eq!(rig.heartbeat(&classic, 3), ErrorCode::REBALANCE_IN_PROGRESS, "there is a new partition");
     assert_eq!(rig.rejoin(&classic), (4, embedded(&[0, 1, 2, 3, 4])));
@@ -205,12 +205,12 @@ fn consumer_group_with_only_classic_members_is_rebalanced() {
 #[test]
 fn classic_member_that_waits_for_partitions_rejoins_when_the_group_becomes_classic() {
     let mut rig = Rig::with_topics();
-    rig.heard(Beat::join("new").instance("i"));
-    rig.pass(1000);
+    rig.call_heartbeat(Heartbeat::join("new").instance("i"));
+    rig.advance(1000);
     let token = rig.join(Join::new());
     let waiting = rig.joined(token).member_id.to_string();
-    assert_eq!(rig.rejoin(&waiting), (3, embedded_nothing()));
-    rig.heard(Beat::quiet("new", -2).instance("i"));
+    assert_eq!(rig.rejoin(&waiting), (3, empty_assignment()));
+    rig.call_heartbeat(Heartbeat::quiet("new", -2).instance("i"));
     let token = rig.join(Join::new().instance("i"));
     rig.replicate();
     assert_eq!(ErrorCode(rig.joined(token).error_code), ErrorCode::NONE);

@@ -52,12 +52,12 @@ pub(super) fn owned(partitions: &[&str]) -> Owned {
 
 /// ConsumerGroupHeartbeat request v1 for group `g`.
 #[derive(Clone)]
-pub(super) struct Beat {
+pub(super) struct Heartbeat {
     pub(super) request: ConsumerGroupHeartbeatRequest,
     api_version: i16,
 }
 
-impl Beat {
+impl Heartbeat {
     /// Creates a heartbeat of a member that joins and subscribes to topic `t`.
     pub(super) fn join(member: &str) -> Self {
         let request = ConsumerGroupHeartbeatRequest::default()
@@ -128,12 +128,12 @@ impl Rig {
         self.shard.set_cluster_metadata(Arc::new(metadata));
     }
 
-    fn beat(&mut self, beat: Beat) -> Token {
-        let api_version = beat.api_version;
-        self.send_as(GroupRequest::ConsumerHeartbeat(beat.request), api_version)
+    fn send_heartbeat(&mut self, heartbeat: Heartbeat) -> Token {
+        let api_version = heartbeat.api_version;
+        self.send_as(GroupRequest::ConsumerHeartbeat(heartbeat.request), api_version)
     }
 
-    fn beaten(&mut self, token: Token) -> ConsumerGroupHeartbeatResponse {
+    fn heartbeat_response(&mut self, token: Token) -> ConsumerGroupHeartbeatResponse {
         match self.answers.remove(&token) {
             Some(GroupResponse::ConsumerHeartbeat(response)) => response,
             other => panic!("no answer to ConsumerGroupHeartbeat but {other:?}"),
@@ -141,23 +141,23 @@ impl Rig {
     }
 
     /// Sends a heartbeat, replicates the changes, and returns the response.
-    pub(super) fn heard(&mut self, beat: Beat) -> ConsumerGroupHeartbeatResponse {
-        let token = self.beat(beat);
+    pub(super) fn call_heartbeat(&mut self, heartbeat: Heartbeat) -> ConsumerGroupHeartbeatResponse {
+        let token = self.send_heartbeat(heartbeat);
         self.replicate();
-        self.beaten(token)
+        self.heartbeat_response(token)
     }
 
     /// Sends a heartbeat and returns the member epoch and the assignment in the response.
-    fn told(&mut self, beat: Beat) -> (i32, Option<Owned>) {
-        let response = self.heard(beat);
+    fn heartbeat_ok(&mut self, heartbeat: Heartbeat) -> (i32, Option<Owned>) {
+        let response = self.call_heartbeat(heartbeat);
         assert_eq!(ErrorCode(response.error_code), ErrorCode::NONE, "{:?}", response.error_message);
         (response.member_epoch, assignment(&response))
     }
 
     /// Sends a heartbeat that must be rejected immediately, and returns the error.
-    fn beat_refused(&mut self, beat: Beat) -> ErrorCode {
-        let token = self.beat(beat);
-        ErrorCode(self.beaten(token).error_code)
+    fn heartbeat_error(&mut self, heartbeat: Heartbeat) -> ErrorCode {
+        let token = self.send_heartbeat(heartbeat);
+        ErrorCode(self.heartbeat_response(token).error_code)
     }
 
     fn describe_consumers(&mut self) -> DescribedGroup {

@@ -13,7 +13,7 @@ use rand_chacha::rand_core::{Rng, SeedableRng};
 
 use super::super::{Join, Rig};
 use super::migrating::{embedded, partitions_of};
-use super::{Beat, assignment, records_of};
+use super::{Heartbeat, assignment, records_of};
 use crate::shard::Group;
 use crate::{GroupConfig, GroupResponse, GroupShard, Mutants, Replayed, Token};
 
@@ -24,7 +24,7 @@ const SEEDS: u64 = 200;
 #[derive(Clone, Copy, Debug, PartialEq)]
 enum Asked {
     Nothing,
-    Beat(Token),
+    Heartbeat(Token),
     Join(Token),
     Sync(Token, i32),
 }
@@ -97,11 +97,11 @@ impl World {
             }
             180..199 => {
                 let ms = self.below(1500);
-                self.rig.pass(ms);
+                self.rig.advance(ms);
             }
             _ => {
                 let ms = self.below(50_000);
-                self.rig.pass(ms);
+                self.rig.advance(ms);
             }
         }
         self.deliver();
@@ -131,9 +131,9 @@ impl World {
         let client = &self.clients[at];
         let owned: Vec<String> = client.owned.iter().map(|index| format!("t-{index}")).collect();
         let owned: Vec<&str> = owned.iter().map(String::as_str).collect();
-        let mut beat = Beat::join(&client.id).by(&client.id, client.epoch).owning(&owned);
-        beat.request.instance_id = client.instance.map(Into::into);
-        self.clients[at].asked = Asked::Beat(self.rig.beat(beat));
+        let mut heartbeat = Heartbeat::join(&client.id).by(&client.id, client.epoch).owning(&owned);
+        heartbeat.request.instance_id = client.instance.map(Into::into);
+        self.clients[at].asked = Asked::Heartbeat(self.rig.send_heartbeat(heartbeat));
     }
 
     /// Returns true if the group has a pending change.
@@ -163,9 +163,9 @@ impl World {
     fn leave(&mut self, at: usize) {
         let client = &self.clients[at];
         if !client.speaks_classic && client.epoch > 0 {
-            let mut beat = Beat::quiet(&client.id, if client.instance.is_some() { -2 } else { -1 });
-            beat.request.instance_id = client.instance.map(Into::into);
-            self.rig.beat(beat);
+            let mut heartbeat = Heartbeat::quiet(&client.id, if client.instance.is_some() { -2 } else { -1 });
+            heartbeat.request.instance_id = client.instance.map(Into::into);
+            self.rig.send_heartbeat(heartbeat);
         }
         self.restart(at);
     }
@@ -173,13 +173,13 @@ impl World {
     fn deliver(&mut self) {
         while let Some((token, response)) = self.rig.answers.pop_first() {
             let waits = |client: &Client| match client.asked {
-                Asked::Beat(asked) | Asked::Join(asked) | Asked::Sync(asked, _) => asked == token,
+                Asked::Heartbeat(asked) | Asked::Join(asked) | Asked::Sync(asked, _) => asked == token,
                 Asked::Nothing => false,
             };
             let Some(at) = self.clients.iter().position(waits) else { continue };
             let asked = std::mem::replace(&mut self.clients[at].asked, Asked::Nothing);
             match (asked, response) {
-                (_, GroupResponse::ConsumerHeartbeat(response)) => self.on_beat(at, &response),
+                (_, GroupResponse::ConsumerHeartbeat(response)) => self.on_heartbeat(at, &response),
                 (_, GroupResponse::Join(response)) => self.on_join(at, &response),
                 (Asked::Sync(_, generation), GroupResponse::Sync(response)) => {
                     self.on_sync(at, generation, &response);
@@ -190,7 +190,7 @@ impl World {
         }
     }
 
-    fn on_beat(&mut self, at: usize, response: &ConsumerGroupHeartbeatResponse) {
+    fn on_heartbeat(&mut self, at: usize, response: &ConsumerGroupHeartbeatResponse) {
         match ErrorCode(response.error_code) {
             ErrorCode::NONE => {}
             error => return self.react(at, error),
@@ -331,7 +331,7 @@ impl World {
                 self.rig.replicate();
                 self.deliver();
             }
-            self.rig.pass(500);
+            self.rig.advance(500);
             self.rig.replicate();
             self.deliver();
         }

@@ -6,60 +6,63 @@ use std::time::Duration;
 use kr_wire::error_code::ErrorCode;
 
 use super::super::Rig;
-use super::{Beat, owned};
+use super::{Heartbeat, owned};
 use crate::{ClusterMetadata, GroupOverrides, GroupSettings, GroupTimeOverrides};
 
 #[test]
 fn new_partitions_are_assigned_with_the_next_heartbeat() {
     let mut rig = Rig::with_topics();
-    rig.heard(Beat::join("a").topics(&["t"]));
-    rig.pass(1000);
+    rig.call_heartbeat(Heartbeat::join("a").topics(&["t"]));
+    rig.advance(1000);
     rig.set_topics(2, &[("t", 5), ("u", 2)]);
-    let (epoch, assignment) = rig.told(Beat::quiet("a", 2));
+    let (epoch, assignment) = rig.heartbeat_ok(Heartbeat::quiet("a", 2));
     assert_eq!((epoch, assignment), (3, Some(owned(&["t-0", "t-1", "t-2", "t-3", "t-4"]))));
-    rig.pass(1000);
+    rig.advance(1000);
     rig.set_topics(3, &[("t", 5), ("u", 3)]);
-    assert_eq!(rig.told(Beat::quiet("a", 3)), (3, None), "another topic changed");
+    assert_eq!(rig.heartbeat_ok(Heartbeat::quiet("a", 3)), (3, None), "another topic changed");
 }
 
 #[test]
 fn subscribed_topic_is_assigned_once_it_is_created() {
     let mut rig = Rig::with_topics();
-    assert_eq!(rig.told(Beat::join("a").topics(&["v"])), (2, Some(owned(&[]))));
-    rig.pass(1000);
+    assert_eq!(rig.heartbeat_ok(Heartbeat::join("a").topics(&["v"])), (2, Some(owned(&[]))));
+    rig.advance(1000);
     rig.set_topics(2, &[("t", 4), ("v", 1)]);
-    assert_eq!(rig.told(Beat::quiet("a", 2)), (3, Some(owned(&["v-0"]))));
-    rig.pass(1000);
+    assert_eq!(rig.heartbeat_ok(Heartbeat::quiet("a", 2)), (3, Some(owned(&["v-0"]))));
+    rig.advance(1000);
     rig.set_topics(3, &[("t", 4)]);
-    assert_eq!(rig.told(Beat::quiet("a", 3)).1, Some(owned(&[])));
+    assert_eq!(rig.heartbeat_ok(Heartbeat::quiet("a", 3)).1, Some(owned(&[])));
 }
 
 #[test]
 fn unsubscribed_topic_is_revoked_immediately() {
     let mut rig = Rig::with_topics();
-    rig.heard(Beat::join("a").topics(&["t", "u"]));
+    rig.call_heartbeat(Heartbeat::join("a").topics(&["t", "u"]));
     // The next assignment is not due yet, but topics that the member no longer subscribes to are removed immediately.
-    let (epoch, assignment) = rig.told(Beat::quiet("a", 2).topics(&["u"]));
+    let (epoch, assignment) = rig.heartbeat_ok(Heartbeat::quiet("a", 2).topics(&["u"]));
     assert_eq!((epoch, assignment), (2, Some(owned(&["u-0", "u-1"]))));
-    rig.pass(1000);
-    assert_eq!(rig.told(Beat::quiet("a", 2).owning(&["u-0", "u-1"])), (3, None));
+    rig.advance(1000);
+    assert_eq!(rig.heartbeat_ok(Heartbeat::quiet("a", 2).owning(&["u-0", "u-1"])), (3, None));
     assert_eq!(rig.consumer_state(), ("Stable".to_owned(), 3, 3));
 }
 
 #[test]
 fn regular_expression_matches_whole_names_and_new_topics() {
     let mut rig = Rig::with_topics();
-    let (_, assignment) = rig.told(Beat::join("a").regex("[uv]"));
+    let (_, assignment) = rig.heartbeat_ok(Heartbeat::join("a").regex("[uv]"));
     assert_eq!(assignment, Some(owned(&["u-0", "u-1"])));
     let member = &rig.describe_consumers().members[0];
     assert_eq!(member.subscribed_topic_regex.as_deref(), Some("[uv]"));
-    rig.pass(1000);
+    rig.advance(1000);
     rig.set_topics(2, &[("t", 4), ("u", 2), ("v", 1)]);
-    assert_eq!(rig.told(Beat::quiet("a", 2)).1, Some(owned(&["u-0", "u-1", "v-0"])));
-    assert_eq!(rig.beat_refused(Beat::quiet("a", 3).regex("[")), ErrorCode::INVALID_REGULAR_EXPRESSION);
+    assert_eq!(rig.heartbeat_ok(Heartbeat::quiet("a", 2)).1, Some(owned(&["u-0", "u-1", "v-0"])));
+    assert_eq!(
+        rig.heartbeat_error(Heartbeat::quiet("a", 3).regex("[")),
+        ErrorCode::INVALID_REGULAR_EXPRESSION
+    );
     let mut rig = rig.reloaded();
     rig.set_topics(2, &[("t", 4), ("u", 2), ("v", 1)]);
-    assert_eq!(rig.told(Beat::quiet("a", 3)), (3, None));
+    assert_eq!(rig.heartbeat_ok(Heartbeat::quiet("a", 3)), (3, None));
 }
 
 #[test]
@@ -74,10 +77,10 @@ fn group_config_overrides_the_broker_config_within_its_limits() {
     let own = GroupOverrides { consumer, ..GroupOverrides::default() };
     let settings = GroupSettings { groups: [("g".to_owned(), own)].into(), ..Default::default() };
     rig.shard.set_cluster_metadata(Arc::new(ClusterMetadata::new(1, [], settings)));
-    assert_eq!(rig.heard(Beat::join("a")).heartbeat_interval_ms, 7000);
-    rig.pass(59_000);
-    assert_eq!(rig.told(Beat::quiet("a", 2)).0, 2);
-    rig.pass(60_000);
+    assert_eq!(rig.call_heartbeat(Heartbeat::join("a")).heartbeat_interval_ms, 7000);
+    rig.advance(59_000);
+    assert_eq!(rig.heartbeat_ok(Heartbeat::quiet("a", 2)).0, 2);
+    rig.advance(60_000);
     rig.replicate();
-    assert_eq!(rig.beat_refused(Beat::quiet("a", 2)), ErrorCode::UNKNOWN_MEMBER_ID);
+    assert_eq!(rig.heartbeat_error(Heartbeat::quiet("a", 2)), ErrorCode::UNKNOWN_MEMBER_ID);
 }

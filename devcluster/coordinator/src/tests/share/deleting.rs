@@ -4,7 +4,7 @@ use kr_wire::error_code::ErrorCode;
 use kr_wire::group_records::GroupRecord;
 
 use super::super::{Rig, group_id};
-use super::Beat;
+use super::Heartbeat;
 use crate::{GroupRequest, GroupResponse, Token};
 
 impl Rig {
@@ -28,7 +28,7 @@ fn group_is_deleted_after_its_state() {
     rig.share_member("a");
     let token = rig.delete_share_group();
     assert_eq!(rig.share_group_deleted(token), ErrorCode::NON_EMPTY_GROUP);
-    rig.share_told(Beat::quiet("a", -1));
+    rig.share_heartbeat_ok(Heartbeat::quiet("a", -1));
     let token = rig.delete_share_group();
     assert!(rig.is_parked(token));
     let before = rig.log.len();
@@ -45,7 +45,7 @@ fn group_is_deleted_after_its_state() {
 fn group_stays_if_its_state_cannot_be_deleted() {
     let mut rig = Rig::with_topics();
     rig.share_member("a");
-    rig.share_told(Beat::quiet("a", -1));
+    rig.share_heartbeat_ok(Heartbeat::quiet("a", -1));
     for code in [ErrorCode::COORDINATOR_NOT_AVAILABLE, ErrorCode::NONE] {
         let token = rig.delete_share_group();
         assert_eq!(rig.share_coordinators_answer(code), 1);
@@ -57,13 +57,13 @@ fn group_stays_if_its_state_cannot_be_deleted() {
 fn deletion_fails_if_a_member_joins_in_the_meantime() {
     let mut rig = Rig::with_topics();
     rig.share_member("a");
-    rig.share_told(Beat::quiet("a", -1));
+    rig.share_heartbeat_ok(Heartbeat::quiet("a", -1));
     let token = rig.delete_share_group();
-    rig.share_told(Beat::join("b"));
+    rig.share_heartbeat_ok(Heartbeat::join("b"));
     assert_eq!(rig.share_coordinators_answer(ErrorCode::NONE), 1);
     assert_eq!(rig.share_group_deleted(token), ErrorCode::NON_EMPTY_GROUP);
     // Its partitions get new state.
-    rig.share_told(Beat::join("b"));
+    rig.share_heartbeat_ok(Heartbeat::join("b"));
     assert_eq!(rig.share_coordinators_answer(ErrorCode::NONE), 1);
     assert_eq!(rig.share_partitions().len(), 1);
 }
@@ -72,7 +72,7 @@ fn deletion_fails_if_a_member_joins_in_the_meantime() {
 fn unload_rejects_pending_requests() {
     let mut rig = Rig::with_topics();
     rig.share_member("a");
-    rig.share_told(Beat::quiet("a", -1));
+    rig.share_heartbeat_ok(Heartbeat::quiet("a", -1));
     let token = rig.delete_share_group();
     rig.shard.unload();
     rig.drain();

@@ -18,9 +18,9 @@ use crate::{GroupRequest, GroupResponse, ShareStateAction, ShareStateRequest, Sh
 
 /// A ShareGroupHeartbeat to be sent to group `g`.
 #[derive(Clone)]
-struct Beat(ShareGroupHeartbeatRequest);
+struct Heartbeat(ShareGroupHeartbeatRequest);
 
-impl Beat {
+impl Heartbeat {
     /// A member joins and subscribes to topic `t`.
     fn join(member: &str) -> Self {
         Self::quiet(member, 0).topics(&["t"])
@@ -43,11 +43,11 @@ impl Beat {
 }
 
 impl Rig {
-    fn share_beat(&mut self, beat: Beat) -> Token {
-        self.send_as(GroupRequest::ShareHeartbeat(beat.0), 1)
+    fn send_share_heartbeat(&mut self, heartbeat: Heartbeat) -> Token {
+        self.send_as(GroupRequest::ShareHeartbeat(heartbeat.0), 1)
     }
 
-    fn share_beaten(&mut self, token: Token) -> ShareGroupHeartbeatResponse {
+    fn share_heartbeat_response(&mut self, token: Token) -> ShareGroupHeartbeatResponse {
         match self.answers.remove(&token) {
             Some(GroupResponse::ShareHeartbeat(response)) => response,
             other => panic!("no answer to ShareGroupHeartbeat but {other:?}"),
@@ -55,10 +55,10 @@ impl Rig {
     }
 
     /// Sends a heartbeat, replicates the changes, and returns the member epoch and the assignment in the response.
-    fn share_told(&mut self, beat: Beat) -> (i32, Option<Owned>) {
-        let token = self.share_beat(beat);
+    fn share_heartbeat_ok(&mut self, heartbeat: Heartbeat) -> (i32, Option<Owned>) {
+        let token = self.send_share_heartbeat(heartbeat);
         self.replicate();
-        let response = self.share_beaten(token);
+        let response = self.share_heartbeat_response(token);
         assert_eq!(ErrorCode(response.error_code), ErrorCode::NONE, "{:?}", response.error_message);
         let name = |id| ["t", "u"].into_iter().find(|name| topic_id(name) == id).expect("a known topic");
         let assignment = response.assignment.map(|assignment| {
@@ -69,15 +69,15 @@ impl Rig {
     }
 
     /// Sends a heartbeat that must be rejected immediately, and returns the error.
-    fn share_refused(&mut self, beat: Beat) -> ErrorCode {
-        let token = self.share_beat(beat);
-        ErrorCode(self.share_beaten(token).error_code)
+    fn share_heartbeat_error(&mut self, heartbeat: Heartbeat) -> ErrorCode {
+        let token = self.send_share_heartbeat(heartbeat);
+        ErrorCode(self.share_heartbeat_response(token).error_code)
     }
 
     /// Answers all requests to the share coordinators with `code`, and returns their number.
     fn share_coordinators_answer(&mut self, code: ErrorCode) -> usize {
         let mut count = 0;
-        while let Some((id, request)) = self.questions.pop_front() {
+        while let Some((id, request)) = self.share_calls.pop_front() {
             count += 1;
             let results = every_partition(&request).into_keys().map(|at| (at, code)).collect();
             self.shard.share_state_answered(id, results, self.now);
@@ -89,11 +89,11 @@ impl Rig {
 
     /// Adds a member that gets all partitions of topic `t`. Returns its epoch.
     fn share_member(&mut self, member: &str) -> i32 {
-        let (epoch, assigned) = self.share_told(Beat::join(member));
+        let (epoch, assigned) = self.share_heartbeat_ok(Heartbeat::join(member));
         assert_eq!(assigned, Some(Owned::new()), "no partition has state");
         assert_eq!(self.share_coordinators_answer(ErrorCode::NONE), 1);
-        self.pass(1000);
-        self.share_told(Beat::quiet(member, epoch)).0
+        self.advance(1000);
+        self.share_heartbeat_ok(Heartbeat::quiet(member, epoch)).0
     }
 
     fn describe_share(&mut self) -> DescribedGroup {

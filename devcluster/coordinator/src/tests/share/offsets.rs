@@ -12,7 +12,7 @@ use kr_wire::messages::{
 
 use super::super::consumer::owned;
 use super::super::{Rig, group_id};
-use super::{Beat, all_but_first_fail, every_partition};
+use super::{Heartbeat, all_but_first_fail, every_partition};
 use crate::tests::offsets::offset_delete;
 use crate::{GroupRequest, GroupResponse, Token};
 
@@ -66,7 +66,7 @@ fn offsets_of_a_new_group_are_set_for_existing_partitions() {
     let token = rig.send_as(alter("u", &[7, 8, 9]), 0);
     rig.replicate();
     assert!(rig.is_parked(token), "it waits for the share coordinators");
-    let (_, request) = rig.questions.front().expect("a question");
+    let (_, request) = rig.share_calls.front().expect("a question");
     assert_eq!(every_partition(request).into_values().collect::<Vec<_>>(), [Some(7), Some(8)]);
     rig.share_coordinators_answer(ErrorCode::NONE);
     let expected = [ErrorCode::NONE, ErrorCode::NONE, ErrorCode::UNKNOWN_TOPIC_OR_PARTITION];
@@ -75,7 +75,7 @@ fn offsets_of_a_new_group_are_set_for_existing_partitions() {
     // The group exists, and its first member gets the partitions immediately.
     let group = rig.describe_share();
     assert_eq!((group.group_state.as_str(), group.group_epoch, group.assignment_epoch), ("Empty", 1, 1));
-    assert_eq!(rig.share_told(Beat::join("a").topics(&["u"])).1, Some(owned(&["u-0", "u-1"])));
+    assert_eq!(rig.share_heartbeat_ok(Heartbeat::join("a").topics(&["u"])).1, Some(owned(&["u-0", "u-1"])));
 }
 
 #[test]
@@ -83,7 +83,7 @@ fn share_coordinator_error_is_returned_per_partition() {
     let mut rig = Rig::with_topics();
     let token = rig.send_as(alter("u", &[7, 8]), 0);
     rig.replicate();
-    let (id, request) = rig.questions.pop_front().expect("a question");
+    let (id, request) = rig.share_calls.pop_front().expect("a question");
     let results = all_but_first_fail(&request, ErrorCode::COORDINATOR_NOT_AVAILABLE);
     rig.shard.share_state_answered(id, results, rig.now);
     rig.drain();
@@ -100,7 +100,7 @@ fn offsets_of_a_group_with_members_cannot_be_changed() {
     assert_eq!(ErrorCode(rig.altered(token).error_code), ErrorCode::NON_EMPTY_GROUP);
     let token = rig.send_as(delete(&["t"]), 0);
     assert_eq!(ErrorCode(rig.share_offsets_deleted(token).error_code), ErrorCode::NON_EMPTY_GROUP);
-    assert_eq!(rig.questions.len(), 0);
+    assert_eq!(rig.share_calls.len(), 0);
 }
 
 #[test]
@@ -109,7 +109,7 @@ fn delete_removes_offsets_and_reports_topics_without_any() {
     let token = rig.send_as(delete(&["t"]), 0);
     assert_eq!(ErrorCode(rig.share_offsets_deleted(token).error_code), ErrorCode::GROUP_ID_NOT_FOUND);
     rig.share_member("a");
-    rig.share_told(Beat::quiet("a", -1));
+    rig.share_heartbeat_ok(Heartbeat::quiet("a", -1));
     let token = rig.send_as(delete(&["t", "u", "missing"]), 0);
     rig.replicate();
     assert!(rig.share_partitions().is_empty(), "they are on their way out");
@@ -124,7 +124,7 @@ fn delete_removes_offsets_and_reports_topics_without_any() {
 fn deletion_that_failed_can_be_repeated() {
     let mut rig = Rig::with_topics();
     rig.share_member("a");
-    rig.share_told(Beat::quiet("a", -1));
+    rig.share_heartbeat_ok(Heartbeat::quiet("a", -1));
     for code in [ErrorCode::NOT_COORDINATOR, ErrorCode::NONE] {
         let token = rig.send_as(delete(&["t"]), 0);
         rig.replicate();

@@ -7,23 +7,23 @@ use kr_wire::messages::offset_commit_request::{OffsetCommitRequestPartition, Off
 use kr_wire::messages::{OffsetCommitRequest, StreamsGroupHeartbeatRequest};
 
 use super::super::Rig;
-use super::{Beat, StreamsOverrides, TOPICS, immediately, name, tasks};
+use super::{Heartbeat, StreamsOverrides, TOPICS, immediately, name, tasks};
 use crate::{GroupRequest, GroupResponse};
 
 #[test]
 fn task_moves_after_its_owner_has_revoked_it() {
     let mut rig = Rig::with_word_count();
-    let (all, _) = rig.stream_told(Beat::join("a")).tasks.unwrap();
-    let told = rig.stream_told(Beat::join("b"));
-    assert_eq!((told.epoch, told.tasks), (3, Some(Default::default())), "all tasks are in use");
+    let (all, _) = rig.streams_heartbeat_ok(Heartbeat::join("a")).tasks.unwrap();
+    let outcome = rig.streams_heartbeat_ok(Heartbeat::join("b"));
+    assert_eq!((outcome.epoch, outcome.tasks), (3, Some(Default::default())), "all tasks are in use");
 
-    let told = rig.stream_told(Beat::quiet("a", 2).owning(&all, &[]));
-    let (kept, _) = told.tasks.unwrap();
-    assert_eq!((told.epoch, kept.len()), (2, 4));
-    assert_eq!(rig.stream_told(Beat::quiet("b", 3)).tasks, None, "the owner has not confirmed");
-    assert_eq!(rig.stream_told(Beat::quiet("a", 2).owning(&kept, &[])).epoch, 3);
+    let outcome = rig.streams_heartbeat_ok(Heartbeat::quiet("a", 2).owning(&all, &[]));
+    let (kept, _) = outcome.tasks.unwrap();
+    assert_eq!((outcome.epoch, kept.len()), (2, 4));
+    assert_eq!(rig.streams_heartbeat_ok(Heartbeat::quiet("b", 3)).tasks, None, "the owner has not confirmed");
+    assert_eq!(rig.streams_heartbeat_ok(Heartbeat::quiet("a", 2).owning(&kept, &[])).epoch, 3);
 
-    let (moved, _) = rig.stream_told(Beat::quiet("b", 3)).tasks.unwrap();
+    let (moved, _) = rig.streams_heartbeat_ok(Heartbeat::quiet("b", 3)).tasks.unwrap();
     let both: BTreeSet<&String> = kept.iter().chain(&moved).collect();
     assert_eq!((moved.len(), both.len()), (4, 8));
     assert_eq!(&*rig.describe_streams().group_state, "Stable");
@@ -33,16 +33,16 @@ fn task_moves_after_its_owner_has_revoked_it() {
 fn standby_tasks_run_in_other_processes() {
     let configs = StreamsOverrides { standby_replicas: Some(1), ..immediately() };
     let mut rig = Rig::for_streams(&TOPICS.map(|topic| (topic, 2)), configs);
-    let (active, standby) = rig.stream_told(Beat::join("a").process("one")).tasks.unwrap();
+    let (active, standby) = rig.streams_heartbeat_ok(Heartbeat::join("a").process("one")).tasks.unwrap();
     assert_eq!((active.len(), standby.len()), (4, 0), "there is no second process");
-    rig.stream_told(Beat::join("b").process("two"));
+    rig.streams_heartbeat_ok(Heartbeat::join("b").process("two"));
     // The members confirm their tasks until the assignment is stable.
     let mut members = [("a", 2, active, standby), ("b", 3, Vec::new(), Vec::new())];
     for _ in 0..4 {
         for (member, epoch, active, standby) in &mut members {
-            let told = rig.stream_told(Beat::quiet(member, *epoch).owning(active, standby));
-            *epoch = told.epoch;
-            if let Some(tasks) = told.tasks {
+            let outcome = rig.streams_heartbeat_ok(Heartbeat::quiet(member, *epoch).owning(active, standby));
+            *epoch = outcome.epoch;
+            if let Some(tasks) = outcome.tasks {
                 (*active, *standby) = tasks;
             }
         }
@@ -72,15 +72,16 @@ fn restarted_member_gets_the_tasks_whose_state_it_has_on_disk() {
     };
     rig.set_streams_topics(2, &TOPICS.map(|topic| (topic, 4)), delay);
     for (member, partitions) in [("a", [1, 2]), ("b", [0, 3])] {
-        let mut beat = Beat::join(member);
-        let request: &mut StreamsGroupHeartbeatRequest = &mut beat.0;
+        let mut heartbeat = Heartbeat::join(member);
+        let request: &mut StreamsGroupHeartbeatRequest = &mut heartbeat.0;
         request.task_offsets = Some(partitions.map(offsets).into());
-        rig.stream_told(beat);
+        rig.streams_heartbeat_ok(heartbeat);
     }
-    rig.pass(1000);
+    rig.advance(1000);
     rig.replicate();
     for (member, expected) in [("a", ["1_1", "1_2"]), ("b", ["1_0", "1_3"])] {
-        let (active, _) = rig.stream_told(Beat::quiet(member, 1).owning(&[], &[])).tasks.unwrap();
+        let (active, _) =
+            rig.streams_heartbeat_ok(Heartbeat::quiet(member, 1).owning(&[], &[])).tasks.unwrap();
         assert!(tasks(&expected).iter().all(|task| active.contains(task)), "{member} has {active:?}");
     }
 }
@@ -88,23 +89,23 @@ fn restarted_member_gets_the_tasks_whose_state_it_has_on_disk() {
 #[test]
 fn endpoints_are_sent_with_their_partitions() {
     let mut rig = Rig::with_word_count();
-    let (response, _) = rig.stream_heard(Beat::join("a").endpoint("one.example"));
+    let (response, _) = rig.call_streams_heartbeat(Heartbeat::join("a").endpoint("one.example"));
     let endpoints = response.partitions_by_user_endpoint.unwrap();
     let active = &endpoints[0].active_partitions;
     assert_eq!((&*endpoints[0].user_endpoint.host, active.len()), ("one.example", 2));
     assert_eq!((active[0].topic.as_str(), &active[0].partitions), ("lines", &vec![0, 1, 2, 3]));
-    let mut beat = Beat::quiet("a", response.member_epoch);
-    beat.0.endpoint_information_epoch = response.endpoint_information_epoch;
-    assert_eq!(rig.stream_heard(beat).0.partitions_by_user_endpoint, None);
+    let mut heartbeat = Heartbeat::quiet("a", response.member_epoch);
+    heartbeat.0.endpoint_information_epoch = response.endpoint_information_epoch;
+    assert_eq!(rig.call_streams_heartbeat(heartbeat).0.partitions_by_user_endpoint, None);
 }
 
 #[test]
 fn commit_for_a_task_that_has_moved_is_rejected() {
     let mut rig = Rig::with_word_count();
-    let (all, _) = rig.stream_told(Beat::join("a")).tasks.unwrap();
-    rig.stream_told(Beat::join("b"));
-    let (kept, _) = rig.stream_told(Beat::quiet("a", 2).owning(&all, &[])).tasks.unwrap();
-    rig.stream_told(Beat::quiet("a", 2).owning(&kept, &[]));
+    let (all, _) = rig.streams_heartbeat_ok(Heartbeat::join("a")).tasks.unwrap();
+    rig.streams_heartbeat_ok(Heartbeat::join("b"));
+    let (kept, _) = rig.streams_heartbeat_ok(Heartbeat::quiet("a", 2).owning(&all, &[])).tasks.unwrap();
+    rig.streams_heartbeat_ok(Heartbeat::quiet("a", 2).owning(&kept, &[]));
     let mut commit = |task: &str, epoch| {
         let partition = OffsetCommitRequestPartition::default()
             .with_partition_index(task[2..].parse().unwrap())

@@ -74,9 +74,9 @@ fn listed(tasks: &Option<Vec<SentTaskIds>>) -> Vec<String> {
 
 /// StreamsGroupHeartbeat request v1 for group `wc`.
 #[derive(Clone)]
-struct Beat(StreamsGroupHeartbeatRequest);
+struct Heartbeat(StreamsGroupHeartbeatRequest);
 
-impl Beat {
+impl Heartbeat {
     /// Heartbeat of a member that joins, in a process of its own.
     fn join(member: &str) -> Self {
         Self::quiet(member, 0).process(member).owning(&[], &[]).topology(word_count())
@@ -124,12 +124,12 @@ impl Beat {
 
 /// Heartbeat of a member that joins, for tests of other modules.
 pub(super) fn joining(member: &str) -> Box<StreamsGroupHeartbeatRequest> {
-    Box::new(Beat::join(member).0)
+    Box::new(Heartbeat::join(member).0)
 }
 
 /// Response to a heartbeat, reduced to what members act on.
 #[derive(Debug, PartialEq)]
-struct Told {
+struct HeartbeatOutcome {
     epoch: i32,
     /// Active and standby tasks; `None` if they are unchanged.
     tasks: Option<(Vec<String>, Vec<String>)>,
@@ -160,11 +160,14 @@ impl Rig {
         self.shard.set_cluster_metadata(Arc::new(ClusterMetadata::new(version, topics, settings)));
     }
 
-    fn stream_beat(&mut self, beat: Beat) -> Token {
-        self.send_as(GroupRequest::StreamsHeartbeat(Box::new(beat.0)), 1)
+    fn send_streams_heartbeat(&mut self, heartbeat: Heartbeat) -> Token {
+        self.send_as(GroupRequest::StreamsHeartbeat(Box::new(heartbeat.0)), 1)
     }
 
-    fn stream_beaten(&mut self, token: Token) -> (StreamsGroupHeartbeatResponse, Vec<CreatableTopic>) {
+    fn streams_heartbeat_response(
+        &mut self,
+        token: Token,
+    ) -> (StreamsGroupHeartbeatResponse, Vec<CreatableTopic>) {
         match self.answers.remove(&token) {
             Some(GroupResponse::StreamsHeartbeat(response, topics)) => (*response, topics),
             other => panic!("no answer to StreamsGroupHeartbeat but {other:?}"),
@@ -172,22 +175,25 @@ impl Rig {
     }
 
     /// Sends a heartbeat, replicates the changes, and returns the response.
-    fn stream_heard(&mut self, beat: Beat) -> (StreamsGroupHeartbeatResponse, Vec<CreatableTopic>) {
-        let token = self.stream_beat(beat);
+    fn call_streams_heartbeat(
+        &mut self,
+        heartbeat: Heartbeat,
+    ) -> (StreamsGroupHeartbeatResponse, Vec<CreatableTopic>) {
+        let token = self.send_streams_heartbeat(heartbeat);
         self.replicate();
-        self.stream_beaten(token)
+        self.streams_heartbeat_response(token)
     }
 
-    fn stream_told(&mut self, beat: Beat) -> Told {
-        let (response, _) = self.stream_heard(beat);
+    fn streams_heartbeat_ok(&mut self, heartbeat: Heartbeat) -> HeartbeatOutcome {
+        let (response, _) = self.call_streams_heartbeat(heartbeat);
         assert_eq!(ErrorCode(response.error_code), ErrorCode::NONE, "{:?}", response.error_message);
-        told(&response)
+        outcome_of(&response)
     }
 
     /// Sends a heartbeat that must be rejected immediately, and returns the error.
-    fn stream_refused(&mut self, beat: Beat) -> ErrorCode {
-        let token = self.stream_beat(beat);
-        ErrorCode(self.stream_beaten(token).0.error_code)
+    fn streams_heartbeat_error(&mut self, heartbeat: Heartbeat) -> ErrorCode {
+        let token = self.send_streams_heartbeat(heartbeat);
+        ErrorCode(self.streams_heartbeat_response(token).0.error_code)
     }
 
     fn describe_streams(&mut self) -> DescribedGroup {
@@ -198,11 +204,11 @@ impl Rig {
     }
 }
 
-fn told(response: &StreamsGroupHeartbeatResponse) -> Told {
+fn outcome_of(response: &StreamsGroupHeartbeatResponse) -> HeartbeatOutcome {
     let tasks = response.active_tasks.is_some();
     let tasks = tasks.then(|| (listed(&response.active_tasks), listed(&response.standby_tasks)));
     let statuses = response.status.iter().flatten().map(|status| status.status_code).collect();
-    Told { epoch: response.member_epoch, tasks, statuses }
+    HeartbeatOutcome { epoch: response.member_epoch, tasks, statuses }
 }
 
 /// Configs of a group whose tasks are assigned without delay.

@@ -12,7 +12,7 @@ use rand_chacha::ChaCha8Rng;
 use rand_chacha::rand_core::{Rng, SeedableRng};
 
 use super::super::Rig;
-use super::{Beat, StreamsOverrides, TOPICS, told};
+use super::{Heartbeat, StreamsOverrides, TOPICS, outcome_of};
 use crate::shard::Group;
 use crate::{GroupConfig, GroupResponse, GroupShard, Replayed, Token};
 
@@ -68,11 +68,11 @@ impl World {
             version: 0,
             moves: 0,
         };
-        world.tell_topics();
+        world.publish_topics();
         world
     }
 
-    fn tell_topics(&mut self) {
+    fn publish_topics(&mut self) {
         self.version += 1;
         let configs = StreamsOverrides { standby_replicas: Some(1), ..Default::default() };
         let topics = TOPICS.map(|topic| (topic, self.partitions));
@@ -98,15 +98,15 @@ impl World {
             178 => self.move_coordinator(),
             179 if self.partitions < 6 => {
                 self.partitions += 1;
-                self.tell_topics();
+                self.publish_topics();
             }
             180..199 => {
                 let ms = self.below(1500);
-                self.rig.pass(ms);
+                self.rig.advance(ms);
             }
             _ => {
                 let ms = self.below(50_000);
-                self.rig.pass(ms);
+                self.rig.advance(ms);
             }
         }
         self.deliver();
@@ -127,13 +127,13 @@ impl World {
             client.active = active;
             client.standby = standby;
         }
-        let beat = match client.epoch {
-            0 => Beat::join(&client.id),
-            epoch => Beat::quiet(&client.id, epoch).owning(&client.active, &client.standby),
+        let heartbeat = match client.epoch {
+            0 => Heartbeat::join(&client.id),
+            epoch => Heartbeat::quiet(&client.id, epoch).owning(&client.active, &client.standby),
         };
-        let mut beat = beat.process(client.process);
-        beat.0.instance_id = client.instance.map(Into::into);
-        self.clients[at].asked = Some(self.rig.stream_beat(beat));
+        let mut heartbeat = heartbeat.process(client.process);
+        heartbeat.0.instance_id = client.instance.map(Into::into);
+        self.clients[at].asked = Some(self.rig.send_streams_heartbeat(heartbeat));
     }
 
     fn restart(&mut self, at: usize) {
@@ -154,9 +154,9 @@ impl World {
     fn leave(&mut self, at: usize) {
         let client = &self.clients[at];
         if client.epoch > 0 {
-            let mut beat = Beat::quiet(&client.id, if client.instance.is_some() { -2 } else { -1 });
-            beat.0.instance_id = client.instance.map(Into::into);
-            self.rig.stream_beat(beat);
+            let mut heartbeat = Heartbeat::quiet(&client.id, if client.instance.is_some() { -2 } else { -1 });
+            heartbeat.0.instance_id = client.instance.map(Into::into);
+            self.rig.send_streams_heartbeat(heartbeat);
         }
         self.restart(at);
     }
@@ -167,14 +167,14 @@ impl World {
             let Some(at) = self.clients.iter().position(waits) else { continue };
             self.clients[at].asked = None;
             match response {
-                GroupResponse::StreamsHeartbeat(response, _) => self.on_beat(at, &response),
+                GroupResponse::StreamsHeartbeat(response, _) => self.on_heartbeat(at, &response),
                 other => panic!("{other:?}"),
             }
             self.check_owners();
         }
     }
 
-    fn on_beat(&mut self, at: usize, response: &StreamsGroupHeartbeatResponse) {
+    fn on_heartbeat(&mut self, at: usize, response: &StreamsGroupHeartbeatResponse) {
         match ErrorCode(response.error_code) {
             ErrorCode::NONE => {}
             ErrorCode::UNRELEASED_INSTANCE_ID
@@ -186,10 +186,10 @@ impl World {
             | ErrorCode::GROUP_ID_NOT_FOUND => return self.restart(at),
             other => panic!("client {at} was refused with {other}: {:?}", response.error_message),
         }
-        let told = told(response);
+        let outcome = outcome_of(response);
         let client = &mut self.clients[at];
-        client.epoch = told.epoch;
-        client.next_tasks = told.tasks.or(client.next_tasks.take());
+        client.epoch = outcome.epoch;
+        client.next_tasks = outcome.tasks.or(client.next_tasks.take());
     }
 
     /// Checks that no task has two active owners, and that no process runs a task twice. Clients that were removed from the
@@ -227,7 +227,7 @@ impl World {
         self.deliver();
         let seed = self.rng.next_u64();
         self.rig.shard = self.rebuilt(seed);
-        self.tell_topics();
+        self.publish_topics();
     }
 
     fn rebuilt(&self, seed: u64) -> GroupShard {
@@ -263,7 +263,7 @@ impl World {
                 self.rig.replicate();
                 self.deliver();
             }
-            self.rig.pass(500);
+            self.rig.advance(500);
             self.rig.replicate();
             self.deliver();
         }

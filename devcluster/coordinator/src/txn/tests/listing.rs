@@ -31,7 +31,7 @@ fn filters_are_combined() {
     let mut rig = Rig::new();
     let producer = rig.init();
     rig.add(producer, 2, &[0]).unwrap();
-    rig.pass(Duration::from_millis(500));
+    rig.advance(Duration::from_millis(500));
     let request = ListTransactionsRequest::default;
     let found = Ok(vec![ID.to_owned()]);
     let none = Ok(Vec::new());

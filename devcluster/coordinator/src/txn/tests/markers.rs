@@ -21,7 +21,7 @@ fn only_the_failed_marker_is_retried() {
     rig.marker(&markers, &partition(0), Ok(()));
     rig.marker(&markers, &partition(1), Err(ErrorCode::NOT_LEADER_OR_FOLLOWER));
     assert!(rig.markers.is_empty(), "not at once");
-    rig.pass(Duration::from_millis(100));
+    rig.advance(Duration::from_millis(100));
     let again = rig.markers.pop_front().expect("markers");
     assert_eq!(again.partitions, BTreeSet::from([partition(1)]));
     assert_eq!(rig.state(), "PrepareCommit");
@@ -61,7 +61,7 @@ fn completion_is_recorded_again_after_a_failure() {
     }
     rig.fail_append(ErrorCode::NOT_ENOUGH_REPLICAS);
     assert_eq!(rig.state(), "PrepareCommit");
-    rig.pass(Duration::from_millis(100));
+    rig.advance(Duration::from_millis(100));
     rig.replicate();
     assert_eq!(rig.state(), "CompleteCommit");
 }

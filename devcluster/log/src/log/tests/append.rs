@@ -196,7 +196,7 @@ fn follower_appends_one_response_to_several_segments() {
 fn follower_ignores_incomplete_batches_and_newer_epochs() {
     let (mut leader, mut follower) = (open(&MemDisk::new(0), small()), open(&MemDisk::new(0), small()));
     fill(&mut leader, 2);
-    leader.append_as_leader(&hundred(2), LeaderEpoch(2), Origin::Client, now()).unwrap();
+    leader.append_as_leader(&small_batch(2), LeaderEpoch(2), Origin::Client, now()).unwrap();
     let bytes = leader.read(Offset(0), 10_000, true, Offset(3)).unwrap();
     let appended = follower.append_as_follower(&bytes.slice(..150), LeaderEpoch(2), now()).unwrap();
     assert_eq!(appended.last_offset, Offset(0));
@@ -228,7 +228,7 @@ fn append_succeeds_after_a_full_disk_has_space_again() {
     fill(&mut log, 3);
     for n in 0..4 {
         disk.fail_after(0, io::ErrorKind::StorageFull);
-        let refused = log.append_as_leader(&hundred(3), LeaderEpoch(1), Origin::Client, now());
+        let refused = log.append_as_leader(&small_batch(3), LeaderEpoch(1), Origin::Client, now());
         match refused {
             Err(AppendError::Storage(error)) => assert!(error.is_disk_full(), "{n}: {error}"),
             other => panic!("{other:?}"),
@@ -249,7 +249,7 @@ fn failed_roll_is_retried() {
         disk.fail_after(failing, io::ErrorKind::Other);
         let mut refused = 0;
         while log.end_offset() < Offset(15) {
-            let batch = hundred(log.end_offset().0);
+            let batch = small_batch(log.end_offset().0);
             refused +=
                 usize::from(log.append_as_leader(&batch, LeaderEpoch(1), Origin::Client, now()).is_err());
             assert!(refused < 5, "operation {failing}");

@@ -112,7 +112,7 @@ fn state(log: &Log) -> String {
     )
 }
 
-fn die_everywhere(how: Crash, seeds: std::ops::Range<u64>) {
+fn crash_at_every_operation(how: Crash, seeds: std::ops::Range<u64>) {
     for seed in seeds {
         let whole = MemDisk::new(seed);
         run(&whole, seed, &mut Done::default());
@@ -144,17 +144,17 @@ fn die_everywhere(how: Crash, seeds: std::ops::Range<u64>) {
 
 #[test]
 fn log_recovers_from_a_kill_at_every_operation() {
-    die_everywhere(Crash::Process, 0..12);
+    crash_at_every_operation(Crash::Process, 0..12);
 }
 
 #[test]
 fn log_recovers_from_power_loss_at_every_operation() {
-    die_everywhere(Crash::Power, 0..12);
+    crash_at_every_operation(Crash::Power, 0..12);
 }
 
 #[test]
 fn log_recovers_from_torn_writes_at_every_operation() {
-    die_everywhere(Crash::Torn, 0..12);
+    crash_at_every_operation(Crash::Torn, 0..12);
 }
 
 /// Recovery that is interrupted at any of its operations and then repeated must give the same result as one without

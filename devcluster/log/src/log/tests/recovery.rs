@@ -52,7 +52,7 @@ fn concurrent_flushes_do_not_restore_older_epochs() {
     let mut log = open(&disk, small());
     fill(&mut log, 1);
     let first = log.unflushed().unwrap().unwrap();
-    log.append_as_leader(&hundred(1), LeaderEpoch(2), Origin::Client, now()).unwrap();
+    log.append_as_leader(&small_batch(1), LeaderEpoch(2), Origin::Client, now()).unwrap();
     let second = log.unflushed().unwrap().unwrap();
     for request in [&second, &first] {
         request.files.iter().for_each(|file| file.sync().unwrap());
@@ -91,7 +91,7 @@ fn incomplete_batch_at_the_end_is_removed() {
     fill(&mut log, 5);
     drop(log);
     let file = disk.open(&path(0, FileKind::Log), false).unwrap();
-    file.write_at(&hundred(5)[..60], 5 * 98).unwrap();
+    file.write_at(&small_batch(5)[..60], 5 * 98).unwrap();
     let (mut log, recovered) = Log::open(options(&disk, small())).unwrap();
     assert_eq!((log.end_offset(), recovered.truncated_bytes), (Offset(5), 60));
     assert_eq!(file.len().unwrap(), 5 * 98);
@@ -316,7 +316,7 @@ fn stale_epochs_are_replaced_by_those_of_the_batches() {
     let disk = MemDisk::new(0);
     let mut log = open(&disk, small());
     for epoch in [1, 1, 2, 4] {
-        log.append_as_leader(&hundred(0), LeaderEpoch(epoch), Origin::Client, now()).unwrap();
+        log.append_as_leader(&small_batch(0), LeaderEpoch(epoch), Origin::Client, now()).unwrap();
     }
     drop(log);
     let file = Path::new(DIR).join("leader-epoch-checkpoint");
@@ -346,7 +346,7 @@ fn epochs_of_reappeared_segments_are_read_from_their_batches() {
     let disk = MemDisk::new(0);
     let mut log = open(&disk, small());
     for epoch in [1, 1, 2, 4] {
-        log.append_as_leader(&hundred(0), LeaderEpoch(epoch), Origin::Client, now()).unwrap();
+        log.append_as_leader(&small_batch(0), LeaderEpoch(epoch), Origin::Client, now()).unwrap();
     }
     log.close(true).unwrap();
     let file = Path::new(DIR).join("leader-epoch-checkpoint");
@@ -432,7 +432,7 @@ fn closing_after_only_a_new_leader_epoch_writes_nothing() {
     }
     let mut log = reopen_cleanly(&disk, small());
     assert_eq!(log.epochs().latest(), Some(LeaderEpoch(1)));
-    log.append_as_leader(&hundred(3), LeaderEpoch(5), Origin::Client, now()).unwrap();
+    log.append_as_leader(&small_batch(3), LeaderEpoch(5), Origin::Client, now()).unwrap();
     log.close_unsynced().unwrap();
     assert_eq!(reopen_cleanly(&disk, small()).epochs().latest(), Some(LeaderEpoch(5)));
 }

@@ -120,7 +120,7 @@ fn log_start_offset_never_decreases() {
     let mut log = open(&MemDisk::new(0), small());
     for epoch in 1..=3 {
         for _ in 0..4 {
-            log.append_as_leader(&hundred(0), LeaderEpoch(epoch), Origin::Client, now()).unwrap();
+            log.append_as_leader(&small_batch(0), LeaderEpoch(epoch), Origin::Client, now()).unwrap();
         }
     }
     log.advance_start(Offset(6)).unwrap();

@@ -14,7 +14,7 @@ use kr_wire::messages::{
 use super::{TestCluster, broker_ids, directory, name, nodes};
 
 /// Returns the request of the leader of `t-0` for a new ISR, with the current epochs.
-fn wanted(cluster: &TestCluster, isr: &[i32]) -> PartitionData {
+fn isr_request(cluster: &TestCluster, isr: &[i32]) -> PartitionData {
     let partition = cluster.partition("t", 0);
     let state = |id: &i32| {
         let epoch = cluster.image().broker(NodeId(*id)).map_or(-1, |b| b.epoch.0);
@@ -52,11 +52,11 @@ fn topic_on_three_brokers() -> TestCluster {
 #[test]
 fn leader_shrinks_and_grows_the_isr() {
     let mut cluster = topic_on_three_brokers();
-    let shrink = wanted(&cluster, &[1, 2]);
+    let shrink = isr_request(&cluster, &[1, 2]);
     let answer = alter(&mut cluster, 1, shrink);
     assert_eq!((answer.error_code, answer.leader_id.0, answer.partition_epoch), (0, 1, 1));
     assert_eq!(answer.isr, broker_ids(&[1, 2]));
-    let grow = wanted(&cluster, &[1, 2, 3]);
+    let grow = isr_request(&cluster, &[1, 2, 3]);
     assert_eq!(alter(&mut cluster, 1, grow).isr, broker_ids(&[1, 2, 3]));
     assert_eq!(cluster.partition("t", 0).leader_epoch.0, 0);
 }
@@ -64,7 +64,7 @@ fn leader_shrinks_and_grows_the_isr() {
 #[test]
 fn alter_partition_without_a_change_returns_the_current_isr() {
     let mut cluster = topic_on_three_brokers();
-    let (same, records) = (wanted(&cluster, &[1, 2, 3]), cluster.log.len());
+    let (same, records) = (isr_request(&cluster, &[1, 2, 3]), cluster.log.len());
     let answer = alter(&mut cluster, 1, same);
     assert_eq!((answer.error_code, answer.partition_epoch, cluster.log.len()), (0, 0, records));
 }
@@ -72,15 +72,15 @@ fn alter_partition_without_a_change_returns_the_current_isr() {
 #[test]
 fn alter_partition_rejects_old_and_future_epochs() {
     let mut cluster = topic_on_three_brokers();
-    let shrink = wanted(&cluster, &[1, 2]);
+    let shrink = isr_request(&cluster, &[1, 2]);
     alter(&mut cluster, 1, shrink.clone());
     assert_eq!(code(&mut cluster, 1, shrink), ErrorCode::INVALID_UPDATE_VERSION);
-    let ahead = wanted(&cluster, &[1]).with_partition_epoch(9);
+    let ahead = isr_request(&cluster, &[1]).with_partition_epoch(9);
     assert_eq!(code(&mut cluster, 1, ahead), ErrorCode::NOT_CONTROLLER);
-    let ahead = wanted(&cluster, &[1]).with_leader_epoch(9);
+    let ahead = isr_request(&cluster, &[1]).with_leader_epoch(9);
     assert_eq!(code(&mut cluster, 1, ahead), ErrorCode::NOT_CONTROLLER);
     cluster.expire_session(1);
-    let deposed = wanted(&cluster, &[1]).with_leader_epoch(0);
+    let deposed = isr_request(&cluster, &[1]).with_leader_epoch(0);
     assert_eq!(code(&mut cluster, 1, deposed), ErrorCode::FENCED_LEADER_EPOCH);
 }
 
@@ -89,7 +89,7 @@ fn alter_partition_rejects_old_and_future_epochs() {
 fn mutant_accepts_isr_changes_with_old_epochs() {
     let mut cluster = topic_on_three_brokers();
     cluster.controller.config.mutants.alter_partition_ignores_epochs = true;
-    let stale = wanted(&cluster, &[1, 2]);
+    let stale = isr_request(&cluster, &[1, 2]);
     alter(&mut cluster, 1, stale.clone());
     assert_eq!(code(&mut cluster, 1, stale), ErrorCode::NONE);
 }
@@ -97,7 +97,7 @@ fn mutant_accepts_isr_changes_with_old_epochs() {
 #[test]
 fn only_the_leader_can_change_the_isr() {
     let mut cluster = topic_on_three_brokers();
-    let data = wanted(&cluster, &[1, 2]);
+    let data = isr_request(&cluster, &[1, 2]);
     assert_eq!(code(&mut cluster, 2, data), ErrorCode::INVALID_REQUEST);
 }
 
@@ -106,7 +106,7 @@ fn isr_must_contain_distinct_replicas_and_the_leader() {
     let mut cluster = topic_on_three_brokers();
     cluster.start_brokers(&[4]);
     for isr in [&[1, 4][..], &[1, 1], &[2, 3]] {
-        let data = wanted(&cluster, isr);
+        let data = isr_request(&cluster, isr);
         assert_eq!(code(&mut cluster, 1, data), ErrorCode::INVALID_REQUEST, "{isr:?}");
     }
 }
@@ -115,19 +115,19 @@ fn isr_must_contain_distinct_replicas_and_the_leader() {
 fn fenced_and_restarted_brokers_cannot_join_the_isr() {
     let mut cluster = topic_on_three_brokers();
     cluster.expire_session(3);
-    let data = wanted(&cluster, &[1, 2, 3]);
+    let data = isr_request(&cluster, &[1, 2, 3]);
     assert_eq!(code(&mut cluster, 1, data), ErrorCode::INELIGIBLE_REPLICA);
 
     let mut cluster = topic_on_three_brokers();
-    let old = wanted(&cluster, &[1, 2, 3]).new_isr_with_epochs;
+    let old = isr_request(&cluster, &[1, 2, 3]).new_isr_with_epochs;
     cluster.expire_session(3);
     let restarted = cluster.registration(3, 33);
     cluster.register(&restarted);
     let heartbeat = cluster.heartbeat_of(3);
     cluster.send_heartbeat(&heartbeat);
-    let data = wanted(&cluster, &[]).with_new_isr_with_epochs(old);
+    let data = isr_request(&cluster, &[]).with_new_isr_with_epochs(old);
     assert_eq!(code(&mut cluster, 1, data), ErrorCode::INELIGIBLE_REPLICA);
-    let mut data = wanted(&cluster, &[1, 2, 3]);
+    let mut data = isr_request(&cluster, &[1, 2, 3]);
     data.new_isr_with_epochs[2].broker_epoch = -1;
     assert_eq!(code(&mut cluster, 1, data), ErrorCode::NONE, "an unknown epoch is not compared");
 }
@@ -135,7 +135,7 @@ fn fenced_and_restarted_brokers_cannot_join_the_isr() {
 #[test]
 fn recovered_partition_cannot_return_to_recovering() {
     let mut cluster = topic_on_three_brokers();
-    let data = wanted(&cluster, &[1]).with_leader_recovery_state(1);
+    let data = isr_request(&cluster, &[1]).with_leader_recovery_state(1);
     assert_eq!(code(&mut cluster, 1, data), ErrorCode::INVALID_REQUEST);
 }
 
@@ -174,9 +174,9 @@ fn reassignment_completes_when_all_new_replicas_are_in_sync() {
     assert_eq!((&*during.replicas, &*during.adding), (&*nodes(&[3, 4, 1, 2]), &*nodes(&[3, 4])));
     assert_eq!((&*during.removing, &*during.isr), (&*nodes(&[1, 2]), &*nodes(&[1, 2])));
     assert_eq!(ongoing(&mut cluster), 1);
-    let grow = wanted(&cluster, &[1, 2, 3]);
+    let grow = isr_request(&cluster, &[1, 2, 3]);
     assert_eq!(code(&mut cluster, 1, grow), ErrorCode::NONE);
-    let complete = wanted(&cluster, &[1, 2, 3, 4]);
+    let complete = isr_request(&cluster, &[1, 2, 3, 4]);
     let answer = alter(&mut cluster, 1, complete);
     assert_eq!(ErrorCode(answer.error_code), ErrorCode::NEW_LEADER_ELECTED);
     let after = cluster.partition("t", 0);
