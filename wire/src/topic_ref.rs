@@ -39,7 +39,7 @@ impl TopicRef {
             Self::Name(name) if !by_id => writer.string(name),
             _ => {
                 let (key, version) = version;
-                let reason = format!("the version does not name topics as in {self}");
+                let reason = format!("this version cannot identify a topic as {self}");
                 return Err(EncodeError { key, version, reason });
             }
         }

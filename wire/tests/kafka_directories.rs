@@ -107,7 +107,7 @@ fn batches_rebuilt_from_their_records_have_the_same_bytes() {
         let header = batch.header;
         let attributes = header.attributes;
         if attributes.codec().unwrap() != Codec::None {
-            continue; // another library may compress otherwise
+            continue; // another library may compress differently
         }
         assert_eq!(attributes.timestamp_type(), TimestampType::CreateTime);
         let mut builder = BatchBuilder::new(header.base_offset);

@@ -266,7 +266,7 @@ impl Cluster {
                 snapshots.iter().any(|snapshot| snapshot.node.id == *id && snapshot.handle.is_none())
             };
             if let Some(id) = leader.as_ref().ok().copied().filter(gone) {
-                *leader = Err(format!("node {id} led it last and is down"));
+                *leader = Err(format!("its last leader, node {id}, is down"));
             }
         }
         targets::resolve(targets, &View { nodes: &self.inner.state.nodes, controller, leaders: &leaders })

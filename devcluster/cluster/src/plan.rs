@@ -117,13 +117,13 @@ pub enum PlanError {
         name: String,
     },
     /// A metadata snapshot was given, but the cluster already exists.
-    #[error("cluster \"{name}\" exists; only a new cluster can begin with other metadata")]
+    #[error("cluster \"{name}\" exists; only a new cluster can start from a metadata snapshot")]
     Metadata {
         /// Name of the cluster.
         name: String,
     },
     /// An option conflicts with the brokers in the metadata snapshot.
-    #[error("the metadata says which brokers there are; leave out {0}")]
+    #[error("the metadata snapshot defines the brokers; leave out {0}")]
     ConflictsWithMetadata(&'static str),
     /// A property that Kafka does not have.
     #[error("Kafka has no broker property \"{0}\"")]

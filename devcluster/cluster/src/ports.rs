@@ -204,10 +204,7 @@ mod tests {
         let mut port = reserve(PortRule::Any).expect("a port");
         for _ in 0..3 {
             assert_eq!(refusal(port.number()), io::ErrorKind::ConnectionRefused);
-            assert!(
-                TcpListener::bind((Ipv4Addr::LOCALHOST, port.number())).is_err(),
-                "others cannot have it"
-            );
+            assert!(TcpListener::bind((Ipv4Addr::LOCALHOST, port.number())).is_err(), "the port is reserved");
 
             let listeners = port.listen().expect("listening");
             let mut client = dial(port.number()).expect("connected");
@@ -223,7 +220,7 @@ mod tests {
             client.write_all(b"x").expect("accepted connections continue");
             server.read_exact(&mut [0]).expect("accepted connections continue");
             server.set_nonblocking(true).expect("a setting");
-            let error = server.read(&mut [0]).expect_err("nobody has ended the connection");
+            let error = server.read(&mut [0]).expect_err("the connection is still open");
             assert_eq!(error.kind(), io::ErrorKind::WouldBlock);
             drop(waiting);
         }

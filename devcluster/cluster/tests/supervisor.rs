@@ -20,7 +20,7 @@ async fn start(root: &Path, spec: &Spec) -> Cluster {
             cluster.ready(TIMEOUT).await.expect("it becomes ready");
             cluster
         }
-        Up::Running(_) => panic!("nobody else runs it"),
+        Up::Running(_) => panic!("the cluster was already running"),
     }
 }
 
@@ -82,7 +82,7 @@ async fn second_up_returns_the_running_cluster() {
     let root = tempfile::tempdir().expect("a directory");
     let cluster = start(root.path(), &spec()).await;
     let Up::Running(remote) = up(root.path(), &spec()).await.expect("it runs") else {
-        panic!("one is enough");
+        panic!("a second cluster was started");
     };
     let status = remote.status().await.expect("it answers");
     assert_eq!(status.cluster_id, cluster.state().cluster_id);
@@ -121,7 +121,7 @@ async fn paused_node_is_frozen_but_connected() {
     dial(&cluster, 3).expect("the kernel still accepts");
     let status = cluster.status().await;
     assert_eq!(status.nodes[2].state, "paused");
-    assert_eq!(status.nodes[2].quorum, None, "it says nothing");
+    assert_eq!(status.nodes[2].quorum, None, "a paused node does not respond");
     let reports = cluster.act(Action::Stop, &targets(&["3"])).await.expect("the target exists");
     assert!(reports[0].error.as_ref().is_some_and(|error| error.contains("paused")), "{reports:?}");
     assert_eq!(act(&cluster, Action::Resume, "3").await, "running");
@@ -292,7 +292,7 @@ async fn isolated_controller_is_replaced_and_rejoins_when_links_are_restored() {
         if let Some(new) = others.clone().find(|node| node.quorum.as_deref() == Some("leader")) {
             break new.id;
         }
-        assert!(began.elapsed() < TIMEOUT, "nobody took over: {status:?}");
+        assert!(began.elapsed() < TIMEOUT, "no new active controller: {status:?}");
         tokio::time::sleep(Duration::from_millis(10)).await;
     };
     assert_ne!(new, old);
@@ -316,7 +316,8 @@ async fn heal_undoes_all_faults() {
     act(&cluster, Action::Pause, "2").await;
     let remote = Remote::new(cluster.place().control_socket());
     remote.partition(vec![vec!["3".to_owned()], vec!["1".to_owned()]]).await.expect("both are there");
-    let error = remote.partition(vec![vec!["all".to_owned()]]).await.expect_err("nobody is left");
+    let error =
+        remote.partition(vec![vec!["all".to_owned()]]).await.expect_err("the other side has no nodes");
     assert_eq!(error.to_string(), "no node is left for the other side");
     let reports = remote.heal().await.expect("it answers");
     assert!(reports.iter().all(|report| report.error.is_none()), "{reports:?}");

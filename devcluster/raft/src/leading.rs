@@ -16,7 +16,8 @@ impl Raft {
             State::Leader(leader) if leader.epoch == epoch && end >= self.log.end => {}
             _ => {
                 let at = self.log.end;
-                return self.fail(format!("append of epoch {epoch} up to {end} does not follow on {at}"));
+                return self
+                    .fail(format!("append of epoch {epoch} up to {end} does not continue the log at {at}"));
             }
         }
         self.log.append(epoch, end);

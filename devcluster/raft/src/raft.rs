@@ -297,7 +297,7 @@ impl Raft {
     pub(crate) fn next_epoch(&mut self) -> Option<LeaderEpoch> {
         let epoch = self.state.epoch();
         if epoch.0 == i32::MAX {
-            self.fail(format!("epoch {epoch} is the last there is"));
+            self.fail(format!("epoch {epoch} is the largest possible epoch"));
             return None;
         }
         Some(epoch.next())

@@ -60,7 +60,9 @@ pub enum DecodeError {
         count: usize,
     },
     /// The message would need much more memory than its size justifies.
-    #[error("array of {count} elements at byte {at} takes more memory than {length} bytes may ask for")]
+    #[error(
+        "array of {count} elements at byte {at} exceeds the memory limit for a message of {length} bytes"
+    )]
     Memory {
         /// Position after the count of the array.
         at: usize,

@@ -42,7 +42,7 @@ pub(super) fn check(
             return invalid("a member that joins needs a subscription");
         }
         STATIC_MEMBER_LEFT if request.instance_id.is_none() => {
-            return invalid("only a member with an instance id can leave for a while");
+            return invalid("only a member with an instance id can leave temporarily");
         }
         ..STATIC_MEMBER_LEFT => return invalid("member epoch is below -2"),
         _ => {}
@@ -52,6 +52,6 @@ pub(super) fn check(
         return Ok(());
     }
     let names: Vec<&str> = assignors.iter().map(|assignor| assignor.name()).collect();
-    let message = format!("assignor {name:?} is not supported; supported are {}", names.join(", "));
+    let message = format!("assignor {name:?} is not supported; use one of {}", names.join(", "));
     Err(Refusal::new(ErrorCode::UNSUPPORTED_ASSIGNOR, message))
 }

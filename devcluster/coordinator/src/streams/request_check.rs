@@ -33,7 +33,7 @@ pub(super) fn check(request: &StreamsGroupHeartbeatRequest) -> Result<(), Refusa
     match request.member_epoch {
         JOIN => check_joining(request)?,
         STATIC_MEMBER_LEFT if request.instance_id.is_none() => {
-            return invalid("only a member with an instance id can leave for a while");
+            return invalid("only a member with an instance id can leave temporarily");
         }
         ..STATIC_MEMBER_LEFT => return invalid("member epoch is below -2"),
         _ if request.topology.is_some() => return invalid("only a member that joins can send a topology"),

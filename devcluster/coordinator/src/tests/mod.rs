@@ -150,14 +150,14 @@ impl Rig {
     fn joined(&mut self, token: Token) -> JoinGroupResponse {
         match self.answers.remove(&token) {
             Some(GroupResponse::Join(response)) => response,
-            other => panic!("no answer to JoinGroup but {other:?}"),
+            other => panic!("expected JoinGroup response, got {other:?}"),
         }
     }
 
     fn synced(&mut self, token: Token) -> SyncGroupResponse {
         match self.answers.remove(&token) {
             Some(GroupResponse::Sync(response)) => response,
-            other => panic!("no answer to SyncGroup but {other:?}"),
+            other => panic!("expected SyncGroup response, got {other:?}"),
         }
     }
 
@@ -239,7 +239,7 @@ impl Rig {
             Some(GroupResponse::OffsetCommit(response)) => {
                 ErrorCode(response.topics[0].partitions[0].error_code)
             }
-            other => panic!("no answer to OffsetCommit but {other:?}"),
+            other => panic!("expected OffsetCommit response, got {other:?}"),
         }
     }
 

@@ -30,7 +30,7 @@ fn delete(rig: &mut Rig, group: &str) -> Token {
 fn deleted(rig: &mut Rig, token: Token) -> ErrorCode {
     match rig.answers.remove(&token) {
         Some(GroupResponse::Delete(result)) => ErrorCode(result.error_code),
-        other => panic!("no answer to DeleteGroups but {other:?}"),
+        other => panic!("expected DeleteGroups response, got {other:?}"),
     }
 }
 
@@ -52,7 +52,7 @@ pub(super) fn offset_delete(
             let partition = response.topics.first().map(|t| ErrorCode(t.partitions[0].error_code));
             (ErrorCode(response.error_code), partition)
         }
-        other => panic!("no answer to OffsetDelete but {other:?}"),
+        other => panic!("expected OffsetDelete response, got {other:?}"),
     }
 }
 

@@ -71,7 +71,7 @@ fn assignment_that_is_not_replicated_in_time_starts_a_rebalance() {
     rig.advance(1);
     assert_eq!(error(&mut rig, token), ErrorCode::COORDINATOR_NOT_AVAILABLE);
     rig.replicate();
-    assert_eq!(rig.state(), "PreparingRebalance", "what is replicated late is void");
+    assert_eq!(rig.state(), "PreparingRebalance", "an assignment replicated late is ignored");
 }
 
 #[test]

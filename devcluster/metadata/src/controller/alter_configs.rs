@@ -261,7 +261,7 @@ impl Controller {
                 "Cluster-level {MIN_ISR} cannot be removed while ELR is enabled."
             ))),
             Some(Some(value)) if !value.trim().parse::<i32>().is_ok_and(|min| min >= 1) => {
-                Err(invalid_config(format!("{value} is no value for {MIN_ISR}: it must be at least 1")))
+                Err(invalid_config(format!("invalid value {value} for {MIN_ISR}: it must be at least 1")))
             }
             _ => Ok(()),
         }

@@ -52,7 +52,7 @@ impl Controller {
         }
         match size {
             Some(size) if size != replicas.len() => Err(invalid(format!(
-                "{} replicas are named where the other partitions have {size}",
+                "the assignment has {} replicas, but the other partitions have {size}",
                 replicas.len()
             ))),
             _ => Ok(()),

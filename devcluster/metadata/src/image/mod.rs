@@ -59,7 +59,7 @@ pub enum ReplayError {
         partition: PartitionId,
     },
     /// The number of directories differs from the number of replicas.
-    #[error("partition {partition} of topic {id} has not one directory per replica")]
+    #[error("partition {partition} of topic {id} does not have one directory per replica")]
     Directories {
         /// Topic id.
         id: TopicId,

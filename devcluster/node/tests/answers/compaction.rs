@@ -136,7 +136,7 @@ fn compaction_waits_for_the_dirty_ratio_or_the_maximum_lag() {
     solo.run_for(Duration::from_secs(2));
     write(&mut solo, "b", Some("1"));
     solo.run_for(Duration::from_secs(10));
-    assert_eq!(read(&mut solo).len(), 3, "no share of the log is larger than all of it");
+    assert_eq!(read(&mut solo).len(), 3, "the dirty ratio cannot exceed 1");
 
     let mut solo = start(&[("min.cleanable.dirty.ratio", "1.0"), ("max.compaction.lag.ms", "30000")]);
     write(&mut solo, "a", Some("1"));
@@ -145,7 +145,7 @@ fn compaction_waits_for_the_dirty_ratio_or_the_maximum_lag() {
     write(&mut solo, "b", Some("1"));
     solo.run_for(Duration::from_secs(20));
     assert_eq!(read(&mut solo).len(), 3);
-    solo.run_until("what waited for 30 s is compacted", |solo| read(solo).len() == 2);
+    solo.run_until("records older than 30 s are compacted", |solo| read(solo).len() == 2);
 }
 
 #[test]

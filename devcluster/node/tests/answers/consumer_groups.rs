@@ -31,7 +31,7 @@ fn prepared() -> Solo {
     let mut solo = Solo::start(&[("offsets.topic.replication.factor", "1")]);
     created(&mut solo, "orders");
     let coordinator = m::FindCoordinatorRequest::default().with_coordinator_keys(vec![text("billing")]);
-    solo.run_until("the coordinator is there", |solo| {
+    solo.run_until("the coordinator is available", |solo| {
         solo.call(Listener::Broker, 6, &RequestKind::FindCoordinator(coordinator.clone()));
         heartbeat(solo, 0).error_code == 0
     });

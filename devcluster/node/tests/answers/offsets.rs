@@ -59,7 +59,7 @@ fn offsets_are_committed_and_fetched_by_topic_id() {
     let mut solo = Solo::start(&[("offsets.topic.replication.factor", "1")]);
     created(&mut solo, "orders");
     let orders = metadata(&mut solo, "orders", false).topics[0].topic_id;
-    solo.run_until("the coordinator is there", |solo| {
+    solo.run_until("the coordinator is available", |solo| {
         let request = FindCoordinatorRequest::default().with_coordinator_keys(vec![group().0]);
         let answer = solo.call(Listener::Broker, 6, &RequestKind::FindCoordinator(request));
         let ResponseKind::FindCoordinator(answer) = answer else { panic!("unexpected answer") };

@@ -117,7 +117,7 @@ fn finding_a_coordinator_creates_the_offsets_topic_with_its_configuration() {
     let first = answer!(solo, Broker, 6, FindCoordinator, request.clone());
     assert_eq!(first.coordinators[0].error_code, ErrorCode::COORDINATOR_NOT_AVAILABLE.0);
     assert_eq!((first.coordinators[0].node_id.0, first.coordinators[0].port), (-1, -1));
-    solo.run_until("the coordinator is there", |solo| {
+    solo.run_until("the coordinator is available", |solo| {
         let answer = answer!(solo, Broker, 6, FindCoordinator, request.clone());
         let found = &answer.coordinators[0];
         found.error_code == 0 && found.node_id == 1 && found.host.as_str() == DIALLED && found.port == 9092

@@ -58,7 +58,7 @@ fn acls_quotas_and_users_are_stored_and_described() {
     let odd = m::create_acls_request::AclCreation::default();
     let create = m::CreateAclsRequest::default().with_creations(vec![acl, odd]);
     let answer = solo.call(Listener::Broker, 3, &RequestKind::CreateAcls(create));
-    let ResponseKind::CreateAcls(answer) = answer else { panic!("odd") };
+    let ResponseKind::CreateAcls(answer) = answer else { panic!("unexpected response") };
     let codes: Vec<_> = answer.results.iter().map(|result| ErrorCode(result.error_code)).collect();
     assert_eq!(codes, [ErrorCode::NONE, ErrorCode::INVALID_REQUEST]);
     let any = m::DescribeAclsRequest::default()
@@ -70,7 +70,7 @@ fn acls_quotas_and_users_are_stored_and_described() {
         .with_principal_filter(None)
         .with_host_filter(None);
     let answer = solo.call(Listener::Broker, 3, &RequestKind::DescribeAcls(any));
-    let ResponseKind::DescribeAcls(answer) = answer else { panic!("odd") };
+    let ResponseKind::DescribeAcls(answer) = answer else { panic!("unexpected response") };
     assert_eq!(answer.resources[0].acls[0].principal.as_str(), "User:ann");
     let user = m::alter_client_quotas_request::EntityData::default()
         .with_entity_type(name("user"))
@@ -82,14 +82,14 @@ fn acls_quotas_and_users_are_stored_and_described() {
         m::alter_client_quotas_request::EntryData::default().with_entity(vec![user]).with_ops(vec![rate]);
     let quotas = m::AlterClientQuotasRequest::default().with_entries(vec![entry]);
     let answer = solo.call(Listener::Broker, 1, &RequestKind::AlterClientQuotas(quotas));
-    let ResponseKind::AlterClientQuotas(answer) = answer else { panic!("odd") };
+    let ResponseKind::AlterClientQuotas(answer) = answer else { panic!("unexpected response") };
     assert_eq!(ErrorCode(answer.entries[0].error_code), ErrorCode::NONE);
     let deletion = m::alter_user_scram_credentials_request::ScramCredentialDeletion::default()
         .with_name(name("bob"))
         .with_mechanism(1);
     let scram = m::AlterUserScramCredentialsRequest::default().with_deletions(vec![deletion]);
     let answer = solo.call(Listener::Broker, 0, &RequestKind::AlterUserScramCredentials(scram));
-    let ResponseKind::AlterUserScramCredentials(answer) = answer else { panic!("odd") };
+    let ResponseKind::AlterUserScramCredentials(answer) = answer else { panic!("unexpected response") };
     let result = &answer.results[0];
     assert_eq!((ErrorCode(result.error_code), result.user.as_str()), (ErrorCode::RESOURCE_NOT_FOUND, "bob"));
 }
@@ -100,23 +100,23 @@ fn queries_about_unused_features_return_empty_results() {
     created(&mut solo, "orders");
     let quotas = RequestKind::DescribeClientQuotas(m::DescribeClientQuotasRequest::default());
     let ResponseKind::DescribeClientQuotas(answer) = solo.call(Listener::Broker, 1, &quotas) else {
-        panic!("odd")
+        panic!("unexpected response")
     };
     assert_eq!((answer.error_code, answer.entries.map(|entries| entries.len())), (0, Some(0)));
     let filters = vec![name("Ongoing"), name("Odd")];
     let list = m::ListTransactionsRequest::default().with_state_filters(filters);
     let answer = solo.call(Listener::Broker, 0, &RequestKind::ListTransactions(list));
-    let ResponseKind::ListTransactions(answer) = answer else { panic!("odd") };
+    let ResponseKind::ListTransactions(answer) = answer else { panic!("unexpected response") };
     assert_eq!((answer.error_code, answer.transaction_states.len()), (0, 0));
     assert_eq!(answer.unknown_state_filters, [name("Odd")]);
     let users = vec![m::describe_user_scram_credentials_request::UserName::default().with_name(name("bob"))];
     let scram = m::DescribeUserScramCredentialsRequest::default().with_users(Some(users));
     let answer = solo.call(Listener::Broker, 0, &RequestKind::DescribeUserScramCredentials(scram));
-    let ResponseKind::DescribeUserScramCredentials(answer) = answer else { panic!("odd") };
+    let ResponseKind::DescribeUserScramCredentials(answer) = answer else { panic!("unexpected response") };
     assert_eq!(ErrorCode(answer.results[0].error_code), ErrorCode::RESOURCE_NOT_FOUND);
     let list = RequestKind::ListConfigResources(m::ListConfigResourcesRequest::default());
     let ResponseKind::ListConfigResources(answer) = solo.call(Listener::Broker, 1, &list) else {
-        panic!("odd")
+        panic!("unexpected response")
     };
     let found: Vec<_> =
         answer.config_resources.iter().map(|r| (r.resource_type, r.resource_name.as_str())).collect();
@@ -126,7 +126,7 @@ fn queries_about_unused_features_return_empty_results() {
         .with_partition_indexes(vec![0, 7]);
     let producers = m::DescribeProducersRequest::default().with_topics(vec![topic]);
     let answer = solo.call(Listener::Broker, 0, &RequestKind::DescribeProducers(producers));
-    let ResponseKind::DescribeProducers(answer) = answer else { panic!("odd") };
+    let ResponseKind::DescribeProducers(answer) = answer else { panic!("unexpected response") };
     let codes: Vec<_> = answer.topics[0].partitions.iter().map(|p| ErrorCode(p.error_code)).collect();
     assert_eq!(codes, [ErrorCode::NONE, ErrorCode::UNKNOWN_TOPIC_OR_PARTITION]);
 }

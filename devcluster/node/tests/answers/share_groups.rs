@@ -41,7 +41,7 @@ fn prepared() -> Solo {
     let mut solo = Solo::start(&SETTINGS);
     created(&mut solo, "orders");
     let coordinator = m::FindCoordinatorRequest::default().with_coordinator_keys(vec![text("workers")]);
-    solo.run_until("the coordinator is there", |solo| {
+    solo.run_until("the coordinator is available", |solo| {
         solo.call(Listener::Broker, 6, &RequestKind::FindCoordinator(coordinator.clone()));
         heartbeat(solo, 0).error_code == 0
     });

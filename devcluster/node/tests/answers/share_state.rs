@@ -25,7 +25,7 @@ fn find_coordinator(solo: &mut Solo, topic: Uuid) {
     let request = m::FindCoordinatorRequest::default()
         .with_key_type(2)
         .with_coordinator_keys(vec![StrBytes::from_string(key)]);
-    solo.run_until("the share coordinator is there", |solo| {
+    solo.run_until("the share coordinator is available", |solo| {
         let answer = solo.call(Listener::Broker, 6, &RequestKind::FindCoordinator(request.clone()));
         let ResponseKind::FindCoordinator(answer) = answer else { panic!("unexpected answer") };
         answer.coordinators[0].error_code == 0

@@ -285,7 +285,7 @@ impl Solo {
                     self.node.handle(down, self.now);
                 }
                 other => {
-                    panic!("a node on its own does not ask for {other:?}; it said: {:?}", self.lines.last())
+                    panic!("unexpected output of a single node: {other:?}; log: {:?}", self.lines.last())
                 }
             }
         }

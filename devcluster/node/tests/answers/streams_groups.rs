@@ -49,7 +49,7 @@ fn prepared() -> Solo {
     let mut solo = Solo::start(&properties);
     created(&mut solo, "orders");
     let coordinator = m::FindCoordinatorRequest::default().with_coordinator_keys(vec![text("counting")]);
-    solo.run_until("the coordinator is there", |solo| {
+    solo.run_until("the coordinator is available", |solo| {
         solo.call(Listener::Broker, 6, &RequestKind::FindCoordinator(coordinator.clone()));
         heartbeat(solo, joining("counting", "one")).error_code == 0
     });

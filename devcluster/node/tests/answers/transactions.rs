@@ -42,7 +42,7 @@ fn prepared_with(settings: &[(&str, &str)]) -> Solo {
     let mut solo = Solo::start(&[&of_one_broker, settings].concat());
     created(&mut solo, "orders");
     for (key_type, key) in [(0, GROUP), (1, "payments")] {
-        solo.run_until("the coordinator is there", |solo| {
+        solo.run_until("the coordinator is available", |solo| {
             let request = m::FindCoordinatorRequest::default()
                 .with_key_type(key_type)
                 .with_coordinator_keys(vec![name(key)]);

@@ -25,7 +25,7 @@ fn prepared() -> Solo {
     let topics = vec![m::metadata_request::MetadataRequestTopic::default().with_name(Some(topic("orders")))];
     let metadata = m::MetadataRequest::default().with_topics(Some(topics));
     let coordinator = m::FindCoordinatorRequest::default().with_key(name("billing"));
-    solo.run_until("both topics are there", |solo| {
+    solo.run_until("both topics exist", |solo| {
         let found = solo.call(Listener::Broker, 3, &RequestKind::FindCoordinator(coordinator.clone()));
         let ResponseKind::FindCoordinator(found) = found else { panic!("unexpected answer") };
         let known = solo.call(Listener::Broker, 12, &RequestKind::Metadata(metadata.clone()));
@@ -592,7 +592,7 @@ fn client_connected_to_the_wrong_broker_must_rebootstrap() {
     assert_eq!(error(Listener::Broker, Some("another"), 1), ErrorCode::REBOOTSTRAP_REQUIRED);
     assert_eq!(error(Listener::Broker, Some(CLUSTER), -1), ErrorCode::INVALID_REQUEST);
     assert_eq!(error(Listener::Broker, None, 1), ErrorCode::INVALID_REQUEST);
-    assert_eq!(error(Listener::Controller, Some("another"), 1), ErrorCode::NONE, "controllers do not look");
+    assert_eq!(error(Listener::Controller, Some("another"), 1), ErrorCode::NONE, "controllers do not check");
 }
 
 #[test]

@@ -296,7 +296,7 @@ impl Bench {
                 let Some((to, conn)) = self.place(id).links.get(&link).copied() else { return };
                 let bytes: Bytes = frame.concat().into();
                 let frame = bytes.slice(4..);
-                let (header, length) = RequestHeader::decode(&frame).expect("nodes ask in requests");
+                let (header, length) = RequestHeader::decode(&frame).expect("nodes send valid requests");
                 let asked = PeerRequest { from: id, header, body: frame.slice(length..) };
                 match (self.interceptor)(&asked) {
                     Delivery::Arrives => self.due.push_back((to, Event::Frame { conn, frame })),
@@ -322,7 +322,7 @@ impl Bench {
                 self.due.push_back((id, Event::Flushed { token, result: Ok(()) }));
             }
             Output::Log { .. } => {}
-            other => panic!("node {id} does not ask for {other:?}"),
+            other => panic!("unexpected output of node {id}: {other:?}"),
         }
     }
 

@@ -21,7 +21,7 @@ const BACKOFF: Duration = Duration::from_millis(20);
 pub fn fetch(asked: &PeerRequest) -> Option<FetchRequest> {
     let is_fetch = asked.header.api_key == FETCH;
     let request = is_fetch.then(|| FetchRequest::decode(asked.header.api_version, &asked.body))?;
-    let request = request.expect("nodes ask well-formed questions");
+    let request = request.expect("nodes send valid requests");
     let is_metadata = request.topics.iter().any(|topic| topic.topic == TopicRef::Id(TopicId::METADATA));
     (!is_metadata).then_some(request)
 }

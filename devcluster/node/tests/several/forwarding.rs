@@ -16,7 +16,7 @@ fn create_topics_waits_for_an_active_controller() {
     let request = topic("orders");
     bench.send(1, 7, &request);
     bench.run_for(Duration::from_secs(2));
-    assert!(bench.answer(7, &request).is_none(), "there is nobody to create it");
+    assert!(bench.answer(7, &request).is_none(), "no controller can create it");
 
     bench.start_node(2);
     bench.start_node(3);

@@ -84,7 +84,7 @@ impl Raft {
     fn read_head(&mut self, peer: Peer, head: &Head) -> Rest {
         let (epoch, own_epoch) = (head.epoch, self.state.epoch());
         if head.error == Some(Refusal::InvalidRequest) {
-            self.fail(format!("a peer found a request of epoch {own_epoch} invalid"));
+            self.fail(format!("a peer rejected a request of epoch {own_epoch} as invalid"));
             return Rest::Nothing;
         }
         // Responses with such an error contain no leader and no epoch.
@@ -95,8 +95,8 @@ impl Raft {
             return Rest::Nothing;
         }
         if !self.is_consistent_leader(head.leader, epoch) {
-            let leader = head.leader.map_or_else(|| "nobody".to_owned(), |leader| leader.to_string());
-            self.fail(format!("a peer takes {leader} for the leader of epoch {epoch}, which cannot be"));
+            let leader = head.leader.map_or_else(|| "none".to_owned(), |leader| leader.to_string());
+            self.fail(format!("a peer reported an inconsistent leader of epoch {epoch}: {leader}"));
             return Rest::Nothing;
         }
         self.follow_message(head.leader, epoch, head.endpoints.clone());

@@ -100,7 +100,7 @@ fn group_is_listed_and_described_with_its_members() {
     assert_eq!((member.member_id.as_str(), member.instance_id.as_deref()), ("a", Some("i")));
     assert_eq!((member.client_id.as_str(), member.client_host.as_str()), ("client", "/127.0.0.1"));
     assert_eq!((member.member_epoch, member.member_type), (2, 1));
-    assert_eq!(member.subscribed_topic_regex.as_deref(), Some(""), "as Kafka tells and records it");
+    assert_eq!(member.subscribed_topic_regex.as_deref(), Some(""), "as Kafka reports and records it");
     assert_eq!(member.assignment, member.target_assignment);
     assert_eq!(member.assignment.topic_partitions[0].partitions, [0, 1, 2, 3]);
     assert_eq!(rig.state(), "Dead", "it is not a classic group");

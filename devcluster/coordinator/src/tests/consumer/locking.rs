@@ -11,7 +11,7 @@ fn heartbeat_is_answered_when_its_records_are_replicated() {
     let first = rig.send_heartbeat(Heartbeat::join("a"));
     let second = rig.send_heartbeat(Heartbeat::join("b"));
     assert!(rig.is_parked(first) && rig.is_parked(second));
-    assert_eq!(rig.appends.len(), 1, "the second member is decided on what the first one led to");
+    assert_eq!(rig.appends.len(), 1, "the second join sees the result of the first");
     rig.replicate();
     assert_eq!(rig.heartbeat_response(first).member_epoch, 2);
     assert_eq!(rig.heartbeat_response(second).member_epoch, 2, "the next assignment is not due");
@@ -70,7 +70,7 @@ fn heartbeat_deferred_by_a_slow_write_keeps_the_session_alive() {
     assert_eq!(rig.describe_consumers().members.len(), 2);
     rig.advance(45_000);
     rig.replicate();
-    assert_eq!(rig.consumer_state().0, "Empty", "sessions go on");
+    assert_eq!(rig.consumer_state().0, "Empty", "sessions still expire");
 }
 
 #[test]

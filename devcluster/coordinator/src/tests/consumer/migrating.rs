@@ -160,7 +160,7 @@ fn migration_policy_limits_conversions() {
     assert_eq!(rig.consumer_state().0, "Assigning", "the last member is a classic one, the group is not");
     let mut rig = with(MigrationPolicy::Disabled);
     rig.call_heartbeat(Heartbeat::join("new"));
-    assert_eq!(rig.join_refused(Join::new()), ErrorCode::MEMBER_ID_REQUIRED, "the group stays what it is");
+    assert_eq!(rig.join_refused(Join::new()), ErrorCode::MEMBER_ID_REQUIRED, "the group keeps its type");
     let stranger = Join::new().protocol_type("connect");
     assert_eq!(rig.join_refused(stranger), ErrorCode::INCONSISTENT_GROUP_PROTOCOL);
 }

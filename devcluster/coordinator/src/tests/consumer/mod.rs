@@ -136,7 +136,7 @@ impl Rig {
     fn heartbeat_response(&mut self, token: Token) -> ConsumerGroupHeartbeatResponse {
         match self.answers.remove(&token) {
             Some(GroupResponse::ConsumerHeartbeat(response)) => response,
-            other => panic!("no answer to ConsumerGroupHeartbeat but {other:?}"),
+            other => panic!("expected ConsumerGroupHeartbeat response, got {other:?}"),
         }
     }
 

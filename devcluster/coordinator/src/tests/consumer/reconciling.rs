@@ -20,7 +20,7 @@ fn partitions_move_after_their_owner_has_revoked_them() {
     assert_eq!(rig.consumer_state(), ("Reconciling".to_owned(), 3, 3));
     assert_eq!(rig.heartbeat_ok(Heartbeat::quiet("a", 2)), (2, Some(owned(&["t-0", "t-1"]))));
     let described = rig.describe_consumers().members[0].assignment.topic_partitions[0].partitions.clone();
-    assert_eq!(described, [0, 1, 2, 3], "the member has them until it says otherwise");
+    assert_eq!(described, [0, 1, 2, 3], "the member has them until it confirms the revocation");
     assert_eq!(rig.heartbeat_ok(Heartbeat::quiet("b", 3)), (3, None), "the other member still has them");
     assert_eq!(rig.heartbeat_ok(Heartbeat::quiet("a", 2)), (2, None), "it did not report what it has");
     let still_has_one = Heartbeat::quiet("a", 2).owning(&["t-0", "t-1", "t-3"]);

@@ -17,7 +17,7 @@ impl Rig {
     fn share_group_deleted(&mut self, token: Token) -> ErrorCode {
         match self.answers.remove(&token) {
             Some(GroupResponse::Delete(result)) => ErrorCode(result.error_code),
-            other => panic!("no answer to DeleteGroups but {other:?}"),
+            other => panic!("expected DeleteGroups response, got {other:?}"),
         }
     }
 }

@@ -112,7 +112,9 @@ fn group_keeps_its_type() {
     let token = rig.commit(Commit::at(1));
     assert_eq!(rig.committed(token), ErrorCode::GROUP_ID_NOT_FOUND);
     let request = ListGroupsRequest::default().with_types_filter(vec!["Share".into()]);
-    let GroupResponse::List(Ok(groups)) = rig.ask(GroupRequest::List(request), 5) else { panic!("odd") };
+    let GroupResponse::List(Ok(groups)) = rig.ask(GroupRequest::List(request), 5) else {
+        panic!("unexpected response")
+    };
     let listed = &groups[0];
     assert_eq!((listed.group_type.as_str(), listed.group_state.as_str()), ("share", "Empty"));
 
@@ -121,7 +123,7 @@ fn group_keeps_its_type() {
     assert_eq!(rig.share_heartbeat_error(Heartbeat::join("b")), ErrorCode::GROUP_ID_NOT_FOUND);
     assert_eq!(ErrorCode(rig.describe_share().error_code), ErrorCode::GROUP_ID_NOT_FOUND);
     let describe = GroupRequest::ShareDescribe(group_id(""));
-    let GroupResponse::ShareDescribe(group) = rig.ask(describe, 1) else { panic!("odd") };
+    let GroupResponse::ShareDescribe(group) = rig.ask(describe, 1) else { panic!("unexpected response") };
     assert_eq!(ErrorCode(group.error_code), ErrorCode::INVALID_GROUP_ID);
 }
 

@@ -50,7 +50,7 @@ impl Rig {
     fn share_heartbeat_response(&mut self, token: Token) -> ShareGroupHeartbeatResponse {
         match self.answers.remove(&token) {
             Some(GroupResponse::ShareHeartbeat(response)) => response,
-            other => panic!("no answer to ShareGroupHeartbeat but {other:?}"),
+            other => panic!("expected ShareGroupHeartbeat response, got {other:?}"),
         }
     }
 

@@ -43,14 +43,14 @@ impl Rig {
     fn altered(&mut self, token: Token) -> AlterShareGroupOffsetsResponse {
         match self.answers.remove(&token) {
             Some(GroupResponse::AlterShareOffsets(response)) => response,
-            other => panic!("no answer to AlterShareGroupOffsets but {other:?}"),
+            other => panic!("expected AlterShareGroupOffsets response, got {other:?}"),
         }
     }
 
     fn share_offsets_deleted(&mut self, token: Token) -> DeleteShareGroupOffsetsResponse {
         match self.answers.remove(&token) {
             Some(GroupResponse::DeleteShareOffsets(response)) => response,
-            other => panic!("no answer to DeleteShareGroupOffsets but {other:?}"),
+            other => panic!("expected DeleteShareGroupOffsets response, got {other:?}"),
         }
     }
 }
@@ -66,7 +66,7 @@ fn offsets_of_a_new_group_are_set_for_existing_partitions() {
     let token = rig.send_as(alter("u", &[7, 8, 9]), 0);
     rig.replicate();
     assert!(rig.is_parked(token), "it waits for the share coordinators");
-    let (_, request) = rig.share_calls.front().expect("a question");
+    let (_, request) = rig.share_calls.front().expect("a request");
     assert_eq!(every_partition(request).into_values().collect::<Vec<_>>(), [Some(7), Some(8)]);
     rig.share_coordinators_answer(ErrorCode::NONE);
     let expected = [ErrorCode::NONE, ErrorCode::NONE, ErrorCode::UNKNOWN_TOPIC_OR_PARTITION];
@@ -83,7 +83,7 @@ fn share_coordinator_error_is_returned_per_partition() {
     let mut rig = Rig::with_topics();
     let token = rig.send_as(alter("u", &[7, 8]), 0);
     rig.replicate();
-    let (id, request) = rig.share_calls.pop_front().expect("a question");
+    let (id, request) = rig.share_calls.pop_front().expect("a request");
     let results = all_but_first_fail(&request, ErrorCode::COORDINATOR_NOT_AVAILABLE);
     rig.shard.share_state_answered(id, results, rig.now);
     rig.drain();
@@ -112,7 +112,7 @@ fn delete_removes_offsets_and_reports_topics_without_any() {
     rig.share_heartbeat_ok(Heartbeat::quiet("a", -1));
     let token = rig.send_as(delete(&["t", "u", "missing"]), 0);
     rig.replicate();
-    assert!(rig.share_partitions().is_empty(), "they are on their way out");
+    assert!(rig.share_partitions().is_empty(), "their state is being deleted");
     assert_eq!(rig.share_coordinators_answer(ErrorCode::NONE), 1);
     let response = rig.share_offsets_deleted(token);
     let codes: Vec<ErrorCode> = response.responses.iter().map(|topic| ErrorCode(topic.error_code)).collect();

@@ -10,12 +10,12 @@ use super::{Heartbeat, all_but_first_fail, every_partition};
 fn failed_initialization_is_repeated_with_the_next_heartbeat() {
     let mut rig = Rig::with_topics();
     let (epoch, _) = rig.share_heartbeat_ok(Heartbeat::join("a"));
-    let (id, request) = rig.share_calls.pop_front().expect("a question");
+    let (id, request) = rig.share_calls.pop_front().expect("a request");
     rig.shard.share_state_answered(id, all_but_first_fail(&request, ErrorCode::NOT_COORDINATOR), rig.now);
     rig.drain();
     assert!(rig.share_partitions().is_empty(), "no partition of a topic is read before all have state");
     rig.share_heartbeat_ok(Heartbeat::quiet("a", epoch));
-    let (_, again) = rig.share_calls.front().expect("the same question");
+    let (_, again) = rig.share_calls.front().expect("the same request");
     assert_eq!(*again, request);
     assert!(every_partition(again).into_values().all(|start| start.is_none()), "the reset policy decides");
     rig.share_coordinators_answer(ErrorCode::NONE);
@@ -40,7 +40,7 @@ fn new_partitions_are_read_from_their_start() {
     let epoch = rig.share_member("a");
     rig.set_topics(2, &[("t", 6)]);
     let (epoch, _) = rig.share_heartbeat_ok(Heartbeat::quiet("a", epoch));
-    let (_, request) = rig.share_calls.front().expect("a question");
+    let (_, request) = rig.share_calls.front().expect("a request");
     let starts: Vec<(i32, Option<i64>)> =
         every_partition(request).into_iter().map(|((_, at), start)| (at.0, start)).collect();
     assert_eq!(starts, [(4, Some(0)), (5, Some(0))]);
@@ -65,7 +65,7 @@ fn new_coordinator_repeats_unconfirmed_initializations() {
 fn share_coordinator_response_waits_for_a_pending_change() {
     let mut rig = Rig::with_topics();
     rig.share_heartbeat_ok(Heartbeat::join("a"));
-    let (id, request) = rig.share_calls.pop_front().expect("a question");
+    let (id, request) = rig.share_calls.pop_front().expect("a request");
     let token = rig.send_share_heartbeat(Heartbeat::join("b"));
     let results = every_partition(&request).into_keys().map(|at| (at, ErrorCode::NONE)).collect();
     rig.shard.share_state_answered(id, results, rig.now);

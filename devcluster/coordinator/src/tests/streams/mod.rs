@@ -170,7 +170,7 @@ impl Rig {
     ) -> (StreamsGroupHeartbeatResponse, Vec<CreatableTopic>) {
         match self.answers.remove(&token) {
             Some(GroupResponse::StreamsHeartbeat(response, topics)) => (*response, topics),
-            other => panic!("no answer to StreamsGroupHeartbeat but {other:?}"),
+            other => panic!("expected StreamsGroupHeartbeat response, got {other:?}"),
         }
     }
 

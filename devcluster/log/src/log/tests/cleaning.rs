@@ -107,7 +107,7 @@ fn compaction_keeps_the_latest_record_of_each_key_at_its_offset() {
     for offset in 0..40 {
         let found = log.read(Offset(offset), 1, true, Offset(40)).unwrap();
         let batch = Batches::new(&found).next().unwrap().unwrap();
-        assert!(batch.header.next_offset().0 > offset, "a read from {offset} goes on after it");
+        assert!(batch.header.next_offset().0 > offset, "a read from {offset} continues after it");
     }
     let copy = keys(&open(&disk.fork(), compacted()));
     log.close(true).unwrap();
@@ -274,7 +274,7 @@ fn only_closed_committed_segments_of_sufficient_age_are_dirty() {
     let dirt = log.dirt(log.end_offset(), now()).unwrap();
     assert_eq!((dirt.clean_bytes, dirt.cleanable_bytes), (20 * 98, 10 * 98));
     log.truncate_to(Offset(12)).unwrap();
-    assert_eq!(log.cleaned_to(), Some(Offset(12)), "what is appended again is dirty");
+    assert_eq!(log.cleaned_to(), Some(Offset(12)), "newly appended records are dirty");
 }
 
 #[test]

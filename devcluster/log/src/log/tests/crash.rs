@@ -93,7 +93,7 @@ fn check(log: &Log, done: &Done, context: &str) {
     assert!(log.end_offset().0 >= durable, "{context}: {} below {durable}", log.end_offset());
     let last = found.last().map(|(_, value)| value.clone());
     let producer = log.producers().first().map(|producer| format!("1-{}", producer.last_sequence));
-    assert_eq!(producer, last, "{context}: the producer is what the batches say");
+    assert_eq!(producer, last, "{context}: producer state matches the batches");
     for entry in log.epochs().entries() {
         assert!(entry.start < log.end_offset(), "{context}: an epoch without records");
     }
@@ -133,7 +133,7 @@ fn crash_at_every_operation(how: Crash, seeds: std::ops::Range<u64>) {
                 assert!(kept >= least, "{context}: a killed process lost records");
             }
             let id = crate::partition_metadata::read(&disk, Path::new(DIR)).unwrap();
-            assert!(id.is_some() || !disk.exists(Path::new(DIR)), "{context}: the topic id is there");
+            assert!(id.is_some() || !disk.exists(Path::new(DIR)), "{context}: the topic id exists");
             let first = state(&log);
             drop(log);
             disk.crash(Crash::Process);

@@ -29,7 +29,7 @@ fn clean_close_leaves_complete_files_and_is_loaded_without_recovery() {
     assert_eq!(log.epochs().latest(), Some(LeaderEpoch(1)));
     let operations = disk.operations();
     log.close(true).unwrap();
-    assert_eq!(disk.operations(), operations, "what did not change is not written again");
+    assert_eq!(disk.operations(), operations, "unchanged files are not rewritten");
 }
 
 #[test]
