@@ -19,9 +19,9 @@ import java.util.List;
 /**
  * Runs the command line tools of Apache Kafka one after the other in one JVM, which saves the start of a JVM for each.
  *
- * <p>Each line of standard input is one call, fields parted by tabs: file for its standard input, file for its standard
+ * <p>Each line of standard input is one call, fields separated by tabs: file for its standard input, file for its standard
  * output, file for its standard error, class of the tool, arguments. The answer is one line with its exit status. A tool
- * that lives until it is ended (a consumer in a group) needs a JVM of its own: then the call is given as arguments.
+ * that runs until it is stopped (a consumer in a group) needs a JVM of its own: then the call is given as arguments.
  */
 public final class Tools {
     /** Thrown in place of an exit. */
@@ -31,7 +31,7 @@ public final class Tools {
         }
     }
 
-    /** A stream that goes where the current call wants it: Scala's println keeps the first System.out it sees. */
+    /** Forwards to the stream of the current call, because Scala's println keeps the first System.out it sees. */
     private static final class Switch extends OutputStream {
         OutputStream target = OutputStream.nullOutputStream();
 

@@ -50,7 +50,7 @@ public class Fill {
         }
     }
 
-    /** Creates a node and its parents; false when it was there. */
+    /** Creates a node and its parents. Returns false if the node already exists. */
     private static boolean make(String path, byte[] data) throws Exception {
         if (path.isEmpty()) {
             return true;

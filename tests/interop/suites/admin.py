@@ -1,4 +1,4 @@
-"""What the suites of the command line share: `kr` and Apache's tools on one cluster, and what it lacks."""
+"""Base class of the admin suites, which run `kr` and Apache's tools on the same cluster."""
 
 import json
 import pathlib
@@ -9,14 +9,14 @@ from kafka_tools import KafkaTools
 from waiting import POLL, Background, run, until
 
 _PAGES = {path.stem for path in (pathlib.Path(__file__).parents[3] / "man").glob("kr-*.1")}
-# Commands that ask no cluster for anything, or that belong to `kr dev` and have suites of their own.
+# Commands that do not contact a cluster, or that are tested elsewhere.
 _ELSEWHERE = ("kr-context", "kr-dev", "kr-completion", "kr-man", "kr-tui", "kr-migrate", "kr-group-regex")
 
 
 class AdminSuite:
-    """One cluster for all tests of a class; they use topics and groups of their own. For a `unittest.TestCase`."""
+    """Mixin for a `unittest.TestCase`. All tests share one cluster, and each uses its own topics and groups."""
 
-    # What the cluster does not have, with what `kr` says then.
+    # Features that the cluster lacks, each with a pattern for the error of `kr`.
     lacks = {}
     # Ids of its nodes; all of them are brokers.
     nodes = (1, 2, 3)
@@ -31,7 +31,7 @@ class AdminSuite:
 
     @classmethod
     def target(cls):
-        """The cluster."""
+        """Returns the cluster under test."""
         raise NotImplementedError
 
     def kr(self, *words, check=True, **options):
@@ -40,31 +40,31 @@ class AdminSuite:
         return self.cluster.admin(*words, check=check, **options)
 
     def noted(self, words):
-        """The words of a command, which counts as run."""
+        """Marks a command as run and returns its arguments as strings."""
         words = [str(word) for word in words]
         pages = ["-".join(["kr", *words[:depth]]) for depth in (4, 3, 2, 1)]
         self.ran.add(next((page for page in pages if page in _PAGES), words[0]))
         return words
 
     def items(self, *words, **options):
-        """The items of what `kr` prints with `-o json`."""
+        """Runs `kr` with `-o json` and returns the items."""
         return self.document(*words, **options)["items"]
 
     def item(self, *words, **options):
-        """The only item."""
+        """Runs `kr` with `-o json` and returns the only item."""
         items = self.items(*words, **options)
         self.assertEqual(1, len(items), items)
         return items[0]
 
     def document(self, *words, **options):
-        """The document that `kr` prints with `-o json`, which names its command."""
+        """Runs `kr` with `-o json` and returns the document, which must have a kind and no errors."""
         said = json.loads(self.kr(*words, "-o", "json", **options).stdout)
         self.assertRegex(said["kind"], r"^kr\.[a-z.-]+/v1$")
         self.assertEqual([], said["errors"])
         return said
 
     def refused(self, code, pattern, *words, **options):
-        """Runs `kr`, which must end with this code and say on standard error what the pattern finds."""
+        """Runs `kr` and checks that it exits with `code` and that its stderr matches `pattern`."""
         done = self.kr(*words, check=False, **options)
         said = done.stderr.decode()
         self.assertEqual(code, done.returncode, f"kr {' '.join(map(str, words))}\n{done.stdout.decode()}{said}")
@@ -73,7 +73,7 @@ class AdminSuite:
         return said
 
     def has(self, what, *words):
-        """Whether the cluster has it; where it lacks it, `kr` with these words must end with 1 and say so."""
+        """Returns true if the cluster has the feature. Otherwise checks that this command of `kr` is refused."""
         if what not in self.lacks:
             return True
         self.refused(1, self.lacks[what], *words)
@@ -82,23 +82,23 @@ class AdminSuite:
     def tool(self, name, *words, **options):
         """Runs one of Apache's tools on the cluster and returns what it prints."""
         parts = [part for word in words for part in (word.split() if isinstance(word, str) else word)]
-        # It stands before the verb of a tool that has verbs, but for this one.
+        # --bootstrap-server comes before the subcommand, except in kafka-cluster.
         at = 1 if name == "kafka-cluster" else 0
         parts[at:at] = ["--bootstrap-server", self.cluster.bootstrap]
         done = self.tools.call(name, *parts, **options)
         return done.out
 
     def background(self, *words, out, stdin=None):
-        """Starts `kr`, which runs until it is ended."""
+        """Starts `kr` in the background."""
         return Background(
             self.cluster.command(*self.noted(words)), out, env=self.cluster.env, **({"stdin": stdin} if stdin else {})
         )
 
     def agree(self, theirs, ours, wanted=None, fits=None, seconds=20):
-        """Waits until Apache's tool and `kr` say the same, and what is wanted or fits if that is known; returns it.
+        """Waits until Apache's tool and `kr` report the same value, and returns it.
 
-        Brokers learn of a change one by one, and the tool and `kr` may ask different ones; one that has not heard of a
-        thing yet refuses to describe it.
+        The value must also equal `wanted` and satisfy `fits`, if given. Errors are retried: the tool and `kr` may ask
+        different brokers, and a broker cannot describe a new resource until its metadata has caught up.
         """
         deadline = time.monotonic() + seconds
         while True:
@@ -115,8 +115,8 @@ class AdminSuite:
                 return seen
             time.sleep(POLL)
         self.assertEqual(said, seen)
-        self.assertTrue(wanted is None or wanted == seen, f"{wanted} is wanted, {seen} was seen")
-        self.assertTrue(fits is None or fits(seen), f"what was seen does not fit: {seen}")
+        self.assertTrue(wanted is None or wanted == seen, f"expected {wanted}, got {seen}")
+        self.assertTrue(fits is None or fits(seen), f"unexpected value: {seen}")
         return seen
 
     def create(self, topic, partitions=3, replicas=3, *options):
@@ -131,7 +131,7 @@ class AdminSuite:
         self.settle(topic)
 
     def settle(self, topic):
-        """Waits until the topic's replicas are all in sync, and every broker has heard of it."""
+        """Waits until all replicas of the topic are in sync and every broker knows the topic."""
         self.kr("wait", "--for", f"topic={topic}", "--for", f"isr-full={topic}", "--interval", "50ms")
         for address in self.cluster.bootstrap.split(","):
             describe = [KR, "topic", "describe", topic, "-b", address]
@@ -143,7 +143,7 @@ class AdminSuite:
         self.kr("produce", topic, *options, stdin="".join(f"{value}\n" for value in values).encode())
 
     def test_zz_every_command_was_run(self):
-        """Stands last: every command with a manual page that talks to a cluster was run on this one."""
+        """Runs last. Checks that the suite ran every command that has a manual page and contacts a cluster."""
         leaves = {page for page in _PAGES if not any(other.startswith(f"{page}-") for other in _PAGES)}
         missing = {page for page in leaves - self.ran if not page.startswith(_ELSEWHERE)}
         self.assertEqual(set(), missing)

@@ -1,4 +1,4 @@
-"""Every test of the command line, for the suites that say on which cluster."""
+"""All admin tests in one class. Each `test_admin_*` suite supplies the cluster."""
 
 from admin import AdminSuite
 from admin_cluster import ClusterTests
@@ -12,9 +12,9 @@ from admin_topics import TopicTests
 class AllTests(TopicTests, GroupTests, PlacementTests, ClusterTests, SecurityTests, RecordTests, AdminSuite):
     """Runs on one cluster."""
 
-    # Whether Java consumers can use the newer protocol of groups.
+    # True if Java consumers can use the consumer group protocol (KIP-848).
     consumer_protocol = True
-    # Whether `kr` and Apache's tools use the same listener.
+    # True if `kr` and Apache's tools use the same listener.
     plain = True
-    # Whether brokers keep to the throttles of reassignments.
+    # True if brokers enforce reassignment throttles.
     throttles = True

@@ -21,11 +21,11 @@ class ClusterTests:
         versions = self.tool("kafka-broker-api-versions")
         theirs = {int(node): address for address, node in re.findall(r"^(\S+) \(id: (\d+) ", versions, re.MULTILINE)}
         brokers = {row["id"]: row["address"] for row in self.items("broker", "list")}
-        # The tool comes over the plain listener and is told the addresses of that one.
+        # The tool connects to the plaintext listener, so it receives the addresses of that listener.
         self.assertEqual(*((theirs, brokers) if self.plain else (theirs.keys(), brokers.keys())))
         self.assertEqual(set(self.nodes), {row["node"] for row in self.items("cluster", "nodes")})
         served = {(row["key"], row["min"], row["max"]) for row in self.items("cluster", "api-versions", self.nodes[0])}
-        # The tool knows the newest APIs only of its own version: those that it calls unknown are left out.
+        # Skip the APIs that are newer than the tool, which it lists as unknown.
         first = versions.split("\n(", 1)[0] if "\n(" in versions else versions
         for name, key, low, high in re.findall(r"^\t(\w+)\((\d+)\): (\d+)(?: to (\d+))?", first, re.MULTILINE):
             self.assertIn((int(key), int(low), int(high or low)), served, name)
@@ -40,11 +40,11 @@ class ClusterTests:
         self.assertEqual(set(self.nodes), {row["id"] for row in pulse["brokers"]})
         self.assertEqual(len(self.items("partition", "list", "--internal")), pulse["partitions"])
         self.assertIn(pulse["controller"], self.nodes)
-        # Without a quorum the reason is told in its place.
+        # Without a quorum, `kr` reports the reason instead of an epoch.
         self.assertEqual("ZooKeeper" in (pulse["quorum_gap"] or ""), pulse["controller_epoch"] is None)
 
     def test_quorum(self):
-        # Brokers before Kafka 4.4 cannot.
+        # Brokers before Kafka 4.4 cannot unregister controllers.
         self.refused(1, "(?i)unregister", "controller", "unregister", 9, "--yes")
         if not self.has("quorum", "quorum", "status"):
             self.refused(1, self.lacks["quorum"], "quorum", "replication")
@@ -104,7 +104,8 @@ class ClusterTests:
     def test_broker_configs(self):
         describe = lambda *who: said.configs(self.tool("kafka-configs", "--describe --entity-type brokers", *who))
         ours = lambda *who: {row["key"]: row["value"] for row in self.items("broker", "config", "get", *who)}
-        # Its change restarts nothing: some brokers of ZooKeeper's stop listening when the cleaner does not end well.
+        # Changing this key restarts nothing. In ZooKeeper mode, some brokers stop listening if the log cleaner does not
+        # shut down cleanly.
         key = "log.segment.delete.delay.ms"
         self.kr("broker", "config", "set", "--default", f"{key}=16000", "--yes")
         self.kr("broker", "config", "set", 1, f"{key}=17000", "--yes")
@@ -160,7 +161,7 @@ class ClusterTests:
             return
         self.agree(theirs, ours, wanted)
         names = lambda: [row["name"] for row in self.items("client-metrics", "list")]
-        # The JVM that runs the tools prints how the tool ends.
+        # The JVM that runs the tools also prints their exit status.
         listed = lambda: self.tool("kafka-client-metrics", "--list").split("exit 0")[0].split()
         self.agree(listed, names, ["app"])
         self.kr("client-metrics", "delete", "app", "--yes")
@@ -170,7 +171,7 @@ class ClusterTests:
         out = self.cluster.home / "watch.out"
         with self.background("watch", "--kind", "topic", "-o", "jsonl", "-n", 1, out=out) as watch:
             self.addCleanup(self.kr, "topic", "delete", "seen-.*", "--regex", "--yes")
-            # What is there at its first look is no event.
+            # Topics that exist at the first poll cause no event.
             for number in range(40):
                 self.kr("topic", "create", f"seen-{number}", "-p", 1, "-r", 1)
                 if watch.process.poll() is not None:
@@ -193,4 +194,4 @@ class ClusterTests:
         one, other, *_ = self.cluster.bootstrap.split(",")
         diff = lambda: run([KR, "diff", one, other, "--include-internal"], env=self.cluster.env, check=False)
         self.ran.add("kr-diff")
-        until("its brokers have heard of every change", lambda: diff().returncode == 0, 20, lambda: diff().stdout)
+        until("the brokers have the same metadata", lambda: diff().returncode == 0, 20, lambda: diff().stdout)

@@ -1,4 +1,4 @@
-"""Groups, their offsets and lag: `kr` changes them and Apache's tools say the same, and the other way round."""
+"""Groups, committed offsets and lag: changes by `kr` are verified with Apache's tools, and vice versa."""
 
 import re
 
@@ -13,7 +13,7 @@ class GroupTests:
         return said.group_offsets(self.tool("kafka-consumer-groups", "--describe --group", group))
 
     def our_offsets(self, group):
-        """In the form of `said.group_offsets`."""
+        """Returns the view of `kr`, in the format of `tool_output.group_offsets`."""
         rows = self.item("group", "describe", group)["offsets"]
         return {(row["topic"], row["partition"]): (row["committed"], row["end"], row["lag"]) for row in rows}
 
@@ -76,7 +76,7 @@ class GroupTests:
         self.committed("first", {0: 0, 1: 0, 2: 0})
         peeked = self.items("group", "peek", "first", "-A", 2)
         self.assertEqual([(0, True), (1, False)] * 3, [(row["offset"], row["next"]) for row in peeked])
-        # Apache's tool takes the file of `kr`, and `kr` that of Apache's tool.
+        # Each tool accepts the file that the other one exported.
         self.tool("kafka-consumer-groups", "--reset-offsets --group first --execute --from-file", str(exported))
         self.committed("first", wanted)
         theirs = self.tool(
@@ -122,7 +122,7 @@ class GroupTests:
             lag = self.item("group", "lag", "members", "--time", "--partitions")
             self.assertEqual(0, lag["lag"])
             self.kr("group", "explain", "members", "--between", "100ms")
-            # Its end is not the group's: a static member stays until its session ends, or until it is removed.
+            # A killed static member stays in the group until its session expires or it is removed.
             member.process.kill()
             member.process.wait()
             self.kr("group", "member", "remove", "members", "--instance", "one", "--yes")
@@ -192,7 +192,7 @@ class GroupTests:
             self.kr("wait", "--for", "feature=share.version>=1")
         self.kr("group", "config", "set", "workers", "share.auto.offset.reset=earliest")
         consume = lambda *words: self.kr("consume", "jobs", "--share", "workers", *words).stdout.split()
-        until("a record is shown and given back", lambda: len(consume("--ack", "release", "-n", 1)) == 1, 60)
+        until("a record is printed and released", lambda: len(consume("--ack", "release", "-n", 1)) == 1, 60)
         self.assertEqual(sorted(b"%d" % number for number in range(20)), sorted(consume()))
         self.assertEqual([], consume())
 
@@ -204,7 +204,7 @@ class GroupTests:
             offsets = self.item("group", "describe", "workers")["offsets"]
             return {row["partition"]: row["committed"] for row in offsets}
 
-        # Where a group begins is stored when more is acknowledged behind it.
+        # The start offset of a share group is stored only when later records are acknowledged.
         self.fill("jobs", (f"{number}:{number}" for number in range(20, 60)), "-K", ":")
         self.assertEqual(sorted(b"%d" % number for number in range(20, 60)), sorted(consume()))
         self.agree(theirs, ours, fits=lambda offsets: sum(offsets.values()) == 20)

@@ -1,4 +1,4 @@
-"""Where replicas and leaders are: reassignments, throttles, elections, log directories, a broker that is gone."""
+"""Placement of replicas and leaders: reassignments, throttles, elections, log directories and a failed broker."""
 
 import json
 import re
@@ -25,7 +25,7 @@ class PlacementTests:
         return self.agree(theirs, ours, wanted)
 
     def plan(self, topic, *replicas):
-        """A file with the plan, as Apache's tool writes it."""
+        """Writes a reassignment plan in the format of Apache's tool and returns its path."""
         partitions = [
             {"topic": topic, "partition": number, "replicas": brokers} for number, brokers in enumerate(replicas)
         ]
@@ -46,9 +46,9 @@ class PlacementTests:
         self.assertTrue(all(3 not in brokers for brokers in self.replicas("drained").values()))
         self.assertEqual([], self.items("partition", "list", "drained", "--broker", 3))
         verify = lambda: self.tool("kafka-reassign-partitions", "--verify --reassignment-json-file", str(plan))
-        # The broker that it asks may hear of the last step later than the one that `kr` asked.
+        # The tool may ask a broker whose metadata does not include the last step yet.
         verified = lambda: len(re.findall(r"is completed|is complete\.", verify())) == 3
-        until("their tool says so, too", verified, 20, verify)
+        until("Apache's tool agrees", verified, 20, verify)
         theirs = self.plan("drained", [3, 2], [3, 1], [1, 2])
         self.kr("reassign", "run", theirs, "--yes", "--interval", "100ms", "--throttle", "100MiB/s")
         self.replicas("drained", {0: [3, 2], 1: [3, 1], 2: [1, 2]})
@@ -80,7 +80,7 @@ class PlacementTests:
         for partition in (0, 1):
             self.fill("slow", ["x" * 900_000] * 6, "-p", partition)
         plan = self.plan("slow", [2], [3])
-        # The brokers copy nearly nothing for the throttle, so it is still under way when it is cancelled.
+        # The throttle is so low that the reassignment is still in progress when it is cancelled.
         self.tool("kafka-reassign-partitions", "--execute --throttle 1000 --reassignment-json-file", str(plan))
         listed = self.tool("kafka-reassign-partitions", "--list")
         theirs = {(topic, int(number)) for topic, number in re.findall(r"^(\S+)-(\d+): replicas", listed, re.MULTILINE)}
@@ -169,7 +169,7 @@ class PlacementTests:
         ]
         until("it is out of the ISR", lambda: under() == ["orphaned-0"], 30)
         theirs = lambda: self.tool("kafka-topics", "--describe --under-replicated-partitions --topic orphaned")
-        until("their tool says so, too", lambda: re.findall(r"Partition: (\d+)", theirs()) == ["0"], 20)
+        until("Apache's tool agrees", lambda: re.findall(r"Partition: (\d+)", theirs()) == ["0"], 20)
         self.assertEqual(
             ["lost-0"], [f"{row['topic']}-{row['partition']}" for row in self.items("partition", "list", "--offline")]
         )
@@ -184,10 +184,10 @@ class PlacementTests:
             self.refused(6, "--yes", "broker", "unregister", 3)
             self.kr("broker", "unregister", 3, "--yes")
             registered = lambda: {row["id"] for row in self.items("broker", "list") if row["address"]}
-            until("it is forgotten, though partitions are left on it", lambda: registered() == {1, 2}, 20)
+            until("the broker is unregistered despite its replicas", lambda: registered() == {1, 2}, 20)
             theirs = self.tool("kafka-broker-api-versions")
             self.assertEqual({1, 2}, {int(node) for node in re.findall(r"\(id: (\d+) ", theirs)})
 
     def stop_node(self, node):
-        """Ends a node at once."""
+        """Kills a node."""
         self.cluster.kill(node)

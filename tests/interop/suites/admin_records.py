@@ -1,4 +1,4 @@
-"""Records between `kr` and Apache's clients, transactions, and what Kafka keeps in topics of its own."""
+"""Records exchanged between `kr` and Apache's clients, transactions, and internal topics."""
 
 import json
 import subprocess
@@ -44,7 +44,7 @@ class RecordTests:
         words = f"--topic console --from-beginning --timeout-ms 20000 --max-messages {len(written)}"
         theirs = self.tool("kafka-console-consumer", words, ["--formatter-config", printer]).encode().split(b"\n")[:-1]
         self.assertEqual("", difference(written, theirs))
-        # Keys went to the same partitions whoever wrote them.
+        # Both producers chose the same partition for each key.
         keys = [json.loads(line) for line in self.kr("consume", "console", "-J").stdout.splitlines()]
         partition = {row["key"]: row["partition"] for row in keys}
         sample = sorted(partition)[::100]
@@ -82,7 +82,8 @@ class RecordTests:
         ) as producer:
             producer.process.stdin.write(b"never\n" * 20000)
             producer.process.stdin.flush()
-            # Two records and their marker are there; what is written behind a forced abort would be committed.
+            # The log already has two records and their marker. Wait for all new records, because any written after the
+            # forced abort would be committed.
             ends = lambda: sum(row["offset"] for row in self.items("topic", "offsets", "booked"))
             until("its records are written", lambda: producer.running() and ends() == 20003, 20)
             self.agree(self.their_transactions, self.our_transactions, fits=in_state("open", "Ongoing"))
@@ -116,7 +117,7 @@ class RecordTests:
                 lambda: self.item("topic", "offsets", "booked", "--at", "stable")["offset"] > stable,
                 20,
             )
-            # Its coordinator still has it open, and its producer lives.
+            # The coordinator still considers the transaction open, and the producer is still running.
             self.kr("txn", "terminate", "open", "--yes")
             self.agree(self.their_transactions, self.our_transactions, fits=in_state("open", "Empty"))
             producer.process.stdin.close()

@@ -1,4 +1,4 @@
-"""Who may do what: ACLs, SCRAM users, quotas and delegation tokens."""
+"""ACLs, SCRAM users, quotas and delegation tokens."""
 
 import said
 

@@ -1,4 +1,4 @@
-"""Topics, their configs and offsets: `kr` changes them and Apache's tools say the same, and the other way round."""
+"""Topics, their configs and offsets: changes by `kr` are verified with Apache's tools, and vice versa."""
 
 import json
 
@@ -12,7 +12,7 @@ class TopicTests:
         return said.topics(self.tool("kafka-topics", "--describe"))
 
     def our_topics(self):
-        """In the form of `said.topics`."""
+        """Returns the view of `kr`, in the format of `tool_output.topics`."""
         found = {}
         for topic in self.items("topic", "list", "--internal"):
             found[topic["name"]] = {"id": topic["id"], "partitions": {}}
@@ -25,7 +25,7 @@ class TopicTests:
         return found
 
     def topics_agree(self, fits=None):
-        """Apache's tool and `kr` see the same topics, which are returned; see `agree` for `fits`."""
+        """Waits until Apache's tool and `kr` report the same topics, and returns them. See `agree` for `fits`."""
 
         def theirs():
             return {
@@ -38,7 +38,7 @@ class TopicTests:
         return said.configs(self.tool("kafka-configs", "--describe", "--entity-type topics --entity-name", topic))
 
     def our_configs(self, topic):
-        """What is set on the topic itself."""
+        """Returns the config overrides of the topic."""
         configs = self.item("topic", "config", "get", topic)["configs"]
         return {config["name"]: config["value"] for config in configs if config["source"] == "topic"}
 

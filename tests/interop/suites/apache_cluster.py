@@ -1,7 +1,7 @@
-"""A cluster of Apache Kafka on this machine for one suite: KRaft, or brokers with ZooKeeper; plain, or TLS with SCRAM.
+"""Local Apache Kafka cluster for one suite, with KRaft or ZooKeeper, and optionally with TLS and SCRAM.
 
-Every node is small and starts quickly: it serves a few commands, no load. The authorizer of the version is on and lets
-everybody in who comes over PLAINTEXT, so ACLs can be kept on every cluster; over SASL_SSL they count.
+Nodes are tuned for a fast start, not for load. The authorizer is always enabled, so every cluster can store ACLs.
+They restrict only SASL_SSL clients, because PLAINTEXT clients are super users.
 """
 
 import atexit
@@ -21,7 +21,7 @@ from waiting import run, until
 KR = os.environ["KR_BIN"]
 CLUSTER_ID = "S3ItSW50ZXJvcC1TdWl0ZQ"
 NODES = (1, 2, 3)
-# What a suite cannot have from Kafka 4.1, and what `kr` says of it.
+# Features that Kafka 4.1 lacks, each with the error of `kr`.
 LACKED_BY_4_1 = {"share-reset": "Apache Kafka 4.1 does not support this yet"}
 ADMIN, GUEST = ("admin", "admin-secret"), ("audit", "audit-secret")
 
@@ -29,7 +29,7 @@ _HEAP = ("-Xms96m", "-Xmx320m", "-Xss512k", "-XX:MaxMetaspaceSize=160m")
 _QUICK = ("-XX:+UnlockDiagnosticVMOptions", "-XX:-BytecodeVerificationRemote", "-XX:-UsePerfData")
 
 # A few partitions of each internal topic are enough; two replicas must be in sync, as in production. Records are kept
-# whatever time they claim to be of.
+# regardless of their timestamps.
 _COMMON = """
 log.dirs={home}/data-a,{home}/data-b
 default.replication.factor={replicas}
@@ -66,7 +66,7 @@ class ApacheCluster:
         self.tools = KafkaTools(version, self.home)
         self.nodes = {}
         self._settings = [f"{name}={value}" for name, value in (settings or {}).items()]
-        # Where in its log the life of a node begins that runs now.
+        # Position in each node's log file at which its current process started.
         self._began = {}
         self.env = {key: value for key, value in os.environ.items() if not key.startswith(("KR_", "KAFKA_", "XDG_"))}
         self.env |= {"HOME": str(self.home), "NO_COLOR": "1"}
@@ -91,7 +91,7 @@ class ApacheCluster:
         self.close()
 
     def up(self):
-        """Formats and starts the nodes and waits until they serve; they end with this program at the latest."""
+        """Formats and starts the nodes and waits until they are ready. They are killed when this program exits."""
         atexit.register(self.close)
         if self.secure:
             tls.make(self.home)
@@ -110,12 +110,12 @@ class ApacheCluster:
             self.wait_for_start(node)
 
     def wait_for_start(self, node):
-        """Waits until a node says that it has started."""
+        """Waits until a node logs that it has started."""
         started = lambda: self._said(node, r"Kafka Server started|\] started \(kafka.server.KafkaServer\)")
         until(f"node {node} has started", started, 120)
 
     def close(self):
-        """Ends every process of the cluster and removes its files unless KR_INTEROP_KEEP is set."""
+        """Kills every process of the cluster and removes its files unless KR_INTEROP_KEEP is set."""
         atexit.unregister(self.close)
         self.tools.__exit__()
         for process in self.nodes.values():
@@ -126,7 +126,7 @@ class ApacheCluster:
             shutil.rmtree(self.home, ignore_errors=True)
 
     def command(self, *words, user=ADMIN[0]):
-        """The command line of `kr` on the cluster, over TLS where it has it."""
+        """Returns the command line that runs `kr` on the cluster, over TLS if it is enabled."""
         if self.secure:
             return [KR, *words, "--command-config", self.home / f"{user}.properties"]
         return [KR, *words, "-b", self.bootstrap]
@@ -136,7 +136,7 @@ class ApacheCluster:
         return run(self.command(*words, user=user), env=self.env, **options)
 
     def client_properties(self, user, password):
-        """Writes the properties of a client that comes as this user; returns the file."""
+        """Writes the client properties for a user and returns their path."""
         path = self.home / f"{user}.properties"
         path.write_text(
             f"bootstrap.servers={self.secured}\nsecurity.protocol=SASL_SSL\nsasl.mechanism=SCRAM-SHA-512\n"
@@ -147,16 +147,16 @@ class ApacheCluster:
         return path
 
     def kill(self, node):
-        """Ends a node at once."""
+        """Kills a node."""
         self.nodes[node].kill()
         self.nodes[node].wait()
 
     def restart(self, node):
-        """Starts a node that has ended."""
+        """Restarts a stopped node."""
         self._start(node, "kafka.Kafka", self.home / f"node-{node}" / "server.properties")
 
     def report(self):
-        """What can be seen of the cluster, for a test that failed."""
+        """Returns the end of each node's log, to diagnose a failed test."""
         logs = [f"--- {node}\n{self._log(node)[-1500:]}" for node in self.nodes]
         return "\n".join([f"{self.version} {self.mode} at {self.bootstrap}", *logs])
 
@@ -172,7 +172,7 @@ class ApacheCluster:
         return re.search(pattern, self._log(node, self._began[node]))
 
     def _log(self, node, begin=0):
-        """What a node has logged, from this byte on."""
+        """Returns the log of a node, starting at byte `begin`."""
         path = self.home / f"{node}.log"
         return path.read_bytes()[begin:].decode(errors="replace") if path.exists() else ""
 
@@ -226,7 +226,7 @@ class ApacheCluster:
 
 
 def free_ports(count):
-    """Ports that nobody listens on, below those that the kernel gives to outgoing connections."""
+    """Returns free ports below the ephemeral port range."""
     found = []
     at = random.randrange(21000, 21900)
     while len(found) < count:

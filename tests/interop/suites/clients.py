@@ -1,6 +1,6 @@
 """Installs and starts the programs in ../clients, one for each client library and release.
 
-`python3 clients.py` installs all of them into the cache. What is there already stays until its source changes.
+`python3 clients.py` installs all of them into the cache. A program is rebuilt only when its source changes.
 """
 
 import pathlib

@@ -1,4 +1,4 @@
-"""A cluster of `kr dev` for one suite, in a directory of its own, gone when the suite ends."""
+"""`kr dev` cluster for one suite, in a temporary directory."""
 
 import atexit
 import json
@@ -40,7 +40,7 @@ class Cluster:
         self.close()
 
     def close(self):
-        """Ends the cluster, whatever state it is in, and removes its files unless KR_INTEROP_KEEP is set."""
+        """Stops the cluster, whatever state it is in, and removes its files unless KR_INTEROP_KEEP is set."""
         atexit.unregister(self.close)
         self.kr("dev", "down", "--name", self.name, check=False)
         if "KR_INTEROP_KEEP" not in os.environ:
@@ -55,7 +55,7 @@ class Cluster:
         return json.loads(self.kr(*words, "-o", "json").stdout)
 
     def command(self, *words):
-        """The command line of `kr` on the cluster."""
+        """Returns the command line that runs `kr` on the cluster."""
         return [KR, *words, "-b", self.bootstrap]
 
     def admin(self, *words, **options):
@@ -72,11 +72,11 @@ class Cluster:
         self.kr("dev", "down", "--name", self.name)
 
     def status(self):
-        """What `kr dev status` says of it."""
+        """Returns the result of `kr dev status`."""
         return self.kr_json("dev", "status", "--name", self.name)["items"][0]
 
     def crash(self):
-        """Ends the whole process with SIGKILL."""
+        """Kills the process of the cluster with SIGKILL."""
         pid = self.status()["pid"]
         os.kill(pid, signal.SIGKILL)
         until(f"process {pid} is gone", lambda: not pathlib.Path(f"/proc/{pid}/exe").exists(), 10)
@@ -94,7 +94,7 @@ class Cluster:
         run(self.heal_command(), env=self.env)
 
     def report(self):
-        """What can be seen of the cluster, for a test that failed."""
+        """Returns the status of the cluster and the end of its logs, to diagnose a failed test."""
         status = self.kr("dev", "status", "--name", self.name, check=False)
         logs = self.kr("dev", "logs", "--name", self.name, check=False)
         return "\n".join(said.decode(errors="replace") for said in (status.stdout, status.stderr, logs.stdout[-4000:]))
@@ -104,7 +104,7 @@ class Cluster:
         return sorted(pathlib.Path(self.status()["data_dir"]).glob("node-*"))
 
     def group_members(self, group):
-        """How many partitions each member of a group has, empty while the group is not stable."""
+        """Returns the number of partitions of each member, or an empty list if the group is not stable."""
         described = self.kr("group", "describe", group, "-b", self.bootstrap, "-o", "json", check=False)
         if described.returncode != 0:
             return []
@@ -114,7 +114,7 @@ class Cluster:
         return [len(member["partitions"] or []) for member in found["members"]]
 
     def wait_for_group(self, group, sizes, *programs):
-        """Waits until the members of the group have so many partitions each."""
+        """Waits until the members of the group have the partition counts in `sizes`."""
         until(
             f"the members of {group} have {sizes} partitions",
             lambda: all(program.running() for program in programs) and sorted(self.group_members(group)) == sorted(sizes),

@@ -14,7 +14,7 @@ from waiting import until
 
 # A broker that is not ready: COORDINATOR_LOAD_IN_PROGRESS, COORDINATOR_NOT_AVAILABLE, NOT_COORDINATOR.
 NOT_READY = {14, 15, 16}
-# Fields that are a time, or text for people.
+# Fields that may differ between brokers: times, messages and session ids.
 FREE = {
     "ErrorMessage", "StatusDetail", "TransactionStartTimeMs", "LastTimestamp", "LogAppendTimeMs", "ThrottleTimeMs", "Timestamp",
     "SessionId",
@@ -79,7 +79,7 @@ class Connection:
 
 
 class ComparedBroker:
-    """One broker that is a whole cluster, with some topics."""
+    """Single-broker cluster with the given topics."""
 
     def __init__(self, cluster, schemas, topics):
         cluster.admin("topic", "create", *topics, "-p", max(topics.values()), "-r", 1)
@@ -101,7 +101,7 @@ class ComparedBroker:
         return self._connection.ask(name, version, fields)
 
     def find_coordinators(self, *keys):
-        """Looks for coordinators until there are some: a broker creates their topics when it is asked for one."""
+        """Sends FindCoordinator until it succeeds. The first request makes the broker create the internal topic."""
         for kind, key in keys:
             find = {"KeyType": kind, "CoordinatorKeys": [key]}
             until("there is a coordinator", lambda: not error_codes(self.ask("FindCoordinator", 6, find)) & NOT_READY, 60)
@@ -118,7 +118,7 @@ class ComparedBroker:
 
 
 def shown(value, name=""):
-    """The fields of a request, with batches in words."""
+    """Returns the fields of a request, with a readable summary in place of each batch."""
     if isinstance(value, dict):
         return {field: shown(inner, field) for field, inner in value.items()}
     if isinstance(value, list):

@@ -1,4 +1,4 @@
-"""A directory like an unpacked distribution of Apache Kafka, made of the jars of a version, for commands that want one."""
+"""Creates the start scripts of an Apache Kafka distribution from cached jars, for commands that require one."""
 
 from kafka_tools import CACHE
 

@@ -1,7 +1,7 @@
-"""Writing and reading through a client that works on lines: the same story for every such client.
+"""Produce and consume scenario for line-based clients.
 
-A topic of 6 partitions with three replicas; a group of two members that share it; 10,000 records with each codec;
-what was read must be what was written, byte for byte. Then the same with the leader of the first partition killed in
+The topic has 6 partitions with three replicas. The client writes 10,000 records with each codec, and a group of two
+members must read exactly these records. With `fault`, the leader of the first partition is killed in
 the middle of each codec's records.
 """
 
@@ -15,7 +15,7 @@ PARTITIONS = 6
 
 
 def exchange(test, cluster, client, topic, fault):
-    """Runs the story with a client: `client.consumer(topic, group, out)`, `client.produce(topic, codec, stdin)`."""
+    """Runs the scenario using: `client.consumer(topic, group, out)`, `client.produce(topic, codec, stdin)`."""
     group = f"{topic}-readers"
     outs = [cluster.home / f"{topic}-{member}.out" for member in "ab"]
     with client.consumer(topic, group, outs[0]) as a, client.consumer(topic, group, outs[1]) as b:
@@ -52,7 +52,8 @@ def _write(cluster, client, topic, codec, records):
 
 
 def _write_during_fault(cluster, client, topic, codec, records):
-    """Feeds the producer through a pipe: half, then the fault with records all the time, then the rest and the heal."""
+    """Feeds the producer through a pipe and kills the leader halfway, while records keep flowing. Restarts it
+    afterwards."""
     pipe = cluster.home / f"{topic}-{codec}.pipe"
     os.mkfifo(pipe)
     failures = []
@@ -79,7 +80,7 @@ def _write_during_fault(cluster, client, topic, codec, records):
             send(records[next_line:])
             fault.join()
     except BrokenPipeError:
-        pass  # the producer has ended, and says why below
+        pass  # the producer has exited; its error is raised below
     producer.join()
     if failures:
         raise failures[0]

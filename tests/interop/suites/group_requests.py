@@ -9,11 +9,11 @@ import struct
 import uuid
 
 TOPICS = {"ledger": 6, "audit": 2}
-# Time that nothing in a test takes, in milliseconds: members leave only when they say so.
+# Timeout that never expires during a test, so that members only leave explicitly.
 LONG_MS = 600_000
-# Member ids that the requests choose begin with this.
+# Prefix of member ids that the client chooses.
 CHOSEN = "chosen"
-# A member that has to join anew: UNKNOWN_MEMBER_ID, FENCED_MEMBER_EPOCH.
+# Errors after which a member must rejoin: UNKNOWN_MEMBER_ID, FENCED_MEMBER_EPOCH.
 LOST = {25, 110}
 MEMBER_ID_REQUIRED = 79
 
@@ -44,11 +44,11 @@ class GroupSide:
         return self._members.setdefault(place, Member())
 
     def name(self, member_id):
-        """A member id as it may be compared between clusters."""
+        """Returns a name for a member id that is the same on both clusters."""
         return member_id if member_id.startswith(CHOSEN) else self._names.get(member_id, "unknown")
 
     def learn(self, place, answer):
-        """Remembers what a member was told."""
+        """Updates the state of a member from a response."""
         if not answer or place is None:
             return
         member = self.member(place)
@@ -82,7 +82,7 @@ class Join(Request):
 
 
 class Requests:
-    """Draws requests, knowing what became of the ones before."""
+    """Generates random requests, based on the results of earlier ones."""
 
     def __init__(self, seed):
         self._chance = random.Random(seed)
@@ -137,7 +137,7 @@ class Requests:
         return {topic: sorted(indexes) for topic, indexes in places.items()}
 
     def _caller(self, group):
-        """A function that finds id and epoch of a member: mostly the right ones."""
+        """Returns a function that gives the id and epoch of a member, occasionally wrong ones."""
         place = group, self._chance.randrange(3)
         shift, wrong = self._rarely(0, 1, -1), self._rarely(None, "", f"{CHOSEN}-by-nobody")
 
@@ -156,7 +156,7 @@ class Requests:
     def _join_as(self, group, slot, others, must_succeed=False):
         place, version = (group, slot), self._chance.randrange(10)
         session = LONG_MS if must_succeed else self._rarely(LONG_MS, 1, 99_999_999)
-        # What the others do not support is refused.
+        # A protocol that the other members do not support is rejected.
         kind = self._rarely("consumer", "connect", "") if others and not must_succeed else "consumer"
         names = ("range", "roundrobin")
         if others and not must_succeed:
@@ -184,10 +184,10 @@ class Requests:
         return Request("JoinGroup", 9, place[0], fields, place)
 
     def joined(self, request, answers):
-        """Members have joined: now the leader hands out the assignment, and the others fetch it."""
+        """Handles JoinGroup responses. Once all members have joined, queues their SyncGroup requests."""
         first = answers[request.place]
         if first and first["ErrorCode"] == MEMBER_ID_REQUIRED:
-            # The group waits for it.
+            # The group waits for the member to rejoin with its new id.
             self._next.append(self._join_as(*request.place, [slot for _, slot in request.others], must_succeed=True))
             return
         accepted = [slot for (_, slot), answer in answers.items() if answer and answer["ErrorCode"] == 0]
@@ -210,7 +210,7 @@ class Requests:
         return Request("SyncGroup", self._chance.randrange(5), group, fields)
 
     def _sync(self):
-        """With something wrong, so that nobody waits for it."""
+        """Returns an invalid SyncGroup request, because a valid one could block."""
         group, slot = self._group(), self._chance.randrange(3)
         shift = self._chance.choice((1, -1, 7))
 

@@ -1,4 +1,4 @@
-"""The command line tools of one version of Apache Kafka: many calls in one JVM, or a JVM for one that keeps running."""
+"""Runs the command line tools of Apache Kafka. Short calls share one JVM, and long-running tools get their own."""
 
 import os
 import pathlib
@@ -39,7 +39,7 @@ _TOOLS = {
     "kafka-verifiable-consumer": "org.apache.kafka.tools.VerifiableConsumer",
     "kafka-verifiable-producer": "org.apache.kafka.tools.VerifiableProducer",
 }
-# Where a version has a tool in another class.
+# Main classes that differ in older versions.
 _MOVED = {
     ("4.1", "kafka-configs"): "kafka.admin.ConfigCommand",
     ("4.1", "kafka-dump-log"): "kafka.tools.DumpLogSegments",
@@ -54,7 +54,7 @@ _JVM = ["java", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Djava.awt.headl
 
 
 def java(version, *options):
-    """A JVM with the classes of a version; the main class and its arguments come behind."""
+    """Returns the `java` command for a Kafka version. The caller appends the main class and its arguments."""
     classes = ":".join([str(CACHE / f"tools-{version}"), str(CACHE / f"kafka-{version}" / "*")])
     logs = pathlib.Path(__file__).parent.parent / "apache"
     if version.startswith("3."):
@@ -65,7 +65,7 @@ def java(version, *options):
 
 
 class Result:
-    """What a tool printed and how it ended."""
+    """Exit status and output of a tool."""
 
     def __init__(self, status, out, err):
         self.status, self.out, self.err = status, out, err
@@ -93,7 +93,7 @@ class KafkaTools:
             self._jvm.stdout.close()
 
     def call(self, tool, *args, stdin="/dev/null", check=True):
-        """Runs a tool that ends by itself, after the ones before it; `stdin` is a file or a named pipe."""
+        """Runs a tool to completion in the shared JVM, one at a time. `stdin` is a file or a named pipe."""
         with self._lock:
             if self._jvm is None:
                 self._jvm = subprocess.Popen(
@@ -119,7 +119,7 @@ class KafkaTools:
         return run([*self._java, self._class(tool), *args])
 
     def start(self, tool, *args, out):
-        """Starts a tool that runs until it is told to end."""
+        """Starts a tool in the background."""
         return Background([*self._java, self._class(tool), *args], out)
 
     def _class(self, tool):

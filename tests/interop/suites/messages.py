@@ -1,4 +1,4 @@
-"""Writes requests and reads responses by the schemas of Apache Kafka, which are files in its kafka-clients jar."""
+"""Encodes requests and decodes responses using the message schemas in Apache Kafka's kafka-clients jar."""
 
 import io
 import json

@@ -1,7 +1,7 @@
-"""Apache Kafka 3.9.2 on its way from ZooKeeper to KRaft: three brokers, three controllers, a chroot.
+"""Apache Kafka 3.9.2 for a migration from ZooKeeper to KRaft: three brokers, three controllers, a chroot.
 
-The cluster begins as brokers with ZooKeeper. Every later file of settings is given from outside, as is every change of
-mode: here is what an operator's machines do, and what can be seen in their files.
+The cluster starts in ZooKeeper mode. The caller supplies all later properties files and decides when nodes restart.
+This module only manages the processes and reads their files.
 """
 
 import itertools
@@ -17,12 +17,12 @@ from waiting import run, until
 
 CHROOT = "/kafka"
 CONTROLLERS = (3001, 3002, 3003)
-# With it brokers keep the passwords of their dynamic configurations in ZooKeeper.
+# Brokers use this secret to encrypt the passwords of dynamic configs in ZooKeeper.
 PASSWORD_SECRET = "a secret of all nodes"
 
 
 class MigratingCluster(ApacheCluster):
-    """Begins as three brokers with ZooKeeper; what comes then is up to the test."""
+    """Cluster that starts as three brokers with ZooKeeper. The test drives the migration."""
 
     def __init__(self, name):
         super().__init__(name, ZOOKEEPER, mode="zookeeper")
@@ -30,7 +30,7 @@ class MigratingCluster(ApacheCluster):
         self.voters = ",".join(f"{id}@localhost:{port}" for id, port in zip(CONTROLLERS, listens))
         self.zookeeper = f"localhost:{self._zookeeper}{CHROOT}"
         self.zookeeper_data = self.home / "zookeeper"
-        # Where controllers keep their log; `kr` puts the id in.
+        # Log directory of the controllers. `kr` replaces {id}.
         self.controller_dir = f"{self.home}/node-{{id}}/data"
         self._shells = ""
 
@@ -47,14 +47,14 @@ class MigratingCluster(ApacheCluster):
         return self.home / f"node-{node}" / "server.properties"
 
     def kr(self, *words, **options):
-        """Runs `kr` as it is said."""
+        """Runs `kr` without adding connection options."""
         return run([*self.command()[:1], *words], env=self.env, **options)
 
     def migrate(self, *words, code=0, seconds=120):
-        """Runs a verb of `kr migrate` on ZooKeeper, the brokers and the controllers that there are; it must end with
+        """Runs a subcommand of `kr migrate` on ZooKeeper, the brokers and any started controllers. It must exit with
         this code. Returns the items that it prints.
         """
-        # The file is for the secret with which passwords are encrypted.
+        # The file provides the secret that encrypts passwords.
         sources = ["--zookeeper", self.zookeeper, "--zk-config", self.home / "before" / f"{NODES[0]}.properties"]
         sources += ["-b", self.bootstrap]
         if self.nodes.keys() & set(CONTROLLERS):
@@ -65,39 +65,39 @@ class MigratingCluster(ApacheCluster):
         return json.loads(done.stdout)["items"]
 
     def put(self, node, file):
-        """Gives a node a file of settings."""
+        """Installs the properties file of a node."""
         path = self.properties(node)
         path.parent.mkdir(exist_ok=True)
         shutil.copy(file, path)
 
     def format(self, node, cluster_id, version):
-        """Formats a controller's storage, with nothing in it of an earlier attempt."""
+        """Deletes the storage of a controller and formats it again."""
         shutil.rmtree(self.home / f"node-{node}" / "data", ignore_errors=True)
         words = ("-c", self.properties(node), "--release-version", version)
         self.tools.call("kafka-storage", "format", f"--cluster-id={cluster_id}", *words)
 
     def start(self, node):
-        """Starts a node and does not wait for it: a controller is ready when others are there."""
+        """Starts a node without waiting, because a controller is not ready until the others have started."""
         self._start(node, "kafka.Kafka", self.properties(node))
 
     def stop(self, node):
-        """Ends a node in order."""
+        """Shuts a node down cleanly."""
         self.nodes[node].terminate()
         self.nodes[node].wait(60)
 
     def restart(self, node):
-        """Ends a node in order and starts it again."""
+        """Shuts a node down cleanly and starts it again."""
         self.stop(node)
         self.start(node)
         self.wait_for_start(node)
 
     def forget_controllers(self):
-        """Takes controllers that have ended out of the cluster."""
+        """Removes the stopped controllers from the list of nodes."""
         for id in CONTROLLERS:
             self.nodes.pop(id).wait(60)
 
     def zookeeper_shell(self, *lines):
-        """Runs commands of ZooKeeper's own shell below the chroot, each a line."""
+        """Runs commands in the ZooKeeper shell, relative to the chroot."""
         main = ["org.apache.zookeeper.ZooKeeperMain", "-server", self.zookeeper]
         text = "".join(f"{line}\n" for line in lines)
         done = run([*java(ZOOKEEPER, "-Dkr.level=INFO"), *main], stdin=text.encode())
@@ -107,11 +107,11 @@ class MigratingCluster(ApacheCluster):
         return said
 
     def copied(self):
-        """The records that Kafka's driver made of ZooKeeper's tree, as `kafka-dump-log` shows them."""
+        """Returns the records that Kafka's migration driver copied from ZooKeeper, as decoded by `kafka-dump-log`."""
         log = self.home / f"node-{CONTROLLERS[0]}" / "data" / "__cluster_metadata-0" / f"{0:020}.log"
 
         def transaction():
-            """What is between the copy's beginning and its end, once both are in the log."""
+            """Returns the records of the migration transaction, or None while it is incomplete."""
             records = iter(self.records(log))
             begins = lambda record: record["data"].get("name") == "ZK Migration"
             if any(begins(record) for record in records):
@@ -126,14 +126,14 @@ class MigratingCluster(ApacheCluster):
         return [json.loads(payload) for payload in re.findall(r" payload: (\{.*\})$", shown, re.MULTILINE)]
 
     def before_copy(self):
-        """The files of ZooKeeper up to the moment in which a KRaft controller took over, which is when the copy began."""
+        """Copies ZooKeeper's files as they were when a KRaft controller took over, just before the metadata copy."""
         is_taken_over = lambda transaction: re.search(rb'"kraftControllerEpoch":\d', transaction.body)
         return zookeeper_log.copy_until(self.zookeeper_data, self.home / "before-copy", is_taken_over)
 
     def strangers(self):
-        """Sessions of ZooKeeper that belong to no Kafka process and no shell, each with what it wrote first, if it did.
+        """Returns the ZooKeeper sessions not opened by Kafka or the shell, each with its first write, if any.
 
-        What they wrote is from the transaction log, past which nobody can write.
+        They are read from the transaction log, which records every write.
         """
         logs = [path.read_text(errors="replace") for path in self.home.glob("*.log") if path.stem != "zookeeper"]
         known = {

@@ -1,8 +1,8 @@
-"""What a cluster holds before its migration: something of every kind, with names that are encoded in ZooKeeper."""
+"""Test data for a migration: metadata of every kind, including names that must be encoded in ZooKeeper."""
 
 from waiting import until
 
-# Names with what has a meaning in a path, in a URL, or in both.
+# Names with characters that are special in paths or URLs.
 _NAMES = ("alice", "bob smith", "carol@example.com", "d/e%f+g*", "jörg")
 
 _TOPICS = (
@@ -34,12 +34,12 @@ _QUOTAS = (
     ("--ip", "10.0.0.1", "connection_creation_rate=90"),
 )
 
-# Not one of the log cleaner's: it is made anew for each, and two do not fit into the small heap of a test's broker.
+# Not a log cleaner config: changing one creates a new cleaner, and two do not fit into the broker's small heap.
 _TUNED = "log.retention.ms"
 
 
 def fill(cluster):
-    """Makes all of it."""
+    """Creates the test data."""
     for topic in _TOPICS:
         cluster.admin("topic", "create", *topic)
     cluster.admin("topic", "delete", "again", "--yes")
@@ -60,15 +60,15 @@ def fill(cluster):
 
 
 def is_complete(seen):
-    """Whether every broker has learned of all of it, and of the topic that the test writes to."""
+    """Returns true if the brokers report all test data and the topic that the test writes to."""
     counts = [len(seen[what]) for what in ("topics", "users", "quotas", "acls")]
     return counts == [7, 6, 11, 10] and [len(configs) for configs in seen["broker configs"]] == [1, 0, 1]
 
 
 def picture(items):
-    """All of it as clients see it, without what moves: leaders, ISR, counters. `items` gives what `kr` prints."""
+    """Returns the metadata that clients see, without leaders, ISRs and counters. `items` runs `kr`."""
     topics = items("topic", "describe", "--regex", ".*", "--section", "partitions,configs")
-    # Kafka makes these when somebody first needs them.
+    # Skip internal topics, which Kafka creates on first use.
     own = [topic for topic in topics if not topic["internal"]]
     named = lambda rows, *fields: sorted(tuple(str(row[field]) for field in fields) for row in rows)
     return {

@@ -14,7 +14,7 @@ class NewerRequests(Requests):
     def __init__(self, seed):
         super().__init__(seed)
         self.pools = {kind: [self._new_group(kind) for _ in range(3)] for kind in ("static", "share", "streams")}
-        # How often each static member was started again.
+        # Number of restarts of each static member.
         self._lives = {}
 
     def makers(self):
@@ -28,7 +28,7 @@ class NewerRequests(Requests):
         return self._rarely(self._chance.choice([group for pool in self.pools.values() for group in pool]), "stranger")
 
     def _step(self, *leaving):
-        """The epoch of a heartbeat, as a function of the member's own one."""
+        """Returns a function that maps the member's current epoch to the epoch of its next heartbeat."""
         step = self._chance.choices(("go on", "join", "leave", "early", "late"), (72, 14, 8, 3, 3))[0]
         leaves = self._chance.choice(leaving)
         by_step = {"join": lambda _: 0, "leave": lambda _: leaves, "early": lambda own: own + 1, "late": lambda own: own - 1}
@@ -106,7 +106,8 @@ class NewerRequests(Requests):
     def _alter_share_offsets(self):
         group, places = self._rarely(self._chance.choice(self.pools["share"]), self._group()), self._places()
         partition = lambda at: {"PartitionIndex": at, "StartOffset": 0}
-        # A topic of which only missing partitions are named would begin at its first record later on Apache Kafka.
+        # Always include partition 0. If only missing partitions are named, Apache Kafka later starts the topic at its
+        # first record.
         places = {name: sorted({0, *indexes}) for name, indexes in places.items()}
         topics = [{"TopicName": name, "Partitions": [partition(at) for at in indexes]} for name, indexes in places.items()]
         return Request("AlterShareGroupOffsets", 0, group, lambda _: {"GroupId": group, "Topics": topics})

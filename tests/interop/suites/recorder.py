@@ -1,6 +1,6 @@
 """A proxy in front of a cluster that keeps the first request of each API and version.
 
-Clients connect to the ports of the proxy only, because the addresses in the cluster's responses are replaced by them.
+The proxy rewrites the broker addresses in responses, so clients connect only to its ports.
 """
 
 import asyncio
@@ -13,7 +13,7 @@ _HOSTS = rb"127\.0\.0\.1|localhost"
 
 
 class Recorder:
-    """Listens on a port of its own for each broker of `bootstrap` while it is entered."""
+    """Context manager that listens on one port for each broker in `bootstrap`."""
 
     def __init__(self, bootstrap):
         self._brokers = [(host, int(port)) for host, port in (place.rsplit(":", 1) for place in bootstrap.split(","))]

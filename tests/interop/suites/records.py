@@ -1,4 +1,4 @@
-"""The records that line-based clients write, and how what they read is compared with them."""
+"""Generates records for line-based clients and compares them with the records that were read."""
 
 import random
 from collections import Counter
@@ -9,7 +9,7 @@ ALPHABET = "abcdefghijklmnopqrstuvwxyz ABCDEFGHIJKLMNOPQRSTUVWXYZ 0123456789 Ã¤Ã
 
 
 def lines(client, codec, count=COUNT):
-    """The records of one client and codec: `key TAB value`, each once, the same ones every time."""
+    """Returns unique, deterministic records for a client and codec, as `key TAB value`."""
     chance = random.Random(f"{client}/{codec}")
     pool = "".join(chance.choices(ALPHABET, k=4000))
     made = []
@@ -27,7 +27,7 @@ def read_lines(path):
 
 
 def difference(written, read, once=True):
-    """What is wrong with what was read, in words; empty when nothing is. `once`: no record may come twice."""
+    """Describes missing and unexpected records, and duplicates if `once` is set. Returns "" if there are none."""
     want, got = Counter(written), Counter(read)
     complaints = []
     for name, which in (

@@ -1,4 +1,4 @@
-"""Runs the suites and closes with a line that counts them."""
+"""Runs the suites and prints a summary."""
 
 import pathlib
 import signal
@@ -10,7 +10,7 @@ HERE = pathlib.Path(__file__).parent
 
 
 class Result(unittest.TextTestResult):
-    """Shows the state of the cluster with a failure, while the cluster is still there. Measures each test."""
+    """Times each test. On a failure, prints the state of the cluster before it is torn down."""
 
     def __init__(self, *arguments):
         super().__init__(*arguments)
@@ -33,7 +33,7 @@ class Result(unittest.TextTestResult):
         self.show(test, self.errors)
 
     def show(self, test, kind):
-        """Prints what went wrong at once, and what can be seen of the test's cluster."""
+        """Prints the latest failure immediately, followed by the state of the test's cluster."""
         self.stream.writeln(kind[-1][1])
         if hasattr(test, "cluster"):
             self.stream.writeln(test.cluster.report())
@@ -53,13 +53,14 @@ def main(words):
     result = runner.run(unittest.TestSuite(suites))
     slowest = sorted(result.seconds.items(), key=lambda test: -test[1])[:20]
     print("interop: the slowest tests:", *(f"{seconds:6.1f} s  {name}" for name, seconds in slowest), sep="\n  ")
-    # A test whose parts failed counts once.
+    # A test with several failed subtests counts once.
     bad = len({getattr(test, "test_case", test).id() for test, _ in result.failures + result.errors})
     print(f"interop: {result.testsRun - bad} passed, {bad} failed")
     sys.exit(bad > 0 or result.testsRun == 0)
 
 
 if __name__ == "__main__":
-    # Ended from outside it still ends what it has started; unittest takes every other exception for a failed test.
+    # Raise KeyboardInterrupt on SIGTERM, so that child processes are stopped. unittest treats any other exception as a
+    # failed test.
     signal.signal(signal.SIGTERM, signal.default_int_handler)
     main(sys.argv[1:])

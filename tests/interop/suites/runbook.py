@@ -1,6 +1,6 @@
 """Runs the scripts that `kr migrate plan` and `kr migrate rollback plan` write, as an operator does.
 
-Only the functions that every site fits to its machines are other ones: they ask this process, which has the nodes.
+Only the site-specific shell functions are replaced. They call back into this process, which manages the nodes.
 """
 
 import json
@@ -10,22 +10,22 @@ import socket
 import subprocess
 import sys
 
-# A word for each function that differs from site to site.
+# Replacements for the site-specific functions.
 _FUNCTIONS = """
-tell()    { "$PYTHON" "$TELL" "$@"; }
-put()     { tell put "$1" "$3"; }
-start()   { tell start "$1"; }
-stop()    { tell stop "$1"; }
-restart() { tell restart "$1"; }
-format()  { tell format "$1" "$3" "$4"; }
-zk()      { tell zk "$@"; }
+call()    { "$PYTHON" "$CALLBACK" "$@"; }
+put()     { call put "$1" "$3"; }
+start()   { call start "$1"; }
+stop()    { call stop "$1"; }
+restart() { call restart "$1"; }
+format()  { call format "$1" "$3" "$4"; }
+zk()      { call zk "$@"; }
 """
 
 POLL = 0.1
 
 
 class Operator:
-    """Has the nodes of a cluster, and runs scripts on them step by step."""
+    """Runs scripts step by step on the nodes of a cluster."""
 
     def __init__(self, cluster):
         self.cluster = cluster
@@ -42,12 +42,12 @@ class Operator:
             "FUNCTIONS": str(functions),
             "LOGS": "",
             "PYTHON": sys.executable,
-            "TELL": str(pathlib.Path(__file__)),
+            "CALLBACK": str(pathlib.Path(__file__)),
             "OPERATOR": self.socket,
         }
 
     def follow(self, script, step):
-        """Runs a step to its end; yields each node when it has been restarted and is back in its partitions."""
+        """Runs a step to completion. Yields each restarted node once its replicas are in sync again."""
         restarted = None
         with socket.socket(socket.AF_UNIX) as listener, open(self.log, "ab") as log:
             pathlib.Path(self.socket).unlink(missing_ok=True)
@@ -57,7 +57,7 @@ class Operator:
             running = subprocess.Popen(["sh", script, step], env=self.env, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
             try:
                 for asked in self._asked(listener, running):
-                    # The script goes on with the next node when all replicas are in sync.
+                    # The script continues with the next node when all replicas are in sync.
                     if restarted:
                         yield restarted
                     with asked:
@@ -73,12 +73,12 @@ class Operator:
             yield restarted
 
     def finish(self, script, step):
-        """Runs a step to its end."""
+        """Runs a step to completion."""
         for _ in self.follow(script, step):
             pass
 
     def _asked(self, listener, running):
-        """What the functions ask, until the script has ended."""
+        """Yields a connection for each call of a shell function, until the script exits."""
         while True:
             try:
                 yield listener.accept()[0]
@@ -87,7 +87,7 @@ class Operator:
                     return
 
     def _do(self, words):
-        """Does what a function is for; returns its exit code and what it prints."""
+        """Performs the call of a shell function. Returns its exit code and output."""
         match words:
             case ["put", node, file]:
                 self.cluster.put(_id(node), file)
@@ -105,7 +105,7 @@ class Operator:
                 except AssertionError as failure:
                     return 1, str(failure)
             case _:
-                return 2, f"nobody can do this: {words}"
+                return 2, f"unknown operation: {words}"
         return 0, ""
 
 
@@ -115,7 +115,7 @@ def _id(node):
 
 
 def _tell(words):
-    """The other side: asks the operator, prints the answer and ends with its code."""
+    """Runs in the script: sends a call to the operator, prints its output and exits with its code."""
     with socket.socket(socket.AF_UNIX) as asking:
         asking.connect(os.environ["OPERATOR"])
         asking.sendall(json.dumps(words).encode() + b"\n")

@@ -1,4 +1,4 @@
-"""What Apache's tools say, read into plain values: the other half of each comparison."""
+"""Parses the output of Apache's tools, so that it can be compared with the output of `kr`."""
 
 import json
 import re
@@ -8,7 +8,7 @@ def rows(text, head):
     """The lines of the table whose first column is called `head`, as dictionaries by lower-case column."""
     found, names = [], None
     for line in text.splitlines():
-        # Kafka parts columns by two blanks, or by one behind a long value.
+        # Kafka separates columns with two spaces, or with one after a long value.
         parts = re.split(r"\s{2,}|\t", line.strip()) if names is None else line.split()
         if parts[:1] == [head] or line.split()[:1] == [head]:
             names = [name.lower() for name in re.split(r"\s{2,}|\t\s*", line.strip())]
@@ -41,7 +41,7 @@ def _split_configs(text):
 
 
 def configs(text):
-    """kafka-configs --describe: what is set."""
+    """kafka-configs --describe: value by key."""
     return dict(re.findall(r"^  ([\w.-]+)=(.*?) sensitive=", text, re.MULTILINE))
 
 
@@ -100,7 +100,7 @@ def features(text):
 
 
 def quorum(text):
-    """kafka-metadata-quorum describe --status: its lines."""
+    """kafka-metadata-quorum describe --status: value by field name."""
     return dict(re.findall(r"^(\w+):\s+(.*?)\s*$", text, re.MULTILINE))
 
 

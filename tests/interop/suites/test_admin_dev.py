@@ -1,4 +1,4 @@
-"""The command line on `kr dev`, beside the tools of Apache Kafka."""
+"""Admin tests on `kr dev`."""
 
 import unittest
 
@@ -8,7 +8,7 @@ from versions import TOOLS
 
 
 class DevSuite(AllTests, unittest.TestCase):
-    """The dev cluster, which does not serve everything yet: what it lacks is refused, and clearly."""
+    """The dev cluster. Features that it lacks must be refused with a clear error."""
 
     tools_version = TOOLS[0]
     consumer_protocol = True

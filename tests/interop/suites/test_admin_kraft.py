@@ -1,4 +1,4 @@
-"""The command line on Apache Kafka in KRaft, one cluster of each version."""
+"""Admin tests on Apache Kafka in KRaft mode, with one cluster per version."""
 
 import unittest
 
@@ -24,7 +24,7 @@ def load_tests(loader, _standard, _pattern):
     for version in BROKERS:
         fields = {"version": version, "tools_version": version, "release": version.rpartition(".")[0]}
         if version.startswith("3."):
-            # Its only feature is metadata.version, and its brokers were fenced after a way down and up again.
+            # Its only feature is metadata.version, and its brokers were fenced after a downgrade and upgrade.
             fields |= {"consumer_protocol": False, "feature": None}
             fields["lacks"] = KraftTests.lacks | {"group-configs": "INVALID_REQUEST", "share-groups": "(?i)share"}
         if version.startswith("4.1."):

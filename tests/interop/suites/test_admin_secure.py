@@ -1,4 +1,4 @@
-"""The command line on Apache Kafka 4.1.2 over TLS with SCRAM and ACLs, as the administrator and as somebody else."""
+"""Admin tests on Apache Kafka 4.1.2 over TLS with SCRAM and ACLs, as an administrator and as an ordinary user."""
 
 import base64
 import re
@@ -11,7 +11,7 @@ from waiting import until
 
 
 class SecureSuite(AllTests, unittest.TestCase):
-    """KRaft with TLS, SCRAM and ACLs; Apache's tools come over the plain listener, or as a user where they must."""
+    """KRaft with TLS, SCRAM and ACLs. Apache's tools use the plaintext listener unless they must authenticate."""
 
     tools_version = OLDER
     feature = ("transaction.version", 1, 2)
@@ -58,7 +58,7 @@ class SecureSuite(AllTests, unittest.TestCase):
     def test_passwords_count(self):
         self.kr("user", "set", "stock", "--password-stdin", "--yes", stdin=b"right\n")
         self.cluster.client_properties("stock", "right")
-        until("stock comes in", lambda: self.kr("cluster", "id", user="stock", check=False).returncode == 0, 10)
+        until("stock can log in", lambda: self.kr("cluster", "id", user="stock", check=False).returncode == 0, 10)
         self.cluster.client_properties("stock", "wrong")
         self.refused(5, "(?i)password|authenticat", "cluster", "id", user="stock")
         self.cluster.client_properties("stock", "right")
@@ -81,7 +81,7 @@ class SecureSuite(AllTests, unittest.TestCase):
                 "--command-config",
                 self.cluster.home / "admin.properties",
             ]
-            # Without an owner it asks for the tokens of nobody.
+            # Without --owner-principal, the tool lists no tokens.
             words += ["--describe", "--owner-principal", "User:admin"]
             described = self.tools.call("kafka-delegation-tokens", *words).out
             return {row[0]: row[1] for row in re.findall(r"^(\S{22})\s+\S+\s+(User:\w+)", described, re.MULTILINE)}

@@ -1,4 +1,4 @@
-"""The command line on Apache Kafka 3.9.2 with ZooKeeper: what only KRaft has is refused, and clearly."""
+"""Admin tests on Apache Kafka 3.9.2 with ZooKeeper. KRaft-only features must be refused with a clear error."""
 
 import unittest
 

@@ -1,4 +1,4 @@
-"""`kr` and Apache's tools report the same lag, configs and ISR counts while a cluster is changed and broken.
+"""`kr` and Apache's tools report the same lag, configs and ISR counts during changes and broker failures.
 
 All calls of the tools go through one JVM for each cluster.
 """
@@ -35,16 +35,16 @@ class AgreementTests(AdminSuite):
         return {(row["topic"], row["partition"]): (row["committed"], row["lag"]) for row in rows}
 
     def same_lag(self, group, topic, total):
-        """Compares the lag by partition, and the total with what is wanted; None for unknown."""
+        """Compares the lag of each partition and checks the total. `total` is None if the lag must be unknown."""
         agreed = self.agree(lambda: self.their_lag(group, topic), lambda: self.our_lag(group))
         for verb, *options in (("lag",), ("describe",), ("explain", "--between", "1ms")):
-            # A group without members has a problem, which `explain` tells by its exit code.
+            # `explain` exits with an error code for a group without members.
             done = self.kr("group", verb, group, *options, "-o", "json", check=False)
             self.assertEqual(total, json.loads(done.stdout)["items"][0]["lag"], verb)
         if total is not None:
             self.assertEqual(total, sum(lag for _, lag in agreed.values()))
         below = f"lag={group}<{(total or 0) + 1}"
-        # One look: the next would come too late.
+        # The interval equals the timeout, so `kr` checks only once.
         waited = self.kr("wait", "--for", below, "--timeout", "5s", "--interval", "5s", check=False)
         self.assertEqual(3 if total is None else 0, waited.returncode, waited.stdout.decode())
 
@@ -68,7 +68,7 @@ class AgreementTests(AdminSuite):
         return said.configs(self.tool("kafka-configs", f"--describe --entity-type topics --entity-name {topic}"))
 
     def change(self, *words):
-        """The value of a config that a dry run announces, which must be what the cluster has afterwards."""
+        """Applies a config change, checks that the dry run predicted the new value, and returns the value."""
         value = lambda *more: [row["after"] for row in self.items(*words, *more)]
         announced = value("--dry-run")
         self.assertEqual(announced, value("--yes"), words)
@@ -100,7 +100,7 @@ class AgreementTests(AdminSuite):
             self.kr("config", "unset", "broker/default", "log.cleanup.policy", "--yes")
 
     def their_ill(self, kind):
-        """Partitions of a kind."""
+        """Returns the partitions that kafka-topics lists for a filter such as `under-replicated`."""
         listed = self.tool("kafka-topics", f"--describe --{kind}-partitions")
         return {(topic, int(number)) for topic, number in re.findall(r"Topic: (\S+)\s+Partition: (\d+)", listed)}
 
@@ -110,7 +110,7 @@ class AgreementTests(AdminSuite):
         return {(topic, int(number)) for topic, _, number in names}
 
     def same_ill(self, wanted):
-        """Compares under-replicated and below-min-ISR partitions; the numbers wanted are those of the topic `isr`."""
+        """Compares under-replicated and below-min-ISR partitions; `wanted` has the counts for the topic `isr`."""
         for kind, count in wanted.items():
             of_topic = lambda found: sum(topic == "isr" for topic, _ in found)
             fits = lambda found: of_topic(found) == count
@@ -124,7 +124,7 @@ class AgreementTests(AdminSuite):
         self.fail_broker(VICTIM)
         self.same_ill({"under-replicated": 2, "under-min-isr": 0})
         self.kr("topic", "config", "set", "isr", "min.insync.replicas=3")
-        until("the new minimum counts", lambda: len([p for p in self.our_ill("under-min-isr") if p[0] == "isr"]) >= 2)
+        until("the new minimum applies", lambda: len([p for p in self.our_ill("under-min-isr") if p[0] == "isr"]) >= 2)
         self.agree(lambda: self.their_ill("under-min-isr"), lambda: self.our_ill("under-min-isr"))
         self.heal_broker(VICTIM)
         self.same_ill({"under-replicated": 0})

@@ -13,7 +13,7 @@ from waiting import run, until
 
 
 class Console:
-    """The console producer and consumer as a client of lines."""
+    """The console producer and consumer as a line-based client."""
 
     def __init__(self, tools, cluster):
         self.tools, self.cluster = tools, cluster
@@ -34,13 +34,13 @@ class Console:
             *("--reader-config", self._properties("parse.key=true")),
             stdin=stdin,
         )
-        # It ends with 0 when records were refused, and says so only in its log.
+        # The producer exits with 0 even if records were rejected, so check its log.
         if "ERROR" in done.err or "Exception" in done.err:
             said = done.err if len(done.err) < 8000 else f"{done.err[:6000]}\n[...]\n{done.err[-2000:]}"
             raise AssertionError(f"console producer of {self.tools.version}, {codec}:\n{said}")
 
     def _properties(self, line):
-        """A file, because the options for single properties differ from version to version."""
+        """Writes a properties file, because the flags for single properties differ between versions."""
         path = self.cluster.home / f"{line}.properties"
         path.write_text(f"{line}\nkey.separator=\\t\n")
         return path
@@ -180,7 +180,7 @@ class ApacheTests:
                 run(self.cluster.fault_command("verifiable"), env=self.cluster.env)
                 producer.finish()
             acknowledged = {event["value"] for event in events(sent, "producer_send_success")}
-            # This producer does not retry, so the leader's end costs it some records, and says which.
+            # This producer does not retry, so some records fail when the leader is killed. It reports each of them.
             refused = {event["value"] for event in events(sent, "producer_send_error")}
             self.assertEqual(COUNT, len(acknowledged | refused))
             self.assertGreater(len(acknowledged), COUNT // 2, events(sent, "producer_send_error")[:3])

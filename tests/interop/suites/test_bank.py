@@ -1,7 +1,7 @@
 """A bank: tellers move money between accounts in transactions while nodes are killed, paused and cut off.
 
-Each order is booked as two entries, of which all or nothing may be seen, and once. KR_INTEROP_SECONDS: how long a client's
-tellers are disturbed [30].
+Each order is booked as two entries, which must become visible together and exactly once.
+KR_INTEROP_SECONDS sets the duration of the faults for each client (default 30).
 """
 
 import os
@@ -45,7 +45,7 @@ class Ledger:
             yield b"%d:%d %d %d %d\n" % (number, number, payer, payee, amount)
 
     def read(self):
-        """Takes what the reader has printed since; returns how many entries it has seen."""
+        """Processes new output of the reader. Returns the total number of entries."""
         *complete, self._rest = (self._rest + self._file.read()).split(b"\n")
         self.seen.update(tuple(map(int, line.split())) for line in complete)
         return self.seen.total()
@@ -71,7 +71,7 @@ class BankSuite(unittest.TestCase):
         self.cluster.admin("produce", "bank-orders", "-K", ":", stdin=b"".join(ledger.order()))
 
     def disturb(self, fault, ledger):
-        """A fault of a node that leads or coordinates, until others have taken over."""
+        """Injects a fault into a leader or coordinator and waits for the failover."""
         internal = (f"@leader:{topic}-{self.chance.randrange(50)}" for topic in ("__transaction_state", "__consumer_offsets"))
         target = self.chance.choice(("@controller", "@leader:bank-entries-0", *internal))
         rows = self.cluster.kr_json("dev", fault, target, "--name", self.cluster.name)["items"]

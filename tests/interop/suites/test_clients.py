@@ -50,7 +50,7 @@ class ClientTests(unittest.TestCase):
                         self.check_step(library, step)
 
     def check_step(self, library, step):
-        """A step succeeds, or is refused at once with the error that the table has."""
+        """Checks that a step succeeded, or failed promptly with the error in expected.toml."""
         kind = EXPECTED["refused"].get(step["step"])
         errors = EXPECTED["errors"].get(kind, {})
         refusal = errors.get(library, errors.get("others"))

@@ -15,7 +15,7 @@ from versions import NEWEST
 from waiting import run, until
 
 KEYS = 50
-# Compaction leaves gaps, which the tool counts as complaints.
+# Compaction leaves gaps in the offsets, which kafka-dump-log warns about.
 GAPS = re.compile(r"^Non-consecutive offsets in .*\n(?: +-?\d+ is followed by \d+\n?)+", re.MULTILINE)
 
 
@@ -62,7 +62,7 @@ class CompactionSuite(unittest.TestCase):
         self.assertEqual(records, self.recovered_by_apache_kafka(node))
 
     def dump(self, files):
-        """Every reader finds nothing wrong but the gaps."""
+        """Checks that each version of kafka-dump-log reports no problem except the gaps."""
         for version in READERS:
             with self.subTest(version), KafkaTools(version, self.cluster.home) as tools:
                 done = tools.call("kafka-dump-log", "--files", ",".join(map(str, files)), "--deep-iteration")
@@ -71,7 +71,7 @@ class CompactionSuite(unittest.TestCase):
                 self.assertEqual([], [line for line in lines if COMPLAINT.search(line)][:10])
 
     def recovered_by_apache_kafka(self, node):
-        """What consumers read from a broker of Apache Kafka that was started on the files as after a crash."""
+        """Starts an Apache Kafka broker on the files as if after a crash, and returns the records that it serves."""
         home = self.cluster.home / "apache"
         shutil.copytree(node, home)
         (home / ".kafka_cleanshutdown").unlink()

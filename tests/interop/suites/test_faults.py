@@ -1,7 +1,7 @@
-"""Faults of Apache Kafka as `kr` sees them: controllers and leaders are killed and paused, and the event, the step of the
-epoch and the reason are there one refresh after the brokers know.
+"""Kills and pauses controllers and leaders of Apache Kafka. `kr` must report the event, the new epoch and the reason,
+normally within one refresh after the brokers know them.
 
-With ZooKeeper there is no quorum to look at: what cannot be known is told as unknown, with the reason.
+With ZooKeeper there is no quorum, so `kr` must report the controller epoch as unknown and explain why.
 """
 
 import json
@@ -14,12 +14,12 @@ from apache_cluster import ApacheCluster
 from versions import OLDER, ZOOKEEPER
 from waiting import Background, until
 
-# What a refresh takes: a second between two looks, and one for a busy machine. Told, and no reason to fail.
+# Expected delay in seconds: one for the poll interval, one for a busy machine. A longer delay is only printed.
 _REFRESH = 2
 _TOPIC = "orders"
 
 
-# Kafka's own patience, shortened: what is tested begins when the brokers know.
+# Shorter timeouts, because the test begins only after the brokers have detected the fault.
 _IMPATIENT = """
 broker.session.timeout.ms=3000
 broker.heartbeat.interval.ms=500
@@ -64,17 +64,17 @@ class FaultTests:
         return found[0] if found else {"controller": None, "controller_epoch": None}
 
     def leader(self):
-        """Leader and epoch of the first partition, as brokers tell them."""
+        """Leader and epoch of the first partition, as brokers report them."""
         found = self.items("partition", "list", _TOPIC)
         return (found[0]["leader"], found[0]["leader_epoch"]) if found else (None, None)
 
     def watched(self):
-        """Everything that `kr watch` has told so far."""
+        """Returns all events that `kr watch` has printed so far."""
         lines = self.out.read_text().splitlines() if self.out.exists() else []
         return [json.loads(line) for line in lines if line.endswith("}")]
 
     def watching(self, name):
-        """Begins to watch, and returns when the first look is over."""
+        """Starts `kr watch` and waits until its first poll is complete."""
         self.out = self.cluster.home / f"{name}.jsonl"
         watch = Background(self.cluster.command("watch", "-o", "jsonl", "--all"), self.out, env=self.cluster.env)
         self.enterContext(watch)
@@ -83,12 +83,12 @@ class FaultTests:
         until("it watches", lambda: any(row["topic"] == probe for row in self.watched()) or self.again(probe), 60)
 
     def again(self, probe):
-        """A topic that was made before the first look is no event: its end and its return are."""
+        """Deletes and recreates the topic, because a topic that existed before the first poll causes no event."""
         self.cluster.admin("topic", "delete", probe, "--yes", check=False)
         self.cluster.admin("topic", "create", probe, "-p", 1, "-r", 1, check=False)
 
     def told(self, what, is_it):
-        """Waits for an event that the brokers know of already; says how late it is."""
+        """Waits until `kr watch` prints an event that the brokers already know, and prints the delay."""
         began = time.monotonic()
         row = until(what, lambda: next((row for row in self.watched() if is_it(row)), None), 30, self.out.read_text)
         late = time.monotonic() - began
@@ -112,8 +112,8 @@ class FaultTests:
             is_new = lambda detail: detail["from"] == lost and detail["to_epoch"] > epoch
             self.told("the leader", lambda row: is_leader(row) and is_new(row["detail"]))
             self.told("its fencing", lambda row: row["event"] == "fence" and row["detail"]["broker"] == lost)
-            # Another broker may answer this time, and hear of the fencing later.
-            until("the reason is told", lambda: re.search(reason, self.explained()), 30, self.explained)
+            # Another broker may answer this time, and learn of the fencing later.
+            until("the reason is reported", lambda: re.search(reason, self.explained()), 30, self.explained)
             self.assertRegex(self.explained(), rf"broker {lost}\b")
         finally:
             heal(lost)

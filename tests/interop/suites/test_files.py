@@ -1,4 +1,4 @@
-"""What `kr` wrote, read by Apache Kafka's `kafka-dump-log` and `kafka-metadata-shell`, without a complaint."""
+"""Apache Kafka's `kafka-dump-log` and `kafka-metadata-shell` read the files of `kr dev` without warnings."""
 
 import re
 import unittest
@@ -10,16 +10,16 @@ from test_kcat import Kcat
 from versions import BROKERS, NEWEST
 from waiting import Background, run, until
 
-# What kafka-dump-log says of a file that is not as it should be; it ends with 0 all the same.
+# Output of kafka-dump-log for a damaged file. The tool still exits with 0.
 COMPLAINT = re.compile(
     r"mismatch|non-consecutive|non-indexed|out of order|corrupt|isvalid: false|exception|error|could not|fail|unknown",
     re.IGNORECASE,
 )
-# Kafka 3.9 does not know every metadata record of today.
+# Kafka 3.9 cannot decode all current metadata records.
 READERS = [version for version in BROKERS if not version.startswith("3.")]
-# Since 4.3, --deep-iteration takes the first batch of any segment but the first for one that follows offset -1.
+# Since 4.3, --deep-iteration wrongly reports a gap after offset -1 at the start of every segment but the first.
 FIRST_BATCH = re.compile(r"^Non-consecutive offsets in \S*/0*(\d+)\.log\n +-1 is followed by \1$", re.MULTILINE)
-# kafka-metadata-shell logs these of every snapshot, also of Apache Kafka's own.
+# kafka-metadata-shell logs these lines for every snapshot, including Apache Kafka's own.
 HARMLESS = re.compile(r"^.*Ignoring control record with type SNAPSHOT_(?:HEADER|FOOTER).*$", re.MULTILINE)
 SEGMENT = ("log", "index", "timeindex", "snapshot")
 
@@ -86,7 +86,7 @@ class FilesSuite(unittest.TestCase):
         return sum(int(offset) for offset in re.findall(rb"offset (\d+)", self.kcat.run("-Q", *wanted).stdout))
 
     def read_all(self, dirs):
-        """Every file of every node, in every way there is, by every version."""
+        """Reads every file of every node, with each mode and each version of the tools."""
         self.assertEqual(3, len(dirs))
         segments = [file for node in dirs for file in sorted(node.glob("*/*")) if file.suffix[1:] in SEGMENT]
         metadata = [file for node in dirs for file in (node / "__cluster_metadata-0").iterdir()]
@@ -109,17 +109,17 @@ class FilesSuite(unittest.TestCase):
                 bootstrap = [node / "bootstrap.checkpoint" for node in dirs]
                 said = self.dump(tools, "metadata", logs + snapshots + bootstrap, "--cluster-metadata-decoder")
                 self.assertIn('"type":"TOPIC_RECORD"', said)
-                # It refuses a metadata.version that is newer than itself.
+                # The shell rejects a metadata.version that is newer than its own release.
                 if tools.version == NEWEST:
                     self.browse(tools, max(snapshots, key=lambda file: file.name))
                     self.browse(tools, self.without_control_tail(max(logs, key=lambda file: file.stat().st_size), tools))
 
     def dump(self, tools, how, files, *options):
-        """Dumps files and returns what the tool said, when that holds no complaint."""
+        """Runs kafka-dump-log, checks that it reports no problem, and returns its output."""
         self.assertTrue(files, f"no files for {how}")
         done = tools.call("kafka-dump-log", "--files", ",".join(map(str, files)), *options)
         said = FIRST_BATCH.sub("", done.out + done.err)
-        # Only what the tool says of the files: not what the records hold.
+        # Skip the lines with record contents.
         lines = [line for line in said.splitlines() if not line.startswith("|")]
         complaints = [line for line in lines if COMPLAINT.search(line)]
         self.assertEqual([], complaints[:10], f"{tools.version} {how}, {len(complaints)} complaints")
@@ -128,7 +128,7 @@ class FilesSuite(unittest.TestCase):
         return said
 
     def without_control_tail(self, log, tools):
-        """A copy without the elections at the end: the shell waits for ever for the last offset when it is one of those."""
+        """Copies the log without trailing control batches. The shell hangs if the log ends with one."""
         said = tools.call("kafka-dump-log", "--files", log, "--skip-record-metadata").out
         batches = re.findall(r"^baseOffset: .* isControl: (\w+) .*position: (\d+) .* size: (\d+)", said, re.MULTILINE)
         end = max(int(position) + int(size) for control, position, size in batches if control == "false")
@@ -141,7 +141,7 @@ class FilesSuite(unittest.TestCase):
         said = []
 
         def found():
-            # The shell may answer before it has taken in what it read: then it knows no topic at all.
+            # The shell may answer before it has loaded the file, and then finds no topics.
             done = tools.run("kafka-metadata-shell", "--snapshot", file, "cat", "/image/topics/byName/stored/0")
             said[:] = [done.stdout.decode(), done.stderr.decode()]
             return "replicas=[" in said[0]

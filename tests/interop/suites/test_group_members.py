@@ -21,7 +21,7 @@ SETTINGS = {
 
 
 class Process:
-    """Some members in one process, and what they have printed."""
+    """Process that runs several members, and its output."""
 
     def __init__(self, command, out):
         self.background = Background(command, out)
@@ -64,7 +64,7 @@ class MembersSuite(unittest.TestCase):
         self.produced += RECORDS
 
     def wait_for(self, count):
-        """Waits until the group has so many members and each partition has an owner."""
+        """Waits until the group has `count` members and each partition has an owner."""
 
         def is_complete():
             for process in self.processes.values():
@@ -77,7 +77,7 @@ class MembersSuite(unittest.TestCase):
         until(f"{count} members own all partitions", is_complete, 120, lambda: describe().stdout.decode()[-6000:])
 
     def read(self):
-        """How often each record was read and committed, by partition and offset."""
+        """Counts how often each record was read and committed, by partition and offset."""
         times = defaultdict(int)
         for process in self.processes.values():
             for event, _, partition, *offsets in process.lines():

@@ -1,6 +1,6 @@
 """Random requests about groups get the same answers from `kr dev` as from Apache Kafka.
 
-KR_INTEROP_REQUESTS: how many are sent [1000]; KR_INTEROP_SEED: which ones [1].
+KR_INTEROP_REQUESTS sets the number of requests (default 1000), and KR_INTEROP_SEED the random seed (default 1).
 """
 
 import os
@@ -38,10 +38,10 @@ SETTINGS = {
 # Apache Kafka computes assignments in the background otherwise.
 OFFLOAD = {f"group.{kind}.assignor.offload.enable": "false" for kind in ("consumer", "share", "streams")}
 HEARTBEATS = {"ConsumerGroupHeartbeat", "ShareGroupHeartbeat", "StreamsGroupHeartbeat"}
-# Responses with partitions of share groups, of which members get as many from both clusters, but not the same ones.
+# Responses with share group assignments. The clusters assign the same number of partitions, but not the same ones.
 SHARE_ASSIGNMENTS = {"ShareGroupHeartbeat", "ShareGroupDescribe"}
 OFFSET_METADATA_TOO_LARGE = 12
-# Members with an id that their cluster chose.
+# Fields with a member id that the cluster chose.
 MEMBERS = {"MemberId", "Leader"}
 
 
@@ -55,7 +55,7 @@ def with_counted_partitions(value, name=""):
 
 
 def without(value, ending):
-    """A response without the fields whose names end like this."""
+    """A response without the fields whose names end with `ending`."""
     if isinstance(value, dict):
         return {field: without(inner, ending) for field, inner in value.items() if not field.endswith(ending)}
     return [without(inner, ending) for inner in value] if isinstance(value, list) else value
@@ -68,7 +68,7 @@ def without_groups(answers, names):
 
 
 class Broker(ComparedBroker, GroupSide):
-    """One broker that is a whole cluster."""
+    """Single-broker cluster."""
 
     def __init__(self, cluster, schemas):
         ComparedBroker.__init__(self, cluster, schemas, TOPICS)
@@ -177,7 +177,8 @@ class GroupSuite(unittest.TestCase):
         self.compare(NewerRequests(SEED))
 
     def is_tie(self, request, theirs, ours):
-        """Tells if the clusters only chose different ones of several members with the same claim to a task or partition.
+        """Returns true if the clusters differ only in which of several equally suitable members got a task or
+        partition.
         A heartbeat of a share group names the partitions of a member only if they have changed."""
         if request.api != "ShareGroupHeartbeat":
             return without(theirs, "Tasks") == without(ours, "Tasks")
@@ -192,7 +193,7 @@ class GroupSuite(unittest.TestCase):
             if request.api == "ShareGroupHeartbeat" and request.group not in initialized:
                 initialized.add(request.group)
                 if len({side.initialize_share_group(request.group) for side in self.sides}) > 1:
-                    # It took one of them several epochs.
+                    # One cluster needed more epochs than the other.
                     requests.retire(request.group)
                     continue
             sent = shown(request.fields(self.sides[0]))

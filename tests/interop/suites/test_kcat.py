@@ -10,7 +10,7 @@ from waiting import Background, run
 
 
 class Kcat:
-    """kcat as a client of lines."""
+    """kcat as a line-based client."""
 
     name = "kcat"
 

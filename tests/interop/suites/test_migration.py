@@ -1,7 +1,7 @@
-"""A migration of Apache Kafka 3.9.2 from ZooKeeper to KRaft as `kr migrate` says: there, back, and to the end.
+"""Migrates Apache Kafka 3.9.2 from ZooKeeper to dual write with `kr migrate`, rolls back, then migrates to KRaft.
 
-`kr` says what to do, makes the files that the nodes run with, names the phase, and proves that nothing is lost. A producer
-writes all the time. Nothing that `kr` did may be in ZooKeeper's transaction log.
+`kr` plans the steps, generates the properties files, reports the phase, and verifies the metadata. A producer
+writes throughout. ZooKeeper's transaction log must contain no write by `kr`.
 """
 
 import json
@@ -34,38 +34,38 @@ class MigrationSuite(unittest.TestCase):
         self.load = self.enterContext(Background(load, self.acked, env=os.environ))
         until("records are acknowledged", lambda: self.load.running() and self.acked.stat().st_size > 1000)
         seen = lambda: {what: len(part) for what, part in self.picture().items()}
-        until("all is there", lambda: migration_data.is_complete(self.picture()), state=seen)
+        until("the test data is complete", lambda: migration_data.is_complete(self.picture()), state=seen)
         self.before = self.picture()
-        self.say("they hold something of every kind")
+        self.say("the test data is complete")
 
     def say(self, what):
-        """Tells how far it is: it takes minutes."""
+        """Prints progress, because the test takes minutes."""
         print(f"{time.monotonic() - self.began:6.1f} s  {what}", file=sys.stderr, flush=True)
 
     def phase(self, name, to_come=()):
-        """Waits until `kr` says that the migration is in a phase, and without trouble; returns what it says."""
+        """Waits until `kr` reports the phase, checks that there are no problems, and returns the status."""
         wait = ("--wait", name, "--timeout", "90s", "--interval", "200ms")
         [status] = self.cluster.migrate("status", *wait, seconds=100)
         self.assertEqual((name, list(to_come), []), (status["name"], status["brokers_to_come"], status["troubles"]))
-        self.say(f"phase {status['phase']} {name}" + (f", to come: {list(to_come)}" if to_come else ""))
+        self.say(f"phase {status['phase']} {name}" + (f", pending: {list(to_come)}" if to_come else ""))
         return status
 
     def picture(self):
-        """What the cluster holds, as clients see it."""
+        """Returns the metadata that clients see."""
         items = lambda *words: json.loads(self.cluster.admin(*words, "-o", "json").stdout)["items"]
         return migration_data.picture(items)
 
     def same(self):
-        """Everything is as it was, and the producer still writes."""
+        """Checks that the metadata is unchanged and that the producer is still writing."""
         try:
-            until("all is as it was", lambda: self.picture() == self.before, 20)
+            until("the metadata is unchanged", lambda: self.picture() == self.before, 20)
         except Late:
             self.assertEqual(self.before, self.picture())
         size = self.acked.stat().st_size
         until("more is acknowledged", lambda: self.load.running() and self.acked.stat().st_size > size)
 
     def proven(self, differences=()):
-        """`kr` compares ZooKeeper, the metadata log and the brokers, and finds these differences."""
+        """Checks that `kr` finds exactly these differences between ZooKeeper, the metadata log and the brokers."""
         [result] = self.cluster.migrate("verify", code=3 if differences else 0)
         found = [(row["kind"], row["name"], row["field"]) for row in result["differences"]]
         self.assertEqual(("different" if differences else "equal", list(differences)), (result["verdict"], found))
@@ -97,7 +97,7 @@ class MigrationSuite(unittest.TestCase):
         self.proven()
 
     def to_dual_write(self, files):
-        """The way that can be gone back: from ZooKeeper to KRaft brokers and dual write; returns the script."""
+        """Runs the reversible phases, from ZooKeeper to KRaft brokers with dual write. Returns the script."""
         self.phase("zookeeper")
         script = self.plan("plan", files=files)
         self.operator.finish(script, "zookeeper")
@@ -119,7 +119,7 @@ class MigrationSuite(unittest.TestCase):
         return script
 
     def back(self, files):
-        """From dual write to ZooKeeper, with the script that `kr` made before anything had begun."""
+        """Rolls back from dual write to ZooKeeper, with the script that was generated before the migration."""
         script = self.cluster.home / files / "rollback.sh"
         for node in self.operator.follow(script, "1"):
             self.phase("hybrid", NODES[:node])
@@ -130,14 +130,14 @@ class MigrationSuite(unittest.TestCase):
         self.same()
 
     def dry_run_is_what_the_driver_wrote(self):
-        """The records that `kr` makes of the tree, as it was when the copy began, are those in the controllers' log."""
+        """Checks that a dry run on ZooKeeper's earlier state produces the records in the controllers' log."""
         out, secret = (self.cluster.home / name for name in ("bootstrap.checkpoint", "secret"))
         secret.write_text(PASSWORD_SECRET)
         tree = ("--zk-data", self.cluster.before_copy(), "--chroot", CHROOT)
         words = ("--password-encoder-secret", f"file:{secret}", "--out", out)
         self.cluster.kr("migrate", "dry-run", *tree, *words)
-        # Topics come in the order of a hash, and each ACL has an id by chance; an older version of the same record lacks
-        # what is empty. A controller writes about itself and the brokers all the time.
+        # Topics are in hash order, ACL ids are random, and older record versions omit empty fields.
+        # The controller also keeps writing records about itself and the brokers.
         value = lambda data: {key: value for key, value in data.items() if key != "id" and value != []}
         plain = lambda record: (record["type"], json.dumps(value(record["data"]), sort_keys=True))
         own = ("FEATURE_LEVEL_RECORD", "NO_OP_RECORD", "BROKER_REGISTRATION_CHANGE_RECORD")
@@ -163,7 +163,7 @@ class MigrationSuite(unittest.TestCase):
         self.nothing_is_lost()
 
     def no_way_on_with_a_difference(self):
-        """What somebody changes in ZooKeeper alone is found, and closes the gate."""
+        """Checks that a change made only in ZooKeeper is detected and blocks finalization."""
         self.proven()
         config = '{"version":1,"config":{"min.insync.replicas":"2","retention.ms":"%d"}}'
         self.cluster.zookeeper_shell(f"set /config/topics/orders '{config % 5}'")
@@ -174,7 +174,7 @@ class MigrationSuite(unittest.TestCase):
         self.proven()
 
     def nothing_is_lost(self):
-        """No record is, and ZooKeeper's own log knows no write of `kr`, which had many sessions."""
+        """Checks that no acknowledged record is lost and that none of the ZooKeeper sessions of `kr` wrote anything."""
         self.load.terminate()
         self.load.finish()
         run([LOAD_PROGRAM, "verify", "-brokers", self.cluster.bootstrap, "-topic", LOAD, "-acked", self.acked])

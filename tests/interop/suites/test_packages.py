@@ -1,4 +1,4 @@
-"""The packages that `packaging/build` makes: unpacked in a directory, each has all that a user needs."""
+"""Unpacks the packages of `packaging/build` and checks that they are complete."""
 
 import gzip
 import os
@@ -22,7 +22,7 @@ class Packages(unittest.TestCase):
         cls.tarball, cls.deb = built.stdout.decode().split()
 
     def check(self, prefix, zsh):
-        """Everything is where the shells and `man` look below a prefix, and the program runs a cluster."""
+        """Checks the completion scripts and manual pages under a prefix, and runs a cluster with the program."""
         for script, place in [
             ("kr.bash", "bash-completion/completions/kr"),
             ("_kr", f"zsh/{zsh}/_kr"),

@@ -18,7 +18,7 @@ from waiting import run, until
 
 REQUESTS = pathlib.Path(__file__).parent.parent.parent / "data" / "requests"
 FIND_COORDINATOR, API_VERSIONS, DELETE_TOPICS, DELETE_GROUPS, OFFSET_DELETE = 10, 18, 20, 42, 47
-# Errors of a broker that is not in charge, or not yet: LEADER_NOT_AVAILABLE, NOT_LEADER_OR_FOLLOWER,
+# Errors of a broker that is not (yet) the leader or coordinator: LEADER_NOT_AVAILABLE, NOT_LEADER_OR_FOLLOWER,
 # COORDINATOR_LOAD_IN_PROGRESS, COORDINATOR_NOT_AVAILABLE and NOT_COORDINATOR.
 TRANSIENT = {5, 6, 14, 15, 16}
 # APIs, or requests of one library, whose responses differ for a reason.
@@ -37,7 +37,7 @@ PATIENCE = 40
 def requests():
     """Library, API key, version and frame of each recorded request.
 
-    FindCoordinator comes first, because it creates the topic with the offsets, and what deletes things comes last.
+    FindCoordinator comes first, because it creates the offsets topic. Deletions come last.
     """
     found = []
     for path in sorted(REQUESTS.iterdir()):
@@ -62,7 +62,7 @@ def ask(broker, frame):
 
 
 def shape(value, name=""):
-    """A response without what may differ between clusters."""
+    """Returns the structure and error codes of a response, without the values that may differ between clusters."""
     if isinstance(value, dict):
         return {field: shape(inner, field) for field, inner in value.items()}
     if name == "AbortedTransactions" and not value:

@@ -1,4 +1,4 @@
-"""A cluster that ends and comes back: in order, and with SIGKILL in the middle of load."""
+"""Restarts a cluster after a clean shutdown, and after SIGKILL under load."""
 
 import os
 import unittest
@@ -23,7 +23,7 @@ class RestartSuite(unittest.TestCase):
         topics = self.cluster.kr_json("topic", "describe", "kept", *bootstrap)["items"]
         for topic in topics:
             for partition in topic["partitions"]:
-                # Who leads and who is in sync may change when nodes stop one after the other.
+                # Leaders and ISRs may change when nodes stop one after the other.
                 for changing in ("leader", "leader_epoch", "epoch", "isr", "elr", "last_known_elr"):
                     partition.pop(changing, None)
         group = self.cluster.kr_json("group", "describe", GROUP, *bootstrap)["items"][0]

@@ -1,6 +1,6 @@
 """The share coordinator of `kr dev` answers the same random requests like Apache Kafka's, and writes the same records.
 
-KR_INTEROP_REQUESTS: how many are sent [1000]; KR_INTEROP_SEED: which ones [1].
+KR_INTEROP_REQUESTS sets the number of requests (default 1000), and KR_INTEROP_SEED the random seed (default 1).
 """
 
 import os
@@ -25,7 +25,7 @@ SETTINGS = {
     "share.coordinator.state.topic.num.partitions": 1,
     "share.coordinator.snapshot.update.records.per.snapshot": 5,
 }
-# Names of the results of each API.
+# Relative frequency of each API.
 APIS = {
     "InitializeShareGroupState": 2, "ReadShareGroupState": 4, "WriteShareGroupState": 12, "DeleteShareGroupState": 1,
     "ReadShareGroupStateSummary": 4,
@@ -78,12 +78,12 @@ class Requests:
 
 
 class Broker(ComparedBroker):
-    """One broker that is a whole cluster."""
+    """Single-broker cluster."""
 
     def __init__(self, cluster, schemas):
         super().__init__(cluster, schemas, TOPICS)
         self.cluster = cluster
-        # An id without meaning in base64.
+        # The key needs a topic id in base64. Any id works.
         self.find_coordinators((2, f"tellers:{'A' * 22}:0"))
         read = {"GroupId": "tellers", "Topics": [{"TopicId": self.topic_ids["ledger"], "Partitions": [{"Partition": 0}]}]}
         asked = lambda: self.ask("ReadShareGroupStateSummary", 1, read)

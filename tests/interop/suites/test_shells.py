@@ -16,12 +16,12 @@ import unittest
 from cluster import KR, Cluster
 
 SCRIPTS = pathlib.Path(__file__).parents[3] / "completions"
-# Escape sequences with which shells colour and move.
+# Escape sequences for colours and cursor movement.
 CONTROL = re.compile(r"\x1b(\[[0-9;?>=]*[a-zA-Z]|\][^\x07\x1b]*(\x07|\x1b\\)|[()][0-9A-Z]|[=>78])|[\x00\x07\x08\r]")
 
 
 class Terminal:
-    """A shell at a terminal, and what it has shown."""
+    """Shell in a pseudo-terminal, and its output."""
 
     def __init__(self, words, env):
         self.shown = ""
@@ -38,7 +38,7 @@ class Terminal:
         os.close(self.file)
 
     def type(self, text):
-        """Types, and forgets what was shown before."""
+        """Clears the captured output and types a text."""
         self.shown = ""
         os.write(self.file, text.encode())
 
@@ -76,7 +76,7 @@ class Shells(unittest.TestCase):
         return target
 
     def complete(self, terminal):
-        """A command, a topic of the cluster and an option, each with one Tab; the first of the shell's life counts."""
+        """Completes a command, a topic and an option with one Tab each. The first Tab in a new shell must work too."""
         for typed, wanted in [
             ("kr topic descr", "kr topic describe "),
             ("kr topic describe orders-of", "kr topic describe orders-of-today"),

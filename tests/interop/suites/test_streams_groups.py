@@ -1,4 +1,4 @@
-"""A word count of Kafka Streams in the streams rebalance protocol (KIP-1071): scaled, disturbed and administered."""
+"""Kafka Streams word count with the streams rebalance protocol (KIP-1071): scaling, faults and administration."""
 
 import json
 import unittest

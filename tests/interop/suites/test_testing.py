@@ -53,7 +53,7 @@ class Examples(unittest.TestCase):
             path.write_text(code)
 
     def type(self, *commands):
-        """Runs shell commands in the project; gives what they print."""
+        """Runs shell commands in the project and returns their output."""
         script = "\n".join([f"set -e; cd {self.project}; exec 2>&1", *commands])
         ended = run(["bash", "-c", script], env=self.env, seconds=600)
         self.assertEqual([], list((self.home / "data" / "clusters").iterdir()), "a cluster is left")

@@ -1,6 +1,6 @@
 """Random transactional requests get the same answers from `kr dev` as from Apache Kafka.
 
-KR_INTEROP_REQUESTS: how many are sent [1000]; KR_INTEROP_SEED: which ones [1].
+KR_INTEROP_REQUESTS sets the number of requests (default 1000), and KR_INTEROP_SEED the random seed (default 1).
 """
 
 import json
@@ -22,7 +22,7 @@ SEED = int(os.environ.get("KR_INTEROP_SEED", "1"))
 
 
 class Broker(ComparedBroker, Side):
-    """One broker that is a whole cluster."""
+    """Single-broker cluster."""
 
     def __init__(self, cluster, schemas):
         ComparedBroker.__init__(self, cluster, schemas, TOPICS)
@@ -30,7 +30,7 @@ class Broker(ComparedBroker, Side):
         self._load_coordinators()
 
     def _load_coordinators(self):
-        """Looks for coordinators until there are some: a broker creates their topics when it is asked for one."""
+        """Waits until the coordinators are loaded and producer ids are available."""
         self.find_coordinators((0, GROUPS[0]), (1, "bank-1"))
         asks = [("DescribeTransactions", 0, {"TransactionalIds": [f"bank-{number}" for number in range(20)]})]
         asks += [("OffsetFetch", 8, {"Groups": [{"GroupId": group, "Topics": None}]}) for group in GROUPS]

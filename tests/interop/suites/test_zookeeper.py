@@ -1,4 +1,4 @@
-"""ZooKeeper 3.8 with TLS, SASL and access control lists: `kr migrate` reads what its identity may read, and says what not."""
+"""`kr migrate` reads ZooKeeper 3.8 with TLS, SASL and ACLs, and reports missing permissions."""
 
 import base64
 import hashlib
@@ -18,7 +18,7 @@ from waiting import run, until
 USER, PASSWORD = "kafka", "a secret, with a comma"
 DIGEST = base64.b64encode(hashlib.sha1(f"{USER}:{PASSWORD}".encode()).digest()).decode()
 
-# A cluster for each way to prove who one is; nobody else may read it.
+# One chroot for each authentication scheme, with the only identity that may read it.
 READERS = {"open": "world:anyone", "digest": f"digest:{USER}:{DIGEST}", "sasl": f"sasl:{USER}", "x509": "x509:CN=localhost"}
 
 
@@ -69,7 +69,7 @@ class ZookeeperSuite(unittest.TestCase):
 
     @classmethod
     def fill(cls):
-        """Makes the clusters; their nodes are given away last."""
+        """Creates the znodes of all chroots, then restricts their ACLs."""
         nodes = [(f"/{name}{path}", who) for name, who in READERS.items() for path in NODES]
         lines = [f"create {path}" for path, _ in nodes]
         lines += [f"setAcl {path} {who}:cdrwa" for path, who in reversed(nodes)]
@@ -79,7 +79,7 @@ class ZookeeperSuite(unittest.TestCase):
         assert not re.search("Exception|not valid", said), said
 
     def nodes(self, chroot, *options, secure=False, code=0):
-        """What an export of a cluster holds, or what it says when it must end with another code."""
+        """Exports a chroot. Returns the paths of its znodes, or stderr if the expected exit code is not 0."""
         ensemble = f"localhost:{self.secure if secure else self.plain}/{chroot}"
         done = run([KR, "migrate", "export", "--zookeeper", ensemble, *options], check=False)
         self.assertEqual(code, done.returncode, done.stderr.decode())

@@ -1,4 +1,4 @@
-"""Keys and certificates for a broker with TLS, made anew for each cluster, and the broker's side of SASL_SSL."""
+"""Generates TLS keys and certificates for each cluster, and the broker properties for SASL_SSL."""
 
 from waiting import run
 
@@ -22,7 +22,7 @@ def make(home):
 
 
 def broker_properties(home):
-    """What a broker needs to serve the listener SASL_SSL with SCRAM."""
+    """Returns the broker properties for a SASL_SSL listener with SCRAM."""
     module = "org.apache.kafka.common.security.scram.ScramLoginModule required;"
     return (
         f"ssl.keystore.type=PKCS12\nssl.keystore.location={home}/broker.p12\nssl.keystore.password={PASSWORD}\n"

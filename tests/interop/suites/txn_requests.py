@@ -21,12 +21,12 @@ class Side:
 
     def __init__(self, topic_ids):
         self.topic_ids = topic_ids
-        # What each transactional id was given, oldest first, and all producer ids in the order of their appearance.
+        # Producer ids and epochs of each transactional id, oldest first, and all producer ids in order of appearance.
         # 0 and -1 also mean that there is none.
         self.producers, self._numbers = {}, {-1: -1, 0: 0}
 
     def number(self, producer_id):
-        """A producer id as it may be compared between clusters."""
+        """Returns a number for a producer id that is the same on both clusters."""
         return self._numbers.setdefault(producer_id, len(self._numbers))
 
     def producer(self, name, back):
@@ -36,7 +36,7 @@ class Side:
 
 
 class Requests:
-    """Draws requests, knowing what became of the ones before."""
+    """Generates random requests, based on the results of earlier ones."""
 
     def __init__(self, seed):
         self._chance = random.Random(seed)
@@ -70,7 +70,7 @@ class Requests:
         return usual if self._chance.random() < 0.9 else self._chance.choice(others)
 
     def _producer(self, name, shifts=(0, 0, 1, -1)):
-        """A function that finds the producer to use: mostly the right one."""
+        """Returns a function that gives the producer id and epoch, occasionally wrong ones."""
         back = self._rarely(0, 1, 2)
         shift = self._rarely(0, *shifts)
         owner = self._rarely(name, name, *self.ids)
@@ -118,7 +118,7 @@ class Requests:
         return "AddPartitionsToTxn", self._chance.randrange(4), name, fields
 
     def _add_batched(self, name):
-        """As brokers send it, for one or two transactions."""
+        """Returns AddPartitionsToTxn as brokers send it, for one or two transactions."""
         parts = []
         for each in dict.fromkeys([name, self._chance.choice([name, *self.ids])]):
             topics = [{"Name": topic, "Partitions": indexes} for topic, indexes in self._places().items()]
@@ -182,7 +182,7 @@ class Requests:
         return "Produce", version, name, fields
 
     def wrote(self, side):
-        """The newest batch was taken: the next one of its producer follows it."""
+        """Advances the sequence number after the latest batch was accepted."""
         place, sequence = side.written
         self._sequences[place] = sequence + 1
 
@@ -203,7 +203,7 @@ class Requests:
         return "ListTransactions", self._chance.randrange(3), name, fields
 
     def _markers(self, name):
-        """Markers past the coordinator, as an administrator writes them."""
+        """Returns WriteTxnMarkers as an administrator sends it, bypassing the coordinator."""
         # With a higher epoch of producer or coordinator, Apache Kafka's coordinator never completes the transaction.
         producer, places = self._producer(name, (0, -1)), self._places()
         coordinator, commit = self._rarely(0, -1), self._chance.random() < 0.3

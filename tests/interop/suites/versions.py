@@ -8,7 +8,7 @@ _TABLES = tomllib.loads(_FILE.read_text())
 
 CLIENTS: dict[str, list[str]] = _TABLES["clients"]
 COMPANIONS: dict[str, list[str]] = _TABLES["companions"]
-# Versions of Apache Kafka whose clients and tools meet `kr dev`, and those whose brokers meet `kr`.
+# Apache Kafka versions whose clients and tools run against `kr dev`, and whose brokers `kr` runs against.
 TOOLS: list[str] = CLIENTS["apache-kafka"]
 BROKERS: list[str] = list(_TABLES["brokers"].values())
 ZOOKEEPER, OLDER, NEWEST = (_TABLES["brokers"][name] for name in ("zookeeper", "older", "newest"))

@@ -1,4 +1,4 @@
-"""Waiting for a condition with a deadline, and running commands: the only places that know about time."""
+"""Waits for conditions and runs commands, with timeouts."""
 
 import subprocess
 import time
@@ -7,7 +7,7 @@ POLL = 0.02
 
 
 class Late(AssertionError):
-    """A condition did not come true in time."""
+    """A condition was not met in time."""
 
 
 def until(what, met, seconds=60, state=None):
@@ -24,7 +24,7 @@ def until(what, met, seconds=60, state=None):
 
 
 def run(command, stdin=None, seconds=120, env=None, check=True):
-    """Runs a command to its end and returns it; with `check`, a failure shows all that it said."""
+    """Runs a command and returns its result. With `check`, a failure raises an error that includes the output."""
     done = subprocess.run(
         [str(word) for word in command],
         input=stdin,
@@ -42,7 +42,7 @@ def run(command, stdin=None, seconds=120, env=None, check=True):
 
 
 class Background:
-    """A program that runs until it is told to end, its output in files."""
+    """Background process whose output goes to files."""
 
     def __init__(self, command, out, stdin=subprocess.DEVNULL, env=None):
         self.command = [str(word) for word in command]
@@ -60,20 +60,20 @@ class Background:
         self.process.wait()
 
     def running(self):
-        """Fails, with what it said, when the program has ended."""
+        """Returns true if the process is running. Otherwise raises an error that includes its stderr."""
         if self.process.poll() is not None:
             said = self.err.read_text(errors="replace")[-3000:]
             raise AssertionError(f"{' '.join(self.command)}\nended early with {self.process.returncode}\n{said}")
         return True
 
     def finish(self, seconds=60):
-        """Waits for a program that ends by itself."""
+        """Waits for the process to exit and checks that it succeeded."""
         self.process.wait(seconds)
         if self.process.returncode != 0:
             self.running()
 
     def terminate(self, seconds=30):
-        """Asks the program to end and waits until it has."""
+        """Sends SIGTERM and waits for the process to exit."""
         if self.process.poll() is None:
             self.process.terminate()
         self.process.wait(seconds)

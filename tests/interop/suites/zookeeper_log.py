@@ -1,4 +1,4 @@
-"""ZooKeeper's transaction log: who wrote what. It is the ensemble's own record, and nobody can write past it."""
+"""Reads ZooKeeper's transaction log, which records every write with its session."""
 
 import pathlib
 import shutil
@@ -33,7 +33,7 @@ class Transaction:
     time_ms: int
     kind: str
     body: bytes
-    # The file that it is in, and where in it the next one begins.
+    # File that contains the entry, and the position of the next entry.
     path: pathlib.Path
     end: int
 
@@ -43,7 +43,7 @@ def transactions(directory):
     for path in _files(directory, "log"):
         data = path.read_bytes()
         magic, version, _ = _HEADER.unpack_from(data)
-        assert (magic, version) == (0x5A4B4C47, 2), f"{path} is no transaction log"
+        assert (magic, version) == (0x5A4B4C47, 2), f"{path} is not a transaction log"
         at = _HEADER.size
         while at + _ENTRY.size <= len(data):
             checksum, length = _ENTRY.unpack_from(data, at)
@@ -58,7 +58,7 @@ def transactions(directory):
 
 
 def _files(directory, kind):
-    """The files of a kind, each named after a transaction, in their order."""
+    """Returns the log or snapshot files, ordered by the zxid in their names."""
     return sorted(directory.glob(f"{kind}.*"), key=lambda path: int(path.suffix[1:], 16))
 
 
@@ -79,7 +79,7 @@ def copy_until(data, target, is_last):
 
 
 def writers(directory):
-    """Sessions that have written, each with what it wrote first."""
+    """Returns the first write of each session that has one."""
     found = {}
     for transaction in transactions(directory):
         if transaction.kind not in ("open", "close", "error"):

@@ -141,7 +141,7 @@ final class Administration {
             });
     }
 
-    // The older release has no other call that lists groups or tells their state.
+    // The older release has no other call that lists groups or reports their state.
     @SuppressWarnings("removal")
     private void addGroups(Steps steps) {
         steps.add("list-groups", () -> {

@@ -18,7 +18,7 @@ import org.apache.kafka.common.serialization.StringSerializer;
  * prints the committed entries.
  */
 final class Bank {
-    /** One transaction in so many is aborted and done again. */
+    /** One in this many transactions is aborted and retried. */
     private static final int ABORTED = 8;
 
     private final String bootstrap;
@@ -42,7 +42,7 @@ final class Bank {
             try {
                 bank.move(args[3]);
             } catch (KafkaException failure) {
-                // The next producer with this transactional id ends the transaction, whatever became of it.
+                // The next producer with this transactional id ends the transaction, whatever its state.
                 System.err.println(failure);
             }
         }

@@ -29,7 +29,7 @@ final class Main {
     private static final int COMPRESSED = CODECS.size() * ACKS.size();
     private static final int COUNT = COMPRESSED + 12;
     private static final String VALUE = "twenty bytes of value".repeat(10);
-    /** Time of the record with headers. The tombstone is a second younger. */
+    /** Time of the record with headers. The tombstone is one second later. */
     private static final long STARTED = System.currentTimeMillis() - 60_000;
 
     final String bootstrap;

@@ -90,7 +90,7 @@ final class Members {
             } catch (WakeupException ended) {
                 throw ended;
             } catch (KafkaException refused) {
-                // During a rebalance. What this member keeps is committed later.
+                // A rebalance is in progress. Partitions that this member keeps are committed later.
                 System.err.println(name + ": " + refused);
                 return;
             }

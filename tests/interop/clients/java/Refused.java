@@ -20,7 +20,7 @@ import org.apache.kafka.common.resource.PatternType;
 import org.apache.kafka.common.resource.ResourcePattern;
 import org.apache.kafka.common.resource.ResourceType;
 
-/** Calls that `kr dev` does not serve. */
+/** Calls beyond the basic scenario. ../expected.toml lists those that `kr dev` refuses. */
 final class Refused {
     private final Main main;
 

@@ -20,7 +20,7 @@ final class Steps {
         return this;
     }
 
-    /** Runs every step; one that fails does not end the others. */
+    /** Runs every step; one that fails does not stop the others. */
     void run() {
         steps.forEach((name, step) -> {
             long began = System.nanoTime();

@@ -19,7 +19,7 @@ const codecs = { none: CompressionTypes.None, gzip: CompressionTypes.GZIP, snapp
 const acknowledgements = [["all", -1], ["1", 1], ["0", 0]];
 const compressed = Object.keys(codecs).length * acknowledgements.length;
 const count = compressed + 12;
-// The time of the record with headers. The tombstone is a second younger.
+// The time of the record with headers. The tombstone is one second later.
 const started = Date.now() - 60_000;
 
 const kafka = new Kafka({ brokers: bootstrap.split(","), logLevel: logLevel.NOTHING });

@@ -1,4 +1,4 @@
-"""aiokafka, whose admin client hands out the responses as they are on the wire."""
+"""aiokafka, whose admin client returns raw protocol responses."""
 
 from collections.abc import Awaitable, Callable
 from typing import Any

@@ -10,7 +10,7 @@ import time
 
 from confluent_kafka import OFFSET_BEGINNING, Consumer, KafkaException, Message, Producer, TopicPartition
 
-# One transaction in so many is aborted and done again.
+# One in this many transactions is aborted and retried.
 ABORTED = 8
 # Seconds after which a teller without progress starts again.
 PATIENCE = 30
@@ -89,7 +89,7 @@ class Bank:
 
 
 def messages(polled: list[Message]) -> list[Message]:
-    """The records among what was polled; errors that the consumer reports pass by themselves."""
+    """Returns the polled records. Skips errors, from which the consumer recovers by itself."""
     for message in polled:
         if message.error():
             print(message.error(), file=sys.stderr)
@@ -106,5 +106,5 @@ if __name__ == "__main__":
         try:
             bank.move(words[2], progress)
         except KafkaException as failure:
-            # The next producer with this transactional id ends the transaction, whatever became of it.
+            # The next producer with this transactional id ends the transaction, whatever its state.
             print(failure, file=sys.stderr)

@@ -240,7 +240,7 @@ class Confluent:
             raise Lacking("ShareConsumer")
         with confluent_kafka.ShareConsumer(self._config(group_id=f"{self._prefix}-share")) as consumer:
             consumer.subscribe([self._orders])
-            # A share group begins with the records that come after it.
+            # A new share group reads only records that are written after it starts.
             for _ in range(6):
                 self._produce({}, [{"value": VALUE}])
                 for message in consumer.poll(0.5):

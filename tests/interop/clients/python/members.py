@@ -41,7 +41,7 @@ class Member:
         try:
             committed = self._consumer.commit(offsets=offsets, asynchronous=False)
         except KafkaException as refused:
-            # During a rebalance. What this member keeps is committed later.
+            # A rebalance is in progress. Partitions that this member keeps are committed later.
             print(f"{self._name}: {refused}", file=sys.stderr)
             return
         for place in committed:

@@ -16,7 +16,7 @@ ACKS = ("all", "1", "0")
 VALUE = b"twenty bytes of value" * 10
 HEADERS = [("trace", b"\x00\x01"), ("empty", b"")]
 PARTITIONS = 3
-# The time of the record with headers, in milliseconds. The tombstone is a second younger.
+# The time of the record with headers, in milliseconds. The tombstone is one second later.
 STARTED = int(time.time() * 1000) - 60_000
 
 
@@ -25,7 +25,7 @@ class Lacking(Exception):
 
 
 def run(client: object) -> None:
-    """Runs every step of a client; a step that fails does not end the others."""
+    """Runs every step of a client; a step that fails does not stop the others."""
     loop = asyncio.new_event_loop()
     for name, method in vars(type(client)).items():
         if name.startswith("_") or not callable(method):

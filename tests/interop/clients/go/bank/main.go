@@ -16,7 +16,7 @@ import (
 )
 
 const (
-	// aborted: one transaction in so many is aborted and done again.
+	// One in this many transactions is aborted and retried.
 	aborted     = 8
 	transaction = 20
 )
@@ -38,7 +38,7 @@ func main() {
 		run = func(ctx context.Context) error { return b.move(ctx, os.Args[4]) }
 	}
 	for {
-		// After a failed transaction, the next producer with this transactional id ends it, whatever became of it.
+		// After a failed transaction, the next producer with this transactional id ends it, whatever its state.
 		fmt.Fprintln(os.Stderr, "bank:", run(context.Background()))
 	}
 }

@@ -18,7 +18,7 @@ func (f franz) administration() []steps.Step {
 			steps.Equal([]int32{1, 2, 3}, cluster.Brokers.NodeIDs(), "brokers")
 			steps.Equal(true, slices.Contains(cluster.Brokers.NodeIDs(), cluster.Controller), "controller is a broker")
 			versions := steps.Must(f.admin.ApiVersions(ctx))
-			steps.Equal(3, len(versions), "brokers that tell their versions")
+			steps.Equal(3, len(versions), "brokers that report their versions")
 		}},
 		{Name: "list-topics", Run: func(ctx context.Context) {
 			steps.Equal(true, steps.Must(f.admin.ListTopics(ctx)).Has(f.Orders), "the topic is listed")
@@ -94,7 +94,7 @@ func (f franz) administration() []steps.Step {
 		{Name: "delete-group-offsets", Run: func(ctx context.Context) {
 			steps.Check(steps.Must(f.admin.DeleteOffsets(ctx, f.Group, f.partition(0))).Error())
 			_, found := steps.Must(f.admin.FetchOffsets(ctx, f.Group)).Lookup(f.Orders, 0)
-			steps.Equal(false, found, "the offset is there")
+			steps.Equal(false, found, "the offset exists")
 		}},
 		{Name: "delete-groups", Run: func(ctx context.Context) {
 			steps.Check(steps.Must(f.admin.DeleteGroup(ctx, f.Group)).Err)

@@ -102,7 +102,7 @@ func (f franz) assigned(offset kgo.Offset, partitions ...int32) *kgo.Client {
 	return f.connect(kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{f.Orders: places}))
 }
 
-// read reads so many records of the topic and closes the client.
+// read reads count records of the topic and closes the client.
 func (f franz) read(ctx context.Context, client *kgo.Client, count int) []steps.Record {
 	defer client.Close()
 	return f.poll(ctx, client, count)

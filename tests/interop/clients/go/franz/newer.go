@@ -39,7 +39,7 @@ func (f franz) newerRefused() []steps.Step {
 		{Name: "share-groups", Run: func(ctx context.Context) {
 			client := f.connect(kgo.ShareGroup(f.Prefix+"-share"), kgo.ConsumeTopics(f.Orders))
 			defer client.Close()
-			// A share group begins with the records that come after it.
+			// A new share group reads only records that are written after it starts.
 			polling, stop := context.WithTimeout(ctx, 2*time.Second)
 			defer stop()
 			if err := client.PollFetches(polling).Err(); !errors.Is(err, context.DeadlineExceeded) {

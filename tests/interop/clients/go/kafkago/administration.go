@@ -19,7 +19,7 @@ func (c client) administration() []steps.Step {
 			steps.Equal([]int{1, 2, 3}, ids, "brokers")
 			steps.Equal(true, slices.Contains(ids, cluster.Controller.ID), "controller is a broker")
 			versions := steps.Must(c.kafka.ApiVersions(ctx, &kafka.ApiVersionsRequest{}))
-			steps.Equal(true, len(versions.ApiKeys) > 20, "the broker tells its versions")
+			steps.Equal(true, len(versions.ApiKeys) > 20, "the broker reports its versions")
 		}},
 		{Name: "list-topics", Run: func(ctx context.Context) {
 			topics := steps.Must(c.kafka.Metadata(ctx, &kafka.MetadataRequest{})).Topics

@@ -14,7 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// inFlight bounds what load has written and not seen acknowledged.
+// inFlight limits the number of unacknowledged records.
 const inFlight = 2_000
 
 // load writes until SIGTERM and prints "partition offset key" for each acknowledged record.
@@ -90,7 +90,7 @@ func verify(ctx context.Context, opts options) error {
 			return wrong
 		}
 	}
-	fmt.Printf("all %d acknowledged records are there\n", total)
+	fmt.Printf("all %d acknowledged records were found\n", total)
 	return nil
 }
 

@@ -1,6 +1,6 @@
-// Load and its check for the interop suite `restart`, on franz-go with its defaults: an idempotent producer with acks=all.
+// Load generator and verifier for the interop suites, on franz-go with its defaults: idempotent, with acks=all.
 //
-//	load       writes until it is told to end and prints what was acknowledged, a line a record
+//	load       writes until SIGTERM and prints a line for each acknowledged record
 //	verify     reads a topic and compares it with what `load` printed
 package main
 
@@ -35,11 +35,11 @@ func main() {
 	}
 	var opts options
 	flags := flag.NewFlagSet(os.Args[1], flag.ExitOnError)
-	brokers := flags.String("brokers", "", "brokers to ask first, HOST:PORT with commas between")
+	brokers := flags.String("brokers", "", "bootstrap servers, as comma-separated HOST:PORT")
 	flags.StringVar(&opts.topic, "topic", "", "topic, created by load")
-	flags.StringVar(&opts.acked, "acked", "", "file with what load printed")
+	flags.StringVar(&opts.acked, "acked", "", "file with the output of load")
 	flags.DurationVar(&opts.pause, "pause", 0, "pause before each record of load")
-	flags.DurationVar(&opts.deadline, "deadline", 2*time.Minute, "time for all of it")
+	flags.DurationVar(&opts.deadline, "deadline", 2*time.Minute, "overall timeout")
 	_ = flags.Parse(os.Args[2:])
 	opts.brokers = strings.Split(*brokers, ",")
 

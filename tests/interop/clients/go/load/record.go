@@ -26,7 +26,7 @@ func record(topic, key string) *kgo.Record {
 	}
 }
 
-// compare says what is wrong with a record that was read.
+// compare returns an error if a record differs from the one that was written.
 func compare(got *kgo.Record) error {
 	want := record(got.Topic, string(got.Key))
 	place := fmt.Sprintf("%s-%d offset %d key %q", got.Topic, got.Partition, got.Offset, got.Key)

@@ -110,7 +110,7 @@ func (m *member) commit(ctx context.Context) {
 		records = append(records, &kgo.Record{Topic: m.topic, Partition: partition, Offset: read.last, LeaderEpoch: -1})
 	}
 	if err := m.client.CommitRecords(ctx, records...); err != nil {
-		// During a rebalance. What this member keeps is committed later.
+		// A rebalance is in progress. Partitions that this member keeps are committed later.
 		fmt.Fprintf(os.Stderr, "%s: %v\n", m.name, err)
 		return
 	}

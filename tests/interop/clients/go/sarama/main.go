@@ -23,11 +23,11 @@ func main() {
 	c.sarama = steps.Must(sarama.NewClient(c.Bootstrap, newConfig()))
 	c.admin = steps.Must(sarama.NewClusterAdminFromClient(c.sarama))
 	deleteTopics := steps.Step{Name: "delete-topics", Run: c.deleteTopics}
-	// The older release does not ask which APIs there are, and loses its connection with the first one that is refused.
+	// The older release does not check the supported APIs, and loses its connection at the first unsupported one.
 	steps.Run(slices.Concat(c.records(), c.administration(), c.newer(), []steps.Step{deleteTopics}, c.refused()))
 }
 
-// newConfig is the default of the newest release. The older one takes brokers for Kafka 2.1 unless it is told otherwise.
+// newConfig returns the defaults of the newest release. The older one assumes Kafka 2.1 by default.
 func newConfig() *sarama.Config {
 	config := sarama.NewConfig()
 	config.Version = sarama.V2_8_0_0

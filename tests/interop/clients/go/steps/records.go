@@ -30,7 +30,7 @@ var (
 	// Acks that a producer can ask for.
 	Acks  = []string{"all", "1", "0"}
 	value = bytes.Repeat([]byte("twenty bytes of value"), 10)
-	// Started is the time of the record with headers. The tombstone is a second younger.
+	// Started is the time of the record with headers. The tombstone is one second later.
 	Started = time.Now().Add(-time.Minute).Truncate(time.Millisecond)
 )
 
@@ -71,7 +71,7 @@ func CheckRecords(read []Record) {
 	Equal(described(want), described(read), "records")
 }
 
-// described puts records into words that can be compared. Those of partition 0 come in any order, because a producer
+// described formats records for comparison. Those of partition 0 come in any order, because a producer
 // with acks=0 does not wait, and the next one may overtake it.
 func described(records []Record) []string {
 	words := make([]string, 0, len(records))

@@ -15,7 +15,7 @@ import (
 // Partitions of the topic that every step uses.
 const Partitions = 3
 
-// Client is what a program was started with.
+// Client holds the arguments of a program.
 type Client struct {
 	Bootstrap []string
 	// Prefix of every topic and group.
@@ -36,7 +36,7 @@ func Arguments() Client {
 	return Client{strings.Split(os.Args[1], ","), prefix, prefix + "-orders", prefix + "-readers"}
 }
 
-// Run runs every step; one that fails does not end the others.
+// Run runs every step; one that fails does not stop the others.
 func Run(steps []Step) {
 	out := json.NewEncoder(os.Stdout)
 	for _, step := range steps {

@@ -21,7 +21,7 @@ final class Newer {
                 StringDeserializer text = new StringDeserializer();
                 try (ShareConsumer<String, String> consumer = new KafkaShareConsumer<>(settings, text, text)) {
                     consumer.subscribe(List.of(main.orders));
-                    // A share group begins with the records that come after it.
+                    // A new share group reads only records that are written after it starts.
                     consumer.poll(Duration.ofSeconds(5));
                 }
             });
