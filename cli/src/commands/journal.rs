@@ -20,9 +20,9 @@ pub struct JournalArgs {
 /// A change.
 #[derive(Debug, Serialize, JsonSchema)]
 pub struct ChangeRow {
-    /// Names the change, for `kr undo`.
+    /// Id of the change, for `kr undo`.
     id: String,
-    /// When it began, RFC 3339 in UTC.
+    /// Start time, RFC 3339 in UTC.
     at: String,
     /// Operating system user who made the change.
     user: Option<String>,
@@ -31,15 +31,15 @@ pub struct ChangeRow {
     action: String,
     operations: Vec<String>,
     targets: Vec<String>,
-    /// `done`, `unchanged` if everything was already as wanted, `partly`, `failed`, or `unknown` when no answer came or
-    /// the program ended before.
+    /// `done`, `unchanged` if there was nothing to change, `partly`, `failed`, or `unknown` if no response arrived or
+    /// the program ended early.
     outcome: &'static str,
     failures: Vec<String>,
-    /// True if there is a way back that was not taken.
+    /// True if the change can be undone and has not been undone yet.
     undoable: bool,
-    /// True if records stay lost when the change is taken back.
+    /// True if an undo does not restore the lost records.
     loses_records: bool,
-    /// The change that took this one back.
+    /// Id of the change that undid this one.
     undone_by: Option<String>,
 }
 

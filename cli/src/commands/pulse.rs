@@ -40,9 +40,9 @@ struct Pulse {
     cluster_id: Option<String>,
     /// Current problems, worst first.
     alarms: Vec<String>,
-    /// The active controller; null when there is none or it cannot be told.
+    /// Active controller; null if there is none or it is unknown.
     controller: Option<i32>,
-    /// Its epoch; null with ZooKeeper, where it cannot be asked for.
+    /// Epoch of the controller; null with ZooKeeper, where clients cannot query it.
     controller_epoch: Option<i32>,
     /// Number of additional voters that may fail; null without a majority or quorum.
     voters_may_fail: Option<usize>,
@@ -60,9 +60,9 @@ struct Pulse {
     brokers: Vec<Broker>,
     /// The worst partitions, 20 at most; `under_replicated` and `offline` count all.
     worst: Vec<UnhealthyPartition>,
-    /// The newest events of the metadata log, 20 at most; empty where it may not be read.
+    /// Newest events of the metadata log, 20 at most; empty without access to the log.
     events: Vec<EventLine>,
-    /// Why the quorum cannot be seen.
+    /// Reason why the state of the quorum is unavailable.
     quorum_gap: Option<String>,
     #[serde(skip)]
     margin: Option<FaultTolerance>,
@@ -81,7 +81,7 @@ struct Voter {
 struct Broker {
     id: i32,
     fenced: bool,
-    /// True if it does not answer here, although the controller has not fenced it.
+    /// True if the broker does not respond to this client, although the controller has not fenced it.
     silent: bool,
     leads: i64,
     replicas: i64,

@@ -74,7 +74,7 @@ pub struct Failure {
     /// Advice on stderr; not part of the document.
     #[serde(skip)]
     pub hint: Option<String>,
-    /// The exit code if all there is to say is failures of this kind.
+    /// Determines the exit code if the report contains only failures of this kind.
     #[serde(skip)]
     pub kind: Kind,
 }

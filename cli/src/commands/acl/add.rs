@@ -31,7 +31,7 @@ pub struct AddArgs {
 struct AclAddRow {
     #[serde(flatten)]
     acl: AclRow,
-    /// True if it was there already.
+    /// True if the ACL already existed.
     existed: bool,
 }
 

@@ -41,15 +41,15 @@ struct AclCheckRow {
     operation: &'static str,
     resource_type: &'static str,
     resource_name: String,
-    /// The client's address; null for any that no ACL names.
+    /// Address of the client; null stands for any address that no ACL names.
     host: Option<String>,
     /// Null when `allow.everyone.if.no.acl.found` decides and cannot be read.
     allowed: Option<bool>,
     /// `acl`, `no-acl-matches` or `no-acls`.
     reason: &'static str,
-    /// The ACL that decides.
+    /// ACL that determines the result.
     acl: Option<AclRow>,
-    /// True if the brokers have super users, who may do everything; null when unknown. Who they are is secret.
+    /// True if super users, who bypass ACLs, are configured; null if unknown. Brokers do not reveal their names.
     has_super_users: Option<bool>,
 }
 

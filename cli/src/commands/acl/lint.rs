@@ -21,7 +21,7 @@ struct AclProblemRow {
     /// `redundant`, `beaten`, `wide` or `no-such-topic`.
     finding: &'static str,
     acl: AclRow,
-    /// The ACL that makes it redundant or beats it.
+    /// ACL that makes this one redundant or overrides it.
     other: Option<AclRow>,
 }
 

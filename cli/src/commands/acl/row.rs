@@ -7,7 +7,7 @@ use crate::commands::prelude::*;
 /// An ACL.
 #[derive(Clone, Debug, Serialize, JsonSchema)]
 pub struct AclRow {
-    /// `User:NAME`; `User:*` is everybody.
+    /// `User:NAME`; `User:*` matches all users.
     pub principal: String,
     /// `allow` or `deny`.
     pub permission: &'static str,
@@ -19,7 +19,7 @@ pub struct AclRow {
     pub resource_name: String,
     /// `literal` or `prefixed`.
     pub pattern: &'static str,
-    /// An address; `*` is all.
+    /// Client address; `*` matches all addresses.
     pub host: String,
 }
 

@@ -28,12 +28,12 @@ pub struct WhoCanArgs {
 
 #[derive(Debug, PartialEq, Eq, Serialize, JsonSchema)]
 struct PrincipalRow {
-    /// `User:*` is everybody who has no row of their own.
+    /// `User:*` stands for all users without a row of their own.
     principal: String,
     /// `*` is every address that has no row of its own.
     host: String,
     allowed: bool,
-    /// The ACL that decides.
+    /// ACL that determines the result.
     acl: String,
 }
 

@@ -50,7 +50,7 @@ pub fn loads(topics: &[Topic]) -> BTreeMap<NodeId, Load> {
     loads
 }
 
-/// A broker and what it carries; also part of a description.
+/// Broker with its replica and leader counts; also part of a description.
 #[derive(Debug, Serialize, JsonSchema)]
 pub struct BrokerRow {
     /// Its id.
@@ -59,7 +59,7 @@ pub struct BrokerRow {
     pub address: Option<String>,
     /// Its rack.
     pub rack: Option<String>,
-    /// True if it is registered but not in service; null when the cluster does not tell.
+    /// True if the broker is registered but not in service; null if the cluster does not report it.
     pub fenced: Option<bool>,
     /// Partitions it leads.
     pub leaders: usize,

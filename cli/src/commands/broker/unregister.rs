@@ -24,7 +24,7 @@ pub struct UnregisterArgs {
 #[derive(Debug, Serialize, JsonSchema)]
 struct BrokerUnregisterRow {
     id: i32,
-    /// True if it was fenced; null when the cluster does not tell.
+    /// True if the broker was fenced; null if the cluster does not report it.
     fenced: Option<bool>,
     /// Replicas that stay assigned to it.
     replicas: usize,

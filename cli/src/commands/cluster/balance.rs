@@ -33,7 +33,7 @@ struct BrokerBalanceRow {
     /// Partitions of which one of its brokers is the preferred leader.
     preferred_leaders: usize,
     replicas: usize,
-    /// Bytes of all replicas; null when a broker did not tell.
+    /// Size of all replicas in bytes; null if a broker did not report it.
     bytes: Option<u64>,
     /// Leaders in percent of an even share.
     leaders_percent: Option<f64>,

@@ -34,7 +34,7 @@ struct ClusterNodeRow {
     address: Option<String>,
     controller_address: Option<String>,
     rack: Option<String>,
-    /// True if it is registered as a broker and not in service; null when the cluster does not tell.
+    /// True if the node is registered as a broker but not in service; null if the cluster does not report it.
     fenced: Option<bool>,
     /// `leader`, `voter` or `observer`; null when the node is not in the quorum or it is unknown.
     quorum: Option<&'static str>,

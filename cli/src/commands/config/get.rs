@@ -21,7 +21,7 @@ struct ResourceConfigRow {
     /// `topic/NAME`, `broker/ID` and so on.
     entity: String,
     key: String,
-    /// The value that counts; null when it is a secret or not set.
+    /// Effective value; null if it is a secret or not set.
     value: Option<String>,
     /// Source of the value: `topic`, `group`, `client-metrics`, `broker-logger`, `broker`, `broker-default`, `static`
     /// (the broker's file) or `default`.

@@ -35,12 +35,12 @@ pub struct DoctorArgs {
 #[derive(Debug, Serialize, JsonSchema)]
 struct Broker {
     address: String,
-    /// The node's id; null for a bootstrap address that no broker calls its own.
+    /// Id of the node; null for a bootstrap address that no broker advertises.
     node: Option<i32>,
     /// `bootstrap` or `advertised`.
     named_by: String,
     steps: Vec<StepRow>,
-    /// The chain of certificates as shown, the broker's own first; empty without TLS.
+    /// Certificate chain that the broker presented, its own certificate first; empty without TLS.
     certificates: Vec<CertificateRow>,
     /// Problems found, as text.
     findings: Vec<String>,
@@ -68,7 +68,7 @@ struct CertificateRow {
     valid_from: String,
     /// Last day, UTC.
     valid_until: String,
-    /// Days until it ends; negative when it has ended.
+    /// Days until the certificate expires; negative if it has expired.
     days_left: i64,
 }
 

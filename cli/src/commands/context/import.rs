@@ -45,7 +45,7 @@ pub struct ImportArgs {
 struct ContextImportRow {
     name: String,
     bootstrap_servers: Vec<String>,
-    /// Names of the properties that were taken over.
+    /// Names of the imported properties.
     properties: Vec<String>,
     /// Names of the secrets the context refers to.
     secrets: Vec<String>,

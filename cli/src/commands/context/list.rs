@@ -11,7 +11,7 @@ struct ContextRow {
     /// `security.protocol`.
     security_protocol: String,
     read_only: bool,
-    /// The file it is in.
+    /// File that defines the context.
     file: String,
 }
 

@@ -17,21 +17,21 @@ struct ContextDescription {
     name: String,
     current: bool,
     bootstrap_servers: Vec<String>,
-    /// Kafka client properties; a secret that stands in the file is `(hidden)`.
+    /// Kafka client properties; a secret stored in the file is shown as `(hidden)`.
     properties: BTreeMap<String, String>,
     read_only: bool,
     /// Operations whose target must be typed.
     protected: Vec<String>,
     /// `ask` or `type-name`.
     confirm: String,
-    /// The most targets one change may have; null for any number.
+    /// Maximum number of targets of one change; null if there is no limit.
     max_blast: Option<usize>,
     /// True if topics and groups may be deleted from the screens of `kr tui`.
     tui_deletes: bool,
     expect_cluster_id: Option<String>,
     color: Option<String>,
     managed_by: Option<String>,
-    /// The file it is in.
+    /// File that defines the context.
     file: String,
 }
 

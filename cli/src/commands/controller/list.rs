@@ -9,7 +9,7 @@ use crate::commands::prelude::*;
 struct ControllerRow {
     id: i32,
     address: Option<String>,
-    /// `leader`, `voter` or `observer`; null for a ghost.
+    /// `leader`, `voter` or `observer`; null for a registered controller that is not in the quorum.
     quorum: Option<&'static str>,
     /// Its metadata directory; null with a static quorum.
     directory_id: Option<String>,

@@ -35,13 +35,13 @@ pub struct HealArgs {
     wait: WaitArgs,
 }
 
-/// Whom a node cannot reach.
+/// Node with the peers that it cannot reach.
 #[derive(Debug, Serialize, JsonSchema)]
 struct IsolatedNodeRow {
     node: i32,
     /// `running`, `paused`, `stopping`, `stopped`, `killed` or `failed`.
     state: String,
-    /// Ids of the nodes that it cannot reach; clients reach all.
+    /// Ids of the nodes that it cannot reach. Clients can still reach all nodes.
     cut_off: Vec<i32>,
 }
 

@@ -277,11 +277,11 @@ pub struct ReadyCluster {
     pub advertised_servers: Option<String>,
     /// Ids of its nodes.
     pub nodes: Vec<i32>,
-    /// The process that runs it.
+    /// Id of the process that runs the cluster.
     pub pid: Option<u32>,
     /// Milliseconds from the start of the command until the cluster was ready.
     pub ready_ms: u64,
-    /// True if it ran before.
+    /// True if the cluster was already running.
     pub already_running: bool,
     /// Directory of its state.
     pub data_dir: PathBuf,

@@ -76,7 +76,7 @@ struct DifferenceRow {
     section: &'static str,
     /// Name of the object: a topic, `topic/NAME` or `broker/default` for configs, an ACL, a group and so on.
     name: String,
-    /// In what it differs; null when only one cluster has it.
+    /// Key whose values differ; null if the object exists in only one cluster.
     key: Option<String>,
     /// The first cluster, as it was named.
     left: String,

@@ -115,7 +115,7 @@ impl Item for Finding {
 
 published!(Finding, "doctor");
 
-/// A check in the list of all.
+/// Entry in the list of checks.
 #[derive(Debug, Serialize, JsonSchema)]
 pub struct CheckRow {
     check: &'static str,

@@ -56,7 +56,7 @@ pub struct DowngradeArgs {
 #[derive(Debug, PartialEq, Eq, Serialize, JsonSchema)]
 struct FeatureChangeRow {
     name: String,
-    /// The level before; 0 is off.
+    /// Previous level; 0 means disabled.
     before: i16,
     /// The level after.
     after: i16,

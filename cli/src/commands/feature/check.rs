@@ -18,7 +18,7 @@ pub struct CheckArgs {
 #[derive(Debug, PartialEq, Eq, Serialize, JsonSchema)]
 struct FeatureCheckRow {
     node: i32,
-    /// The level of `metadata.version` that is wanted.
+    /// Requested level of `metadata.version`.
     wanted: i16,
     /// The lowest and highest level of `metadata.version` that the node supports; null when it did not answer.
     min: Option<i16>,

@@ -20,13 +20,13 @@ pub struct ListArgs {
 #[derive(Debug, Serialize, JsonSchema)]
 struct FeatureRow {
     name: String,
-    /// The level in force; 0 or null is off.
+    /// Current level; 0 or null means disabled.
     level: Option<i16>,
     /// Kafka's name of the level; only `metadata.version` has names.
     level_name: Option<&'static str>,
-    /// The lowest level that every node asked supports.
+    /// Lowest level that all queried nodes support.
     min: Option<i16>,
-    /// The highest level that every node asked supports.
+    /// Highest level that all queried nodes support.
     max: Option<i16>,
 }
 

@@ -54,7 +54,7 @@ published!(Level, "feature mapping");
 struct Dependencies {
     name: String,
     level: i16,
-    /// Features and the lowest levels of them that it needs.
+    /// Required features with their minimum levels.
     needs: Vec<Level>,
 }
 

@@ -43,7 +43,7 @@ struct GroupLag {
     group: String,
     #[serde(flatten)]
     total: LagFields,
-    /// Age of the oldest unread record, milliseconds; 0 when all is read, null without `--time` or when unknown.
+    /// Age of the oldest unread record in milliseconds; 0 without lag, null without `--time` or if unknown.
     behind_ms: Option<i64>,
     topics: Vec<TopicLag>,
     #[serde(skip)]
@@ -60,7 +60,7 @@ struct TopicLag {
     behind_ms: Option<i64>,
     /// Partitions with a committed offset.
     partitions: Vec<PartitionLag>,
-    /// Partitions without one, with the ends of their logs.
+    /// Partitions without a committed offset, with the ends of their logs.
     #[serde(skip)]
     uncommitted: Vec<(i32, Option<i64>)>,
 }
@@ -73,15 +73,15 @@ struct PartitionLag {
     end: Option<i64>,
     /// The last stable offset; null without `--time`.
     stable_end: Option<i64>,
-    /// Records behind the committed offset, at most, as offsets have gaps.
+    /// Number of unread records, an upper bound because offsets may have gaps.
     lag: Option<i64>,
     /// Timestamp of the oldest unread record, milliseconds since 1970.
     next_record_ms: Option<i64>,
     /// The highest timestamp in the partition, milliseconds since 1970 (Kafka 3.0 and newer).
     newest_record_ms: Option<i64>,
-    /// Now less the timestamp of the oldest unread record; 0 when all is read.
+    /// Current time minus the timestamp of the oldest unread record; 0 without lag.
     behind_ms: Option<i64>,
-    /// The newest timestamp less that of the oldest unread record; 0 when all is read.
+    /// Newest timestamp minus that of the oldest unread record; 0 without lag.
     behind_newest_ms: Option<i64>,
 }
 

@@ -92,12 +92,12 @@ struct GroupRow {
     /// Classic, Consumer, Share or Streams; null on clusters older than 3.8.
     #[serde(rename = "type")]
     group_type: Option<String>,
-    /// Null on clusters older than 2.6, unless it was filtered by.
+    /// Null on clusters older than 2.6, unless the list is filtered by state.
     state: Option<String>,
     /// Empty for groups that have offsets and never had members.
     protocol_type: String,
     coordinator: i32,
-    /// In the topic that was asked for or in all; null when neither was asked for.
+    /// Lag in the requested topic or in all topics; null if neither was requested.
     #[serde(flatten)]
     total: LagFields,
 }

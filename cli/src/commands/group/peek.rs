@@ -42,9 +42,9 @@ struct NextRecordRow {
     topic: String,
     partition: i32,
     offset: i64,
-    /// True if the group has it behind it.
+    /// True if the group has already consumed the record.
     done: bool,
-    /// True if the group goes on with it.
+    /// True if the group reads this record next.
     next: bool,
     /// Milliseconds since 1970; null when the producer gave none.
     timestamp: Option<i64>,

@@ -15,10 +15,10 @@ const NAMED_MAX: usize = 5;
 /// Lag over several partitions, as fields of a document.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct LagFields {
-    /// Records that are not read yet, at most. Null when the lag of a partition is unknown: it has no committed offset,
-    /// or no leader.
+    /// Upper bound of the number of unread records. Null if the lag of a partition is unknown, because it has no
+    /// committed offset or no leader.
     pub lag: Option<i64>,
-    /// The same over the partitions whose lag is known.
+    /// Total lag of the partitions whose lag is known.
     pub lag_at_least: Option<i64>,
     /// Partitions whose lag is unknown: `orders-1`.
     pub lag_unknown_in: Vec<String>,

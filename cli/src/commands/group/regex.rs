@@ -34,7 +34,7 @@ pub struct CheckArgs {
 #[derive(Debug, Serialize, JsonSchema)]
 struct RegexCheckRow {
     pattern: String,
-    /// Always true: what is not valid is among the errors.
+    /// Always true; invalid expressions are reported as errors.
     valid: bool,
 }
 

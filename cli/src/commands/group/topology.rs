@@ -21,7 +21,7 @@ pub struct TopologyArgs {
 /// Topology of a Kafka Streams group.
 #[derive(Debug, Serialize, JsonSchema)]
 pub(super) struct TopologyDescription {
-    /// Raised with each change of it.
+    /// Incremented with each change of the topology.
     epoch: i32,
     subtopologies: Vec<SubtopologyDescription>,
 }
@@ -30,7 +30,7 @@ pub(super) struct TopologyDescription {
 #[derive(Debug, Serialize, JsonSchema)]
 struct SubtopologyDescription {
     id: String,
-    /// Topics of others that it reads.
+    /// Input topics, without repartition topics.
     source_topics: Vec<String>,
     /// Repartition topics that it reads.
     repartition_source_topics: Vec<String>,
@@ -57,7 +57,7 @@ impl TopologyDescription {
 struct GroupTopologyRow {
     group: String,
     state: String,
-    /// Null before the first member has said it.
+    /// Null until the first member has sent the topology.
     topology: Option<TopologyDescription>,
 }
 

@@ -32,7 +32,7 @@ struct KeyPartition {
     key: String,
     /// The topic; null when only a number of partitions was given.
     topic: Option<String>,
-    /// The partition; null when the producer would take any.
+    /// Partition of the key; null if the producer may choose any.
     partition: Option<i32>,
     /// Number of partitions.
     partitions: i32,

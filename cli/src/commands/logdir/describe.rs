@@ -24,9 +24,9 @@ struct LogdirReplicaRow {
     topic: String,
     partition: i32,
     bytes: i64,
-    /// Records behind the high watermark; of a replica on its way, behind the one in use.
+    /// Records behind the high watermark. For a future replica, records behind the current replica.
     offset_lag: i64,
-    /// True if it is on its way to this directory.
+    /// True if the replica is being moved to this directory.
     future: bool,
 }
 

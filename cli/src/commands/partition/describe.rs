@@ -48,7 +48,7 @@ struct PartitionDescription {
     partition: PartitionRow,
     /// State of each replica, in assignment order.
     replica_states: Vec<ReplicaRow>,
-    /// Leader epochs, the newest first; null unless they were asked for with --epochs and could be told.
+    /// Leader epochs, newest first; null without --epochs or if they cannot be determined.
     leader_epochs: Option<Vec<EpochRow>>,
 }
 

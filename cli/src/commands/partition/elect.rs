@@ -49,9 +49,9 @@ pub struct ElectArgs {
 struct ElectionRow {
     topic: String,
     partition: i32,
-    /// The leader before; null when there was none.
+    /// Previous leader; null if there was none.
     leader_before: Option<i32>,
-    /// The leader now, as read back; of a dry run, the one that would be elected. Null when it is not known.
+    /// Leader after the election, or the expected leader in a dry run; null if unknown.
     leader: Option<i32>,
     /// `elected`, `would be elected` or `unchanged`.
     outcome: &'static str,

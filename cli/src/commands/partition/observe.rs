@@ -9,7 +9,7 @@ use tokio::task::JoinSet;
 
 use crate::commands::prelude::*;
 
-/// A replica as it was seen.
+/// Observed state of a replica.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct ReplicaRow {
     /// The broker that holds it.
@@ -20,15 +20,15 @@ pub struct ReplicaRow {
     pub in_sync: bool,
     /// True if its broker is part of the cluster now and answers.
     pub alive: bool,
-    /// True if its broker is registered but not in service; null when the cluster does not tell (before 4.0).
+    /// True if its broker is registered but not in service; null if the cluster does not report it (before 4.0).
     pub fenced: Option<bool>,
-    /// The end of its own log; null when its broker did not tell.
+    /// Log end offset of the replica; null if its broker did not report it.
     pub end_offset: Option<i64>,
-    /// Records between its end and the leader's; null when either is not known.
+    /// Records behind the leader; null if either log end offset is unknown.
     pub behind: Option<i64>,
-    /// Bytes of its segments; null when its broker did not tell.
+    /// Size of its segments in bytes; null if its broker did not report it.
     pub bytes: Option<u64>,
-    /// Its directory; null when its broker did not tell.
+    /// Log directory; null if its broker did not report it.
     pub directory: Option<String>,
     /// Problem of the broker: a failed directory or no answer.
     pub trouble: Option<String>,

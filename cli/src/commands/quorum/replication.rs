@@ -13,13 +13,13 @@ pub(super) struct QuorumReplicaRow {
     pub log_end_offset: Option<i64>,
     /// Records behind the leader.
     pub lag: Option<i64>,
-    /// When it fetched last, milliseconds since 1970 by the leader's clock.
+    /// Time of the last fetch, milliseconds since 1970 by the leader's clock.
     pub last_fetch_ms: Option<i64>,
-    /// When it last had all of the leader's log, milliseconds since 1970 by the leader's clock.
+    /// Time at which the replica was last caught up, milliseconds since 1970 by the leader's clock.
     pub last_caught_up_ms: Option<i64>,
     /// Milliseconds between its last fetch and the leader's answer.
     pub last_fetch_age_ms: Option<i64>,
-    /// Milliseconds between its last having all and the leader's answer.
+    /// Milliseconds since the replica was last caught up, at the time of the leader's response.
     pub last_caught_up_age_ms: Option<i64>,
 }
 

@@ -25,7 +25,7 @@ struct Replica {
     directory_id: Option<String>,
     log_end_offset: Option<i64>,
     lag: Option<i64>,
-    /// Milliseconds before the leader's answer.
+    /// Milliseconds since the last fetch, at the time of the leader's response.
     last_fetch_age_ms: Option<i64>,
     last_caught_up_age_ms: Option<i64>,
 }

@@ -30,7 +30,7 @@ struct EffectiveQuotaRow {
     key: String,
     /// Limit per broker; null if the client has none.
     value: Option<f64>,
-    /// Whom the quota that counts is set for; null when none counts.
+    /// Entity on which the effective quota is set; null if no quota applies.
     entity: Option<Vec<EntityPart>>,
     /// Clients that share the limit.
     shared_by: Option<&'static str>,

@@ -63,12 +63,12 @@ impl EntityArgs {
     }
 }
 
-/// One part of whom a quota is for.
+/// Component of a quota entity.
 #[derive(Clone, Debug, Serialize, JsonSchema)]
 pub struct EntityPart {
     /// `user`, `client-id` or `ip`.
     pub r#type: String,
-    /// Its name; null is everybody who has no quota of their own.
+    /// Name of the entity; null for the default entity.
     pub name: Option<String>,
 }
 

@@ -30,7 +30,7 @@ pub struct DescribeArgs {
 struct Quota {
     /// Whom it is for.
     entity: Vec<EntityPart>,
-    /// `producer_byte_rate` and `consumer_byte_rate` (bytes a second and broker), `request_percentage`,
+    /// `producer_byte_rate` and `consumer_byte_rate` (bytes per second per broker), `request_percentage`,
     /// `controller_mutation_rate`, `connection_creation_rate`.
     key: String,
     value: f64,

@@ -32,7 +32,7 @@ pub struct CancelArgs {
 struct CancelledMoveRow {
     topic: String,
     partition: i32,
-    /// Replicas that would have come and do not.
+    /// Replicas that the cancelled reassignment was adding.
     dropped: Vec<i32>,
     /// Replicas that stay.
     kept: Vec<i32>,

@@ -7,7 +7,7 @@ use crate::output::page::comma_separated;
 use crate::plan::{Cost, Move};
 use crate::sizes::human_bytes;
 
-/// A partition that gets other replicas.
+/// Partition whose replicas change.
 #[derive(Debug, Serialize, JsonSchema)]
 pub struct MoveRow {
     topic: String,
@@ -58,7 +58,7 @@ struct BrokerCost {
     broker: i32,
     /// Bytes copied to it, as far as sizes are known.
     incoming: u64,
-    /// Bytes read from it, taking the preferred leader for the source.
+    /// Bytes read from the broker, assuming that the preferred leader is the source.
     outgoing: u64,
 }
 

@@ -65,7 +65,7 @@ impl RunArgs {
     }
 }
 
-/// A partition and what became of it.
+/// Result of the reassignment of one partition.
 #[derive(Debug, Serialize, JsonSchema)]
 pub struct ReassignmentRow {
     topic: String,

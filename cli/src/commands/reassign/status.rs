@@ -10,20 +10,20 @@ use crate::commands::prelude::*;
 use crate::output::page::comma_separated;
 use crate::sizes::human_bytes;
 
-/// A partition on its way.
+/// Partition that is being reassigned.
 #[derive(Debug, Serialize, JsonSchema)]
 pub struct StatusRow {
     topic: String,
     partition: i32,
-    /// All replicas, those that come and those that go included.
+    /// All replicas, including those being added and removed.
     replicas: Vec<i32>,
     adding: Vec<i32>,
     removing: Vec<i32>,
-    /// Bytes that the new replicas have, as their brokers tell.
+    /// Bytes copied to the new replicas, as reported by their brokers.
     pub bytes_done: Option<u64>,
-    /// Bytes that they will have, by the largest replica now.
+    /// Expected size of the new replicas in bytes, based on the largest current replica.
     pub bytes_total: Option<u64>,
-    /// New replicas of brokers that do not answer: the reason to wait.
+    /// New replicas whose brokers do not respond. They delay the reassignment.
     unreachable: Vec<i32>,
 }
 

@@ -24,9 +24,9 @@ pub struct ThrottleRow {
     pub name: String,
     /// The config.
     pub key: String,
-    /// Bytes per second of a broker, `PARTITION:BROKER` with commas between or `*` of a topic.
+    /// For a broker, bytes per second. For a topic, a comma-separated list of `PARTITION:BROKER`, or `*`.
     value: String,
-    /// True if no reassignment stands behind it.
+    /// True if no ongoing reassignment needs the throttle.
     stale: bool,
 }
 

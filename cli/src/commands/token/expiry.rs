@@ -55,7 +55,7 @@ pub struct ExpireArgs {
 struct TokenExpiryRow {
     /// The token's id; null when only its secret was given.
     id: Option<String>,
-    /// When it expires now, milliseconds since 1970; null in a dry run.
+    /// New expiry time, milliseconds since 1970; null in a dry run.
     expires_ms: Option<i64>,
 }
 

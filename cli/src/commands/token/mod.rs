@@ -43,9 +43,9 @@ struct TokenRow {
     renewers: Vec<String>,
     /// Milliseconds since 1970.
     issued_ms: i64,
-    /// When it expires unless it is renewed, milliseconds since 1970.
+    /// Expiry time unless the token is renewed, milliseconds since 1970.
     expires_ms: i64,
-    /// When it expires for good, milliseconds since 1970.
+    /// End of the maximum lifetime, milliseconds since 1970.
     max_ms: i64,
 }
 

@@ -41,9 +41,9 @@ struct TopicDeleteRow {
     name: String,
     id: Option<String>,
     partitions: usize,
-    /// Offsets between start and end: at most this many records. Null when a partition cannot be asked.
+    /// Upper bound of the record count: end offsets minus start offsets. Null if a partition cannot be queried.
     records: Option<i64>,
-    /// Bytes on disk of all replicas; null when one does not tell.
+    /// Bytes on disk of all replicas; null if the size of any replica is unknown.
     replica_bytes: Option<u64>,
     /// The highest timestamp of its records, milliseconds since 1970; null when it is empty or not known.
     last_write_ms: Option<i64>,

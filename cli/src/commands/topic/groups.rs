@@ -48,7 +48,7 @@ pub struct LagRow {
     committed_offset: i64,
     /// The offset after the last record; null when the partition has no leader.
     end_offset: Option<i64>,
-    /// Records behind the committed offset.
+    /// Number of unread records.
     lag: Option<i64>,
 }
 

@@ -67,7 +67,7 @@ struct TopicRow {
     id: Option<String>,
     internal: bool,
     partitions: usize,
-    /// The largest of its partitions' numbers of replicas.
+    /// Highest replica count among the partitions.
     replication_factor: usize,
     /// Partitions with replicas that are not in sync.
     under_replicated: usize,
@@ -77,12 +77,12 @@ struct TopicRow {
     at_min_isr: Option<usize>,
     /// Partitions without a leader.
     offline: usize,
-    /// Offsets between start and end, an upper bound: compaction and transactions leave gaps. Null unless asked
-    /// for, and when a partition cannot be asked.
+    /// End offsets minus start offsets, an upper bound because compaction and transactions leave gaps. Null if not
+    /// requested or if a partition cannot be queried.
     records_at_most: Option<i64>,
-    /// Bytes on disk of the leaders alone; null unless asked for, and when one does not tell.
+    /// Bytes on disk of the leader replicas; null if not requested or if any size is unknown.
     leader_bytes: Option<u64>,
-    /// Bytes on disk of all replicas; null unless asked for, and when one does not tell.
+    /// Bytes on disk of all replicas; null if not requested or if any size is unknown.
     replica_bytes: Option<u64>,
     /// Configs set on the topic itself; null unless asked for.
     overrides: Option<BTreeMap<String, Option<String>>>,

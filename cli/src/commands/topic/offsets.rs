@@ -37,11 +37,11 @@ pub struct OffsetsArgs {
 struct TopicOffsetRow {
     topic: String,
     partition: i32,
-    /// The place as it was asked for.
+    /// Requested position.
     at: String,
-    /// The offset; null when no record is as late as the time asked for.
+    /// Offset at the position; null if there is no record at or after the requested time.
     offset: Option<i64>,
-    /// The timestamp of the record there, milliseconds since 1970; null for places that are not found by time.
+    /// Timestamp of the record, milliseconds since 1970; null for positions that are not looked up by time.
     timestamp_ms: Option<i64>,
     /// The epoch of the leader that wrote it; null when it is not known.
     leader_epoch: Option<i32>,

@@ -40,7 +40,7 @@ pub struct ProducerRow {
     producer_epoch: i32,
     /// Sequence of its last record.
     last_sequence: Option<i32>,
-    /// When it wrote last, milliseconds since 1970.
+    /// Time of the last write, milliseconds since 1970.
     last_timestamp_ms: Option<i64>,
     /// Epoch of the coordinator that ended its last transaction here.
     coordinator_epoch: Option<i32>,

@@ -38,7 +38,7 @@ struct AbortRow {
     producer_id: i64,
     producer_epoch: i32,
     start_offset: i64,
-    /// Why nobody else would end it; null when its coordinator would.
+    /// Reason why the transaction is hanging; null if its coordinator would end it.
     reason: Option<&'static str>,
 }
 

@@ -48,15 +48,14 @@ struct HungTransactionRow {
     partition: i32,
     producer_id: i64,
     producer_epoch: i32,
-    /// The transactional id that the producer had; null when nobody knows it any more.
+    /// Transactional id of the producer; null if no coordinator knows it any more.
     transactional_id: Option<String>,
     start_offset: Option<i64>,
-    /// When the producer wrote last, milliseconds since 1970.
+    /// Time of the producer's last write, milliseconds since 1970.
     last_timestamp_ms: Option<i64>,
     /// `no-coordinator`, `newer-producer` or `not-in-transaction`.
     reason: &'static str,
-    /// Offsets between the last stable offset and the high watermark: what readers of committed records do
-    /// not get.
+    /// Offsets between the last stable offset and the high watermark, which `read_committed` consumers cannot read.
     held_back: Option<i64>,
     /// Groups whose committed offset waits at or behind its start.
     groups: Vec<String>,

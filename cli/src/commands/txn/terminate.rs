@@ -24,12 +24,12 @@ pub struct TerminateArgs {
 #[derive(Debug, Serialize, JsonSchema)]
 struct TerminateRow {
     id: String,
-    /// Its state before, in Kafka's words.
+    /// Previous state, as Kafka names it.
     state: String,
     /// The producer that is fenced.
     producer_id: i64,
     producer_epoch: i16,
-    /// Partitions in which its records are not seen, as `TOPIC-PARTITION`.
+    /// Partitions in which its records are aborted, as `TOPIC-PARTITION`.
     partitions: Vec<String>,
     #[serde(skip)]
     is_dry_run: bool,

@@ -35,7 +35,7 @@ struct UndoRow {
     now: String,
     /// Value after the undo.
     then: String,
-    /// True if it is no longer as the change left it.
+    /// True if the object was modified after the change.
     changed_since: bool,
 }
 

@@ -22,7 +22,7 @@ pub struct DeleteArgs {
 struct UserDeleteRow {
     name: String,
     mechanism: &'static str,
-    /// ACLs that name the user, and stay; null when they cannot be read.
+    /// ACLs that name the user, which are not deleted; null if they cannot be read.
     acls: Option<usize>,
     #[serde(skip)]
     what: ScramMechanism,

@@ -54,7 +54,7 @@ struct UserSetRow {
     iterations: u32,
     /// True if it replaced a password.
     replaced: bool,
-    /// The password, if it was made up here.
+    /// Password, if the command generated it.
     password: Option<String>,
 }
 

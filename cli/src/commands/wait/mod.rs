@@ -55,7 +55,7 @@ struct WaitRow {
     holds: bool,
     /// Last observed state.
     seen: String,
-    /// Milliseconds from the start until all was as it is.
+    /// Milliseconds from the start of the command until the wait ended.
     after_ms: u128,
 }
 

@@ -67,7 +67,7 @@ struct Description {
     /// Classic, Consumer (KIP-848), Share (KIP-932) or Streams (KIP-1071).
     #[serde(rename = "type")]
     group_type: &'static str,
-    /// `consumer` for classic groups of consumers, empty for offsets without members, null when not told.
+    /// `consumer` for classic consumer groups, empty for offsets without members, null if not reported.
     protocol_type: Option<String>,
     state: String,
     assignor: Option<String>,
@@ -105,17 +105,17 @@ struct MemberRow {
     rack: Option<String>,
     /// The member's epoch; null for classic groups.
     epoch: Option<i32>,
-    /// True if it speaks the classic protocol in a group of the consumer protocol; null when not told.
+    /// True if the member uses the classic protocol in a group with the consumer protocol; null if not reported.
     is_classic: Option<bool>,
-    /// Topics it subscribes to by name; null when they cannot be told.
+    /// Topics that the member subscribes to by name; null if unknown.
     topics: Option<Vec<String>>,
-    /// The pattern it subscribes by.
+    /// Subscription pattern.
     topic_pattern: Option<String>,
-    /// Partitions it reads now; null when they cannot be told.
+    /// Current assignment; null if unknown.
     partitions: Option<Vec<String>>,
-    /// Partitions it shall read; null where there is no such thing.
+    /// Target assignment; null if there is none.
     target: Option<Vec<String>>,
-    /// Its tasks in a group of Kafka Streams; null in others.
+    /// Tasks of a Kafka Streams member; null in other groups.
     tasks: Option<tasks::MemberTasks>,
 }
 
@@ -123,7 +123,7 @@ struct MemberRow {
 struct OffsetRow {
     topic: String,
     partition: i32,
-    /// The next record to read; of a share group the first that is not done with.
+    /// Offset of the next record to read. For a share group, the first record that is not fully processed.
     committed: Option<i64>,
     committed_leader_epoch: Option<i32>,
     /// Metadata that was committed with the offset.
@@ -132,9 +132,9 @@ struct OffsetRow {
     start: Option<i64>,
     /// The high watermark.
     end: Option<i64>,
-    /// The last stable offset: readers of committed records cannot pass it.
+    /// Last stable offset; `read_committed` consumers cannot read past it.
     stable_end: Option<i64>,
-    /// Records behind the committed offset, at most, as offsets have gaps; null without a committed offset.
+    /// Number of unread records, an upper bound because offsets may have gaps; null without a committed offset.
     lag: Option<i64>,
     member_id: Option<String>,
     client_id: Option<String>,

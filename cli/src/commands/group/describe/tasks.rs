@@ -18,14 +18,14 @@ pub(super) struct MemberTasks {
     target: TaskSet,
 }
 
-/// Tasks, SUBTOPOLOGY_PARTITION, by what is done with them.
+/// Tasks by role, each as SUBTOPOLOGY_PARTITION.
 #[derive(Debug, Serialize, JsonSchema)]
 struct TaskSet {
     /// Processed.
     active: Vec<String>,
-    /// A copy of their state is kept.
+    /// Tasks for which the member keeps a copy of the state.
     standby: Vec<String>,
-    /// Their state is restored, to process them later.
+    /// Tasks whose state the member restores in order to run them later.
     warmup: Vec<String>,
 }
 

@@ -31,7 +31,7 @@ const EVIDENCE_MAX: usize = 10;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
 pub enum Severity {
-    /// The group does not do its work.
+    /// The group is not consuming as it should.
     Problem,
     /// Worth knowing.
     Note,
@@ -40,7 +40,7 @@ pub enum Severity {
 /// Something found.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct Finding {
-    /// A name that stays the same: see the table of this module.
+    /// Stable identifier of the finding.
     pub id: &'static str,
     pub severity: Severity,
     /// Title.

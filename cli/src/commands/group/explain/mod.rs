@@ -55,7 +55,7 @@ struct Explanation {
     verdict: &'static str,
     /// Findings, problems first.
     findings: Vec<Finding>,
-    /// Milliseconds between the first and the last look; 0 when one was enough.
+    /// Milliseconds between the first and the last observation; 0 if one was enough.
     looked_for_ms: i64,
 }
 

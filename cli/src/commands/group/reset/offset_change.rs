@@ -6,7 +6,7 @@ use kr_wire::ids::PartitionId;
 use crate::commands::prelude::*;
 use crate::spans::show_time;
 
-/// One partition of one group. Offsets are counted, so records are so many at most: offsets may have gaps.
+/// Change in one partition of one group. Record counts are upper bounds, because offsets may have gaps.
 #[derive(Clone, Debug, Serialize, JsonSchema)]
 pub struct OffsetChange {
     pub group: String,
@@ -28,7 +28,7 @@ pub struct OffsetChange {
     pub skipped: Option<i64>,
     /// Timestamp of the record the group was about to read, milliseconds since 1970; null without one.
     pub current_record_ms: Option<i64>,
-    /// Timestamp of the record the group goes on with, milliseconds since 1970; null at the end of the log.
+    /// Timestamp of the record that the group reads next, milliseconds since 1970; null at the end of the log.
     pub new_record_ms: Option<i64>,
     /// True if it was read back after the change; null when nothing was changed.
     pub verified: Option<bool>,

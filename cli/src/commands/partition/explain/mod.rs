@@ -53,7 +53,7 @@ struct PartitionExplanation {
     topic: String,
     partition: i32,
     state: State,
-    /// Why, the surest first.
+    /// Evidence for the state, the most certain first.
     evidence: Vec<Evidence>,
     /// State of each replica, in assignment order.
     replica_states: Vec<ReplicaRow>,

@@ -63,7 +63,7 @@ pub enum State {
     Healthy,
     /// A reassignment is adding replicas, and none of the others is missing from the ISR.
     Reassigning,
-    /// The ISR has all replicas, and one of them does not answer or does not copy: nobody has taken it out.
+    /// The ISR is complete, but a replica does not respond or replicate and has not been removed from it yet.
     Unconfirmed,
     /// Replicas are missing from the ISR.
     UnderReplicated,

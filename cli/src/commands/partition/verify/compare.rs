@@ -10,7 +10,7 @@ use kr_wire::ids::Offset;
 
 use crate::commands::prelude::*;
 
-/// A batch; null in place of one means that there is none.
+/// Record batch; null stands for a missing batch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct BatchRow {
     pub base_offset: i64,

@@ -47,16 +47,16 @@ struct PartitionVerifyRow {
     partition: i32,
     /// Replicas that were compared, the leader first.
     replicas: Vec<i32>,
-    /// Replicas that could not be: their brokers are not alive.
+    /// Replicas that could not be compared because their brokers are down.
     left_out: Vec<i32>,
     /// The first offset compared.
     from_offset: i64,
     /// The offset after the last one compared.
     to_offset: i64,
     batches: u64,
-    /// Bytes of these batches, of one replica.
+    /// Size of the compared batches on one replica, in bytes.
     bytes: u64,
-    /// True if all replicas have the same there.
+    /// True if all replicas are identical in the compared range.
     same: bool,
     /// True if the topic is compacted, so that a difference may be harmless.
     compacted: bool,

@@ -63,9 +63,9 @@ struct RestArgs {
 struct TopicConfigChangeRow {
     topic: String,
     key: String,
-    /// The value that counted before; null when it was not known.
+    /// Previous effective value; null if unknown.
     before: Option<String>,
-    /// The value that counts now, as read back; of a dry run, the value that would count.
+    /// Effective value as read back after the change, or the expected value in a dry run.
     after: Option<String>,
     /// Previous override; null if there was none.
     own_before: Option<String>,

@@ -31,11 +31,11 @@ pub struct DiffArgs {
 struct ConfigDifferenceRow {
     key: String,
     topic: String,
-    /// The value that counts on the topic.
+    /// Effective value on the topic.
     value: Option<String>,
     /// The other topic; null when the default is compared.
     other: Option<String>,
-    /// The value that counts on the other topic, or the default.
+    /// Effective value on the other topic, or the default.
     other_value: Option<String>,
     /// Source of the other value.
     other_source: Option<&'static str>,

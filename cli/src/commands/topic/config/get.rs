@@ -32,12 +32,12 @@ struct TopicConfigRow {
     configs: Vec<ConfigRow>,
 }
 
-/// One config as it is printed; also by `kr topic describe`.
+/// Config of a topic; also printed by `kr topic describe`.
 #[derive(Clone, Debug, Serialize, JsonSchema)]
 pub struct ConfigRow {
     /// The key.
     pub name: String,
-    /// The value that counts; null when it is a secret or not set.
+    /// Effective value; null if it is a secret or not set.
     pub value: Option<String>,
     /// Source of the value: topic, broker, broker-default, static, default.
     pub source: &'static str,
@@ -48,13 +48,13 @@ pub struct ConfigRow {
     /// `boolean`, `int`, `list` and so on; null on clusters older than 2.6.
     #[serde(rename = "type")]
     pub value_type: Option<&'static str>,
-    /// Every place that sets it, what counts first.
+    /// All sources of the config, in order of precedence.
     pub synonyms: Vec<SynonymRow>,
     /// Documentation from Kafka; null on clusters older than 2.6.
     pub documentation: Option<String>,
 }
 
-/// One place that sets a config.
+/// Source of a config with its value.
 #[derive(Clone, Debug, Serialize, JsonSchema)]
 pub struct SynonymRow {
     name: String,

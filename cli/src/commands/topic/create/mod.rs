@@ -71,7 +71,7 @@ struct TopicCreateRow {
     id: Option<String>,
     partitions: Option<i32>,
     replication_factor: Option<i16>,
-    /// True if it was there already.
+    /// True if the ACL already existed.
     existed: bool,
 }
 

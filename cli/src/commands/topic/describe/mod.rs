@@ -83,7 +83,7 @@ struct Description {
     name: String,
     id: Option<String>,
     internal: bool,
-    /// The largest of its partitions' numbers of replicas.
+    /// Highest replica count among the partitions.
     replication_factor: usize,
     partitions: Vec<PartitionRow>,
     /// Null unless that section was asked for.
@@ -92,8 +92,7 @@ struct Description {
     groups: Option<Vec<TopicGroupRow>>,
     /// Null unless that section was asked for.
     producers: Option<Vec<ProducerRow>>,
-    /// ACLs that apply to it: for its name, for a beginning of it, and for all topics. Null unless that section was
-    /// asked for.
+    /// Literal, prefixed and wildcard ACLs that apply to the topic. Null unless that section was requested.
     acls: Option<Vec<AclRow>>,
     #[serde(skip)]
     shows: ShownSections,
@@ -119,13 +118,13 @@ pub struct PartitionRow {
     pub replicas: Vec<i32>,
     /// Replicas in sync.
     pub isr: Vec<i32>,
-    /// Replicas out of sync that may lead without a loss (KIP-966); null when the cluster does not tell.
+    /// Replicas outside the ISR that can lead without data loss (KIP-966); null if not reported.
     pub eligible_leader_replicas: Option<Vec<i32>>,
-    /// Replicas that were eligible before they ended uncleanly; null when the cluster does not tell.
+    /// Replicas that were eligible before an unclean shutdown; null if not reported.
     pub last_known_eligible: Option<Vec<i32>>,
     /// Replicas that are not alive.
     pub offline: Vec<i32>,
-    /// The first offset that is there; null when there is no leader.
+    /// Log start offset; null when there is no leader.
     pub start_offset: Option<i64>,
     /// The offset after the last record; null when there is no leader.
     pub end_offset: Option<i64>,
