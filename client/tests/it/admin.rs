@@ -1,4 +1,4 @@
-//! Administration: who is asked, what is asked again, what becomes of each item.
+//! Tests of admin requests: routing, retries and the result of each item.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -24,7 +24,7 @@ fn topics(names: &[&str]) -> Vec<NewTopic> {
     names.iter().map(|name| NewTopic { name: (*name).to_owned(), ..NewTopic::default() }).collect()
 }
 
-/// An answer to CreateTopics with the same code for all topics.
+/// Returns a CreateTopics response with the same error code for all topics.
 fn refuse_creation(seen: &Seen<'_>, code: ErrorCode) -> Reply {
     let request = message::decode_request(19, seen.header.api_version, seen.body.clone()).unwrap();
     let message::RequestKind::CreateTopics(request) = request else { unreachable!() };
@@ -61,7 +61,7 @@ async fn validation_creates_nothing() {
 #[tokio::test]
 async fn not_controller_leads_to_fresh_metadata_and_another_try() {
     let cluster = FakeCluster::start(2);
-    // One address: of several, those that answer late are asked for metadata too.
+    // Use one bootstrap address. With several, the slower brokers would also receive metadata requests.
     let mut options = options(&cluster);
     options.set_bootstrap(&cluster.bootstrap()[..1]).unwrap();
     let client = Client::connect(options).await.unwrap();
@@ -245,7 +245,7 @@ async fn a_change_that_nobody_agreed_to_does_not_leave_the_client() {
     let client = Client::connect(Options { guard: Arc::clone(&guard), ..options(&cluster) }).await.unwrap();
     let refused = client.create_topics(&topics(&["t"]), false).await;
     assert!(refused.is_err() || refused.unwrap().iter().all(|(_, result)| result.is_err()));
-    // Trying it is no change.
+    // A validate-only request is not a change.
     client.create_topics(&topics(&["t"]), true).await.unwrap();
     assert_eq!(cluster.writes(), []);
     guard.consent(Operation::TOPIC_CREATE);

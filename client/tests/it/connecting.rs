@@ -1,4 +1,4 @@
-//! The first contact: whoever answers first, in a version both speak.
+//! Tests of bootstrapping and API version negotiation.
 
 use std::time::{Duration, Instant};
 
@@ -9,7 +9,7 @@ use kr_wire::ids::NodeId;
 use super::fake::{FakeCluster, Reply};
 use super::{connect, options};
 
-/// A port nobody listens on.
+/// Returns a port on which no process listens.
 fn closed_port() -> u16 {
     std::net::TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().port()
 }
@@ -44,7 +44,7 @@ async fn api_versions_and_metadata_leave_together() {
     assert_eq!(cluster.requests(), [(1, 18, 4), (1, 3, 7)]);
 }
 
-/// Kafka before 2.4 does not know ApiVersions 3, and says so in version 0.
+/// Kafka before 2.4 rejects ApiVersions version 3 with a version 0 response.
 #[tokio::test]
 async fn older_brokers_are_asked_in_their_version() {
     let cluster = FakeCluster::start(1);
@@ -73,7 +73,7 @@ async fn a_broker_that_went_away_is_replaced_by_another() {
     let cluster = FakeCluster::start(2);
     let client = connect(&cluster).await;
     cluster.world().add_topic("t", 1);
-    // Whoever was asked first closes from now on.
+    // From now on, the broker that was asked first closes its connections.
     let first = cluster.requests().last().unwrap().0;
     cluster.script(move |seen, _| (seen.node == first).then_some(Reply::Close));
     let topics = client.list_topics().await.unwrap();

@@ -1,4 +1,4 @@
-//! Reading: all of it, in order, over changes of leader, alone and in a group.
+//! Tests that consumers read all records in order across leader changes, with and without a group.
 
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
@@ -43,7 +43,7 @@ async fn consumer(client: &Client, starts: &[(TopicPartition, StartAt)], to_the_
     consumer
 }
 
-/// Reads to the end; offsets by partition.
+/// Reads to the end and returns the offsets by partition.
 async fn drain(consumer: &mut Consumer) -> Result<BTreeMap<i32, Vec<i64>>, Error> {
     let mut offsets: BTreeMap<i32, Vec<i64>> = BTreeMap::new();
     while let Some(chunk) = consumer.next().await? {
@@ -54,7 +54,7 @@ async fn drain(consumer: &mut Consumer) -> Result<BTreeMap<i32, Vec<i64>>, Error
     Ok(offsets)
 }
 
-/// Records, where nothing goes wrong.
+/// Returns the records of an event. Panics on any other event.
 fn chunk_of(event: ReadEvent) -> Chunk {
     match event {
         ReadEvent::Records(chunk) => chunk,
@@ -66,7 +66,7 @@ fn whole(partition: i32, to_the_end: bool) -> ReadPlan {
     ReadPlan { place: place(partition), start: StartAt::Earliest, to_the_end, stop: None }
 }
 
-/// Offsets read of each partition, and the partitions that were lost.
+/// Returns the offsets read from each partition, and the partitions that were lost.
 async fn read_what_can_be(consumer: &mut Consumer) -> (BTreeMap<i32, usize>, Vec<(TopicPartition, Error)>) {
     let (mut read, mut lost) = (BTreeMap::new(), Vec::new());
     while let Some(event) = consumer.next_event().await.unwrap() {
@@ -137,7 +137,7 @@ async fn partition_that_gets_a_leader_again_is_read_from_where_it_was_to_begin()
     }
 }
 
-/// KIP-447: an offset that a transaction is about to commit is not there yet.
+/// KIP-447: offsets in an open transaction are not committed yet.
 #[tokio::test]
 async fn members_wait_for_offsets_that_a_transaction_is_about_to_commit() {
     let cluster = filled();
@@ -163,7 +163,7 @@ async fn everything_is_read_to_the_end_seen_at_the_start() {
     let client = connect(&cluster).await;
     let starts = [(place(0), StartAt::Earliest), (place(1), StartAt::Tail(3))];
     let mut consumer = consumer(&client, &starts, true).await;
-    // What comes later is not read.
+    // Records appended later are not read.
     cluster.world().partition("t", 0).append(&batch(&["late"], Codec::None)).unwrap();
     let offsets = drain(&mut consumer).await.unwrap();
     assert_eq!(offsets[&0], (0..20).collect::<Vec<i64>>());
@@ -308,7 +308,7 @@ async fn a_member_that_rests_stays_in_the_group_until_it_is_called() {
     let mut member = group(&cluster, &client, false);
     assert!(matches!(member.next().await.unwrap(), Some(GroupEvent::Assigned(_))));
     let beats = cluster.count(12);
-    // A third of the session is over before the rest is.
+    // The pause is longer than the heartbeat interval, a third of the session timeout.
     assert!(member.rest(Duration::from_millis(100)).await.unwrap());
     assert!(cluster.count(12) > beats);
     cluster.world().groups.get_mut("g").unwrap().rebalance = true;

@@ -1,5 +1,5 @@
-//! Whatever a broker sends, or does not send, a call ends: with an error that says what happened, within its
-//! deadline, and without memory for what was only claimed.
+//! Tests with brokers that send invalid responses or none. Every call must end by its deadline with a clear error, and
+//! must not allocate memory for lengths that a response only claims.
 
 use std::time::{Duration, Instant};
 
@@ -8,7 +8,7 @@ use kr_client::{Client, Error, Options};
 use super::fake::{FakeCluster, Reply, Seen};
 use super::options;
 
-/// The time everything here must end in: timeout and request timeout with some room.
+/// Time limit for each test: timeout plus request timeout, with a margin.
 const SOON: Duration = Duration::from_secs(4);
 
 fn hasty(cluster: &FakeCluster) -> Options {
@@ -52,7 +52,7 @@ async fn a_slow_drip_ends_at_the_deadline() {
     assert!(text.contains("no response") && text.contains("within 400ms"), "{text}");
 }
 
-/// Without a deadline that would end it: nobody waits 30 s for a peer that sends a byte now and then.
+/// The client gives up on a peer that sends only an occasional byte, long before the 30 s deadline.
 #[tokio::test]
 async fn a_slow_drip_is_not_waited_for_and_not_tried_again() {
     let cluster = FakeCluster::start(1);
@@ -97,7 +97,7 @@ async fn another_protocol_is_told_from_a_broker() {
 #[tokio::test]
 async fn a_closed_connection_is_said_to_be_closed() {
     let text = first_contact(|_| Reply::Close).await;
-    // A close before everything was read arrives as a reset.
+    // Closing a socket with unread data causes a connection reset.
     assert!(
         ["the broker closed the connection", "Connection reset"].iter().any(|end| text.contains(end)),
         "{text}"
@@ -106,7 +106,7 @@ async fn a_closed_connection_is_said_to_be_closed() {
 
 #[tokio::test]
 async fn counts_beyond_the_answer_are_refused() {
-    // ApiVersions v4: no error, then two thousand million APIs.
+    // ApiVersions v4: no error, then a count of two billion APIs.
     let text = first_contact(|seen| {
         Reply::Raw(frame(seen.header.correlation_id, &[0, 0, 0xff, 0xff, 0xff, 0xff, 0x07]))
     })
@@ -119,7 +119,7 @@ async fn random_answers_never_do_more_than_fail() {
     let cluster = FakeCluster::start(1);
     let mut state = 1u64;
     cluster.script(move |seen, _| {
-        // A small generator of bytes, the same in every run.
+        // Deterministic generator of pseudo-random bytes.
         let mut next = || {
             state = state.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
             (state >> 33) as u8

@@ -1,4 +1,4 @@
-//! Looking at a cluster without changing it: epochs, metadata as bytes, the metadata log, the log of requests.
+//! Tests of read-only inspection: epoch history, raw metadata, the metadata log and the request tap.
 
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
@@ -36,7 +36,7 @@ async fn epoch_history_is_walked_back_at_the_leader() {
     let cluster = FakeCluster::start(2);
     cluster.world().add_topic("t", 2);
     serve(&cluster, &[23]);
-    // Epoch 3 leads, from offset 20; epoch 1 wrote 0 to 20; epoch 2 wrote nothing.
+    // The current epoch 3 starts at offset 20. Epoch 1 wrote the earlier records, and epoch 2 wrote none.
     cluster.script(|seen, _| {
         if seen.header.api_key != 23 {
             return None;
@@ -172,7 +172,7 @@ async fn a_tap_sees_requests_answers_and_failures() {
     assert!(failed.failure.is_some());
 }
 
-/// A controller with a log that begins at 50 and is led in epoch 4.
+/// Starts a controller with log start offset 50 and leader epoch 4.
 fn controller(seen: &Seen<'_>) -> Option<Reply> {
     if seen.header.api_key != 1 {
         return None;

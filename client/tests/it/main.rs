@@ -1,4 +1,4 @@
-//! The client against brokers that do what a test says.
+//! Tests of the client against scripted fake brokers.
 
 mod admin;
 mod connecting;
@@ -15,7 +15,7 @@ use kr_client::{Client, Options};
 
 use fake::FakeCluster;
 
-/// Options that make waiting short.
+/// Returns options with short timeouts.
 fn options(cluster: &FakeCluster) -> Options {
     let mut options = Options {
         timeout: Duration::from_secs(5),

@@ -1,4 +1,4 @@
-//! The idempotent producer: each record once, in order, whatever happens on the way.
+//! Tests that the idempotent producer writes each record once and in order, despite failures.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -20,7 +20,7 @@ fn record(topic: &str, value: String) -> NewRecord {
     }
 }
 
-/// Sends numbered records and gives their offsets.
+/// Sends numbered records and returns their offsets.
 async fn send(producer: &Producer, topic: &str, count: usize) -> Vec<Result<Option<i64>, Arc<Error>>> {
     let mut deliveries = Vec::new();
     for number in 0..count {
@@ -67,7 +67,7 @@ async fn lost_answers_and_moving_leaders_neither_lose_nor_repeat_records() {
         }
         produced += 1;
         match produced % 5 {
-            // Written, but nobody hears of it.
+            // The batch is written, but the response is lost.
             1 => Some(Reply::ActAndClose),
             // Another broker leads from now on.
             3 => {
@@ -76,7 +76,7 @@ async fn lost_answers_and_moving_leaders_neither_lose_nor_repeat_records() {
                 partition.epoch += 1;
                 None
             }
-            // Not even written.
+            // The batch is not written.
             4 => Some(Reply::Close),
             _ => None,
         }
@@ -132,7 +132,7 @@ async fn records_for_a_partition_without_a_leader_fail_at_the_delivery_timeout()
         let Error::NotSent(source) = &**error else { panic!("{error}") };
         assert_eq!(source.code(), Some(ErrorCode::LEADER_NOT_AVAILABLE));
     }
-    // With a leader it is written to, as if nothing had been.
+    // Writes succeed once the partition has a leader again.
     cluster.world().partition("t", 0).leader = 1;
     assert_eq!(*send(&producer, "t", 1).await[0].as_ref().unwrap(), Some(0));
 }
@@ -163,7 +163,7 @@ async fn a_batch_that_nobody_answers_fails_at_the_delivery_timeout() {
     cluster.script(|seen, _| (seen.header.api_key == 0).then_some(Reply::Close));
     let error = send(&producer, "t", 1).await.remove(0).unwrap_err();
     assert!(matches!(*error, Error::TimedOut { .. }), "{error}");
-    // The broker works again, and so does the producer, under a new id.
+    // After the broker recovers, the producer continues with a new producer id.
     cluster.script(|_, _| None);
     assert!(send(&producer, "t", 1).await[0].is_ok());
     assert_eq!(cluster.count(22), 2);
@@ -182,7 +182,7 @@ async fn records_without_a_producer_id_are_known_not_to_be_sent() {
     assert_eq!(cluster.count(0), 0);
 }
 
-/// A leader answers in order, and a batch may wait long for replicas that do not come.
+/// A leader responds in order, and a batch may wait a long time for unavailable replicas.
 #[tokio::test]
 async fn a_batch_that_is_stuck_holds_no_other_partition_up() {
     let cluster = FakeCluster::start(1);
@@ -218,7 +218,7 @@ async fn keys_choose_partitions_as_java_does_and_others_spread() {
     for key in ["foobar", "abc", "21"] {
         partitions.push(producer.send(keyed(key)).await.unwrap().await.unwrap().partition.0);
     }
-    // murmur2 of the keys without its sign, modulo 4.
+    // murmur2 of each key with the sign bit cleared, modulo 4.
     let expected = [-790_332_482i32, 479_470_107, -973_932_308].map(|hash| (hash & i32::MAX) % 4);
     assert_eq!(partitions, expected);
     let mut seen = std::collections::BTreeSet::new();

@@ -1,4 +1,4 @@
-//! The usual answers of a fake broker, one function an API.
+//! Default responses of a fake broker, one function per API.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -17,7 +17,7 @@ use kr_wire::topic_ref::TopicRef;
 use super::world::{FakeTopic, TxnStep, World};
 use super::{Seen, changes, share};
 
-/// Answers a request; `None` closes the connection, as brokers do on a version they do not have.
+/// Answers a request. `None` closes the connection, as brokers do for an unsupported version.
 pub fn answer(world: &mut World, seen: &Seen<'_>) -> Option<Vec<u8>> {
     let (key, version) = (seen.header.api_key, seen.header.api_version);
     let (id, body) = (seen.header.correlation_id, seen.body.clone());
@@ -163,7 +163,7 @@ fn metadata(world: &World, request: &MetadataRequest) -> MetadataResponse {
         .with_topics(topics)
 }
 
-/// Finds the topic a hot frame names.
+/// Finds the topic that a Produce or Fetch request refers to.
 fn named<'a>(world: &'a mut World, topic: &TopicRef) -> Option<&'a mut FakeTopic> {
     match topic {
         TopicRef::Name(name) => world.topics.get_mut(name.as_str()),
@@ -229,7 +229,7 @@ fn without_key(batch: &Bytes) -> impl Iterator<Item = RecordError> {
 
 fn fetch(world: &mut World, node: i32, version: i16, body: &Bytes) -> Option<FetchResponse> {
     let request = FetchRequest::decode(version, body).ok()?;
-    // Before version 15 the replica id comes first; the decoder takes all negative ones for consumers.
+    // Before version 15, the replica id is the first field. The decoder treats all negative ids as consumers.
     let is_debugger = version < 15 && body.first_chunk() == Some(&(-2i32).to_be_bytes());
     let mut topics = Vec::new();
     for topic in &request.topics {
@@ -239,7 +239,7 @@ fn fetch(world: &mut World, node: i32, version: i16, body: &Bytes) -> Option<Fet
                 named(world, &topic.topic).and_then(|t| t.partitions.get_mut(wanted.index.0 as usize));
             let (error, records, start, end) = match known {
                 None => (ErrorCode::UNKNOWN_TOPIC_OR_PARTITION, None, 0, 0),
-                // Who looks at replicas (-2) is answered by each of them.
+                // Every replica responds to the debugging replica id (-2).
                 Some(p) if p.leader != node && (!is_debugger || !p.replicas.contains(&node)) => {
                     (ErrorCode::NOT_LEADER_OR_FOLLOWER, None, 0, 0)
                 }
@@ -400,7 +400,7 @@ fn delete_topics(world: &mut World, request: &DeleteTopicsRequest) -> DeleteTopi
     DeleteTopicsResponse::default().with_responses(names.into_iter().map(result).collect())
 }
 
-/// All reassignments, whatever partitions were asked for.
+/// Returns all reassignments, regardless of the requested partitions.
 fn list_reassignments(world: &World) -> ListPartitionReassignmentsResponse {
     use list_partition_reassignments_response::{OngoingPartitionReassignment, OngoingTopicReassignment};
     let ids = |ids: &[i32]| ids.iter().copied().map(BrokerId).collect();
@@ -452,7 +452,7 @@ fn describe_configs(world: &World, request: &DescribeConfigsRequest) -> Describe
                     .with_documentation(None)
             }
         };
-        // The default of all brokers has no name; it is in force on each that has no value of its own.
+        // The cluster-wide default has an empty name. It applies to each broker without an override.
         let own = if name.is_empty() { BTreeMap::new() } else { set(name) };
         let mut inherited = set("");
         inherited.retain(|key, _| !own.contains_key(key));
@@ -608,7 +608,7 @@ fn offset_commit(world: &mut World, request: &OffsetCommitRequest) -> OffsetComm
     use offset_commit_response::*;
     let refused = world.refuse_offset.clone();
     let group = world.groups.entry(request.group_id.as_str().to_owned()).or_default();
-    // From outside nobody may commit while there is a member.
+    // Only members may commit while the group is not empty.
     let is_outsider = request.generation_id_or_member_epoch < 0 && group.member.is_some();
     let outsider = is_outsider.then_some(ErrorCode::UNKNOWN_MEMBER_ID.0);
     let mut topics = Vec::new();

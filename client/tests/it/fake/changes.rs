@@ -1,4 +1,4 @@
-//! Answers of a fake broker to what changes topics and partitions, and to what is looked at before.
+//! Responses of a fake broker to requests that change topics and partitions, and to the queries that precede them.
 
 use kr_wire::error_code::ErrorCode;
 use kr_wire::message::StrBytes;
@@ -62,7 +62,7 @@ pub fn describe_producers(world: &World, request: &DescribeProducersRequest) -> 
     DescribeProducersResponse::default().with_topics(request.topics.iter().map(topic).collect())
 }
 
-/// Every broker has the same directories and all replicas in the first; a replica has the bytes of the log.
+/// Every broker has the same directories, with all replicas in the first. Each replica has the size of the log.
 pub fn describe_log_dirs(
     world: &World,
     node: i32,

@@ -1,7 +1,6 @@
-//! A cluster that is not one: brokers on loopback that answer from a small world of topics and groups, and
-//! do whatever a test scripts instead.
+//! Fake cluster: brokers on loopback that serve topics and groups from memory. Tests can script other responses.
 //!
-//! It runs in a thread of its own, so that a whole command with its own runtime can be pointed at it.
+//! It runs in its own thread, so that a command with its own runtime can connect to it.
 
 mod answers;
 mod changes;
@@ -23,7 +22,7 @@ use tokio::sync::watch;
 
 pub use world::{World, batch};
 
-/// A request as it came.
+/// Request that a broker received.
 pub struct Seen<'a> {
     pub node: i32,
     pub header: &'a RequestHeader,
@@ -32,19 +31,19 @@ pub struct Seen<'a> {
 
 /// Reaction of a script other than a regular response.
 pub enum Reply {
-    /// These bytes, whatever they are.
+    /// Send these bytes unchanged.
     Raw(Vec<u8>),
-    /// These bytes, one at a time.
+    /// Send these bytes one at a time.
     Drip(Vec<u8>),
-    /// Nothing, for ever.
+    /// Never respond.
     Silence,
-    /// The end of the connection.
+    /// Close the connection.
     Close,
-    /// The usual, but the answer is lost with the connection.
+    /// Process the request, then close the connection without a response.
     ActAndClose,
 }
 
-/// A script: `None` is the usual answer.
+/// Overrides responses. `None` selects the default response.
 pub type Script = Box<dyn FnMut(&Seen<'_>, &mut World) -> Option<Reply> + Send>;
 
 /// Changes a response before it is sent.
@@ -58,7 +57,7 @@ struct Stage {
     writes: Vec<Operation>,
 }
 
-/// The cluster; dropping it ends it.
+/// Running fake cluster. Dropping it stops the brokers.
 pub struct FakeCluster {
     stage: Arc<Mutex<Stage>>,
     addresses: Vec<SocketAddr>,
@@ -103,7 +102,7 @@ impl FakeCluster {
         self.addresses.iter().map(SocketAddr::to_string).collect()
     }
 
-    /// The world, to look at and to change.
+    /// Locks the state of the cluster, so that a test can read or change it.
     pub fn world(&self) -> impl std::ops::DerefMut<Target = World> + '_ {
         struct Guard<'a>(MutexGuard<'a, Stage>);
         impl std::ops::Deref for Guard<'_> {
@@ -120,12 +119,12 @@ impl FakeCluster {
         Guard(self.stage.lock().unwrap())
     }
 
-    /// Scripts what the brokers do.
+    /// Installs a script that overrides responses.
     pub fn script(&self, script: impl FnMut(&Seen<'_>, &mut World) -> Option<Reply> + Send + 'static) {
         self.stage.lock().unwrap().script = Some(Box::new(script));
     }
 
-    /// Changes every answer, scripted or not, on its way out.
+    /// Changes every response, scripted or not, before it is sent.
     pub fn twist(&self, twist: impl FnMut(&Seen<'_>, Vec<u8>) -> Reply + Send + 'static) {
         self.stage.lock().unwrap().twist = Some(Box::new(twist));
     }

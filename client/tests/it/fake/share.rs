@@ -1,4 +1,4 @@
-//! Share groups of the fake brokers: every member gets all partitions, every record is given out once.
+//! Share groups of the fake brokers. Every member gets all partitions, and every record is delivered once.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -12,19 +12,19 @@ use super::world::World;
 /// State of a share group.
 #[derive(Default)]
 pub struct FakeShare {
-    /// The member, while there is one.
+    /// Current member, if any.
     pub member: Option<String>,
-    /// Topics it wants.
+    /// Subscribed topics.
     pub topics: Vec<String>,
     /// Next epoch of the session with each broker, and the partitions in it.
     pub sessions: BTreeMap<i32, (i32, BTreeSet<(Uuid, i32)>)>,
-    /// The first offset that was not given out, by topic and partition.
+    /// First undelivered offset by topic and partition.
     pub given: BTreeMap<(String, i32), i64>,
-    /// Topic, partition, first and last offset, and what became of them, in their order.
+    /// Acknowledgements in order: topic, partition, first and last offset, and type.
     pub acknowledged: Vec<(String, i32, i64, i64, i8)>,
 }
 
-/// Heartbeats come often, so that a test sees several.
+/// Heartbeat interval, short enough for a test to see several heartbeats.
 const HEARTBEAT_MS: i32 = 300;
 
 pub fn heartbeat(world: &mut World, request: &ShareGroupHeartbeatRequest) -> ShareGroupHeartbeatResponse {

@@ -1,4 +1,4 @@
-//! What the fake brokers know.
+//! In-memory state of the fake cluster.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -10,13 +10,13 @@ use kr_wire::ids::{Offset, Uuid};
 
 use super::share::FakeShare;
 
-/// All of it.
+/// State that all fake brokers share.
 pub struct World {
     /// Address by broker id, from 1.
     pub brokers: BTreeMap<i32, SocketAddr>,
-    /// The broker that answers name as the controller.
+    /// Broker that responses report as the controller.
     pub controller: i32,
-    /// Highest version by API key; an API that is not here is not served.
+    /// Lowest and highest version by API key. Other APIs are not supported.
     pub apis: BTreeMap<i16, (i16, i16)>,
     /// Topics by name.
     pub topics: BTreeMap<String, FakeTopic>,
@@ -24,17 +24,17 @@ pub struct World {
     pub groups: BTreeMap<String, FakeGroup>,
     /// Share groups by id.
     pub shares: BTreeMap<String, FakeShare>,
-    /// Value by key of configs that are not set on a topic.
+    /// Default values of topic configs by key.
     pub config_defaults: BTreeMap<String, String>,
     /// Configs that are set on brokers, by id.
     pub broker_configs: BTreeMap<String, BTreeMap<String, String>>,
-    /// Error that a change of the topic of this name gets.
+    /// Error to return for changes to a topic, by topic name.
     pub refuse: BTreeMap<String, i16>,
-    /// Error that a change of a group's offset in this partition gets.
+    /// Error to return for changes to a committed offset, by partition.
     pub refuse_offset: BTreeMap<(String, i32), i16>,
-    /// Name, level, and lowest and highest level supported of features.
+    /// Features: name, level, and lowest and highest supported level.
     pub features: Vec<(&'static str, i16, i16, i16)>,
-    /// Replicas that reassignments under way are adding, by topic and partition.
+    /// Replicas that ongoing reassignments are adding, by topic and partition.
     pub adding: BTreeMap<(String, i32), Vec<i32>>,
     /// Directories of every broker.
     pub log_dirs: Vec<String>,
@@ -51,7 +51,7 @@ pub struct World {
 pub enum TxnStep {
     /// A partition was added.
     Added(String, i32),
-    /// It was committed, or else aborted.
+    /// The transaction was committed (true) or aborted (false).
     Ended { is_commit: bool },
 }
 
@@ -72,9 +72,9 @@ pub struct FakePartition {
     pub isr: Vec<i32>,
     pub start: i64,
     pub batches: Vec<Bytes>,
-    /// Log end offset by broker, of replicas that do not have all of the log.
+    /// Log end offsets of lagging replicas, by broker.
     pub ends: BTreeMap<i32, i64>,
-    /// The log by broker, of replicas that have another one.
+    /// Logs of diverged replicas, by broker.
     pub copies: BTreeMap<i32, Vec<Bytes>>,
     /// Last sequence and its base offset by producer id.
     producers: BTreeMap<i64, (i32, i64)>,
@@ -88,12 +88,12 @@ pub struct FakeGroup {
     pub subscription: Bytes,
     pub assignment: Bytes,
     pub committed: BTreeMap<(String, i32), i64>,
-    /// The next heartbeat is told to join again.
+    /// True if the next heartbeat response asks the member to rejoin.
     pub rebalance: bool,
 }
 
 impl World {
-    /// Brokers and nothing else. Kafka 4.4's versions.
+    /// Creates an empty cluster with the API versions of Kafka 4.4.
     pub fn new(addresses: &[SocketAddr]) -> Self {
         let served = [
             0, 1, 2, 3, 8, 9, 10, 11, 12, 13, 14, 15, 16, 18, 19, 20, 21, 22, 24, 26, 32, 35, 37, 42, 43, 44,
@@ -124,7 +124,7 @@ impl World {
         }
     }
 
-    /// Adds a topic led by brokers in turn.
+    /// Adds a topic with leaders assigned round-robin.
     pub fn add_topic(&mut self, name: &str, partitions: i32) {
         self.next_topic_id += 1;
         let id = Uuid::from_u128(self.next_topic_id);
@@ -134,7 +134,7 @@ impl World {
         self.grow_topic(name, partitions);
     }
 
-    /// Gives a topic as many partitions, led by brokers in turn.
+    /// Grows a topic to this number of partitions, with leaders assigned round-robin.
     pub fn grow_topic(&mut self, name: &str, count: i32) {
         let nodes: Vec<i32> = self.brokers.keys().copied().collect();
         let topic = self.topics.get_mut(name).unwrap();
@@ -154,7 +154,7 @@ impl World {
         &mut self.topics.get_mut(topic).unwrap().partitions[index as usize]
     }
 
-    /// A producer id nobody has.
+    /// Allocates a producer id.
     pub fn producer_id(&mut self) -> i64 {
         self.next_producer_id += 1;
         self.next_producer_id
@@ -185,7 +185,7 @@ impl FakePartition {
         self.batches.last().map_or(self.start, |batch| BatchHeader::parse(batch).unwrap().next_offset().0)
     }
 
-    /// Appends a batch as a leader does; gives the base offset, or that of the same batch before.
+    /// Appends a batch like a leader. Returns its base offset, or the original base offset for a duplicate.
     ///
     /// # Errors
     /// OUT_OF_ORDER_SEQUENCE_NUMBER (45) for a gap.

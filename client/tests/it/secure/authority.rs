@@ -1,4 +1,4 @@
-//! Certificates made on the spot.
+//! Generates certificates for tests.
 
 use std::io::Write;
 use std::sync::Arc;
@@ -12,7 +12,7 @@ use rustls::server::WebPkiClientVerifier;
 use rustls::sign::{CertifiedKey, SingleCertAndKey};
 use rustls::{ServerConfig, SupportedProtocolVersion};
 
-/// An authority.
+/// Certificate authority.
 pub struct Authority {
     issuer: CertifiedIssuer<'static, KeyPair>,
 }
@@ -41,7 +41,7 @@ impl Authority {
         Self { issuer: CertifiedIssuer::self_signed(params, KeyPair::generate().unwrap()).unwrap() }
     }
 
-    /// An authority that another one vouches for.
+    /// Creates an intermediate authority.
     pub fn under(name: &str, root: &Self) -> Self {
         let mut params = named(name, &[]);
         params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
@@ -53,7 +53,7 @@ impl Authority {
         self.issuer.key()
     }
 
-    /// A certificate for a key.
+    /// Issues a certificate for a key.
     pub fn sign_for(&self, params: CertificateParams, key: &KeyPair) -> CertificateDer<'static> {
         params.signed_by(key, &self.issuer).unwrap().der().clone()
     }
@@ -93,7 +93,7 @@ impl Authority {
     }
 }
 
-/// A certificate that nobody else signed.
+/// Creates a self-signed certificate.
 pub fn self_signed(name: &str, hosts: &[&str]) -> Leaf {
     let key = KeyPair::generate().unwrap();
     let certificate = named(name, hosts).self_signed(&key).unwrap();
@@ -111,12 +111,12 @@ impl Leaf {
         pem_of(&self.certificate)
     }
 
-    /// A server with this certificate; with an authority it wants clients to show one of its certificates.
+    /// Returns a server config with this certificate. With an authority, it requires client certificates issued by it.
     pub fn server(&self, clients: Option<&CertificateDer<'static>>) -> Arc<ServerConfig> {
         self.server_of(rustls::ALL_VERSIONS, clients)
     }
 
-    /// The same with only these versions of TLS.
+    /// Like [`server`], but limited to these TLS versions.
     pub fn server_of(
         &self,
         versions: &[&'static SupportedProtocolVersion],
@@ -140,7 +140,7 @@ impl Leaf {
         let key = PrivatePkcs8KeyDer::from(self.key.serialize_der());
         let key = provider.key_provider.load_private_key(key.into()).unwrap();
         let chain = [std::slice::from_ref(&self.certificate), &self.chain].concat();
-        // Without the checks of a builder, which refuse version 1.
+        // Skip the checks of the builder, which reject X.509 version 1.
         Arc::new(builder.with_cert_resolver(Arc::new(SingleCertAndKey::from(CertifiedKey::new(chain, key)))))
     }
 }

@@ -1,4 +1,4 @@
-//! What stands before a fake broker and makes it safe: TLS, SASL, or both. Afterwards bytes pass unchanged.
+//! Proxy that adds TLS, SASL or both to a fake broker. After the handshake, it forwards bytes unchanged.
 
 use std::net::SocketAddr;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -23,13 +23,13 @@ use crate::fake::FakeCluster;
 #[derive(Clone, Default)]
 pub struct Wants {
     pub tls: Option<Arc<ServerConfig>>,
-    /// Mechanisms; none for no SASL.
+    /// SASL mechanisms; empty to disable SASL.
     pub sasl: Vec<&'static str>,
     /// Session lifetime in the SaslAuthenticate response.
     pub lifetime_ms: i64,
     /// SCRAM iterations.
     pub iterations: u32,
-    /// The tokens that are taken; all when empty.
+    /// Accepted tokens; if empty, all are accepted.
     pub tokens: Vec<&'static str>,
 }
 
@@ -41,12 +41,12 @@ pub struct Front {
     pub address: SocketAddr,
     /// Connections that were accepted.
     pub connections: Arc<AtomicUsize>,
-    /// Messages of OAUTHBEARER as they came.
+    /// Received OAUTHBEARER messages.
     pub messages: Arc<Mutex<Vec<String>>>,
 }
 
 impl Front {
-    /// Stands before broker 1, which calls itself by the address of this listener from now on.
+    /// Starts a proxy for broker 1, which then advertises the address of the proxy.
     pub async fn before(cluster: &FakeCluster, wants: Wants) -> Self {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = listener.local_addr().unwrap();
@@ -87,7 +87,7 @@ async fn serve(
             let stream = TlsAcceptor::from(Arc::clone(tls)).accept(stream).await.ok()?;
             pass(stream, behind, wants, seen).await
         }
-        // As a broker: what begins like TLS is a frame beyond all limits.
+        // Like a broker, treat the start of a TLS handshake as an oversized frame.
         None => pass(stream, behind, wants, seen).await,
     }
 }
@@ -158,7 +158,7 @@ struct Sasl {
 }
 
 impl Sasl {
-    /// The answer, and whether the client is in; `None` closes.
+    /// Returns the response, and true if the client is authenticated. `None` closes the connection.
     fn answer(&mut self, request: RequestKind) -> Option<(ResponseKind, bool)> {
         match request {
             RequestKind::SaslHandshake(request) => {
@@ -185,7 +185,7 @@ impl Sasl {
                     }
                 })
             }
-            // A broker closes on everything else.
+            // A broker closes the connection on any other request.
             _ => None,
         }
     }
@@ -271,7 +271,7 @@ impl ServerScram {
     }
 }
 
-/// A token endpoint: answers each request over HTTP with the next of these; counts them and keeps what came.
+/// OAuth token endpoint that sends a fixed HTTP response and records the requests.
 pub struct TokenEndpoint {
     pub address: SocketAddr,
     pub requests: Arc<Mutex<Vec<String>>>,
@@ -322,7 +322,7 @@ async fn answer<S: AsyncRead + AsyncWrite + Unpin>(
     stream.flush().await.ok()
 }
 
-/// Returns true if a request has come with all of its body.
+/// Returns true if the whole body of a request has arrived.
 fn is_whole(request: &str) -> bool {
     let Some((head, body)) = request.split_once("\r\n\r\n") else { return false };
     let head = head.to_lowercase();
@@ -330,7 +330,7 @@ fn is_whole(request: &str) -> bool {
     length.is_none_or(|length: usize| body.len() >= length)
 }
 
-/// A token that says when it ends.
+/// Returns a token with an expiry time.
 pub fn token(name: &str, expires_in_s: u64) -> String {
     let now = std::time::SystemTime::now().duration_since(std::time::UNIX_EPOCH).unwrap().as_secs();
     let claims = format!("{{\"sub\":\"{name}\",\"exp\":{}}}", now + expires_in_s);

@@ -1,4 +1,4 @@
-//! TLS and SASL from end to end: a listener with certificates made on the spot stands before a fake broker.
+//! End-to-end tests of TLS and SASL, using a proxy with generated certificates in front of a fake broker.
 
 mod authority;
 mod front;
@@ -31,14 +31,14 @@ fn options_for(server: &str, properties: &[(&str, &str)]) -> Options {
     options
 }
 
-/// Connects and asks for something, so that a refusal that comes late is seen, too.
+/// Connects and sends a request, so that a rejection after the handshake is also detected.
 async fn use_it(options: Options) -> Result<Client, Error> {
     let client = Client::connect(options).await?;
     client.list_topics().await?;
     Ok(client)
 }
 
-/// The innermost error in words.
+/// Connects, which must fail. Returns the class of the error and its innermost message.
 async fn why(options: Options) -> (kr_client::ErrorClass, String) {
     let error = use_it(options).await.expect_err("it must fail");
     (error.class(), said(&error))

@@ -1,5 +1,5 @@
-//! Certificates that Java accepts and rustls alone does not, and what is refused all the same. The rules were compared
-//! with the trust manager of a JDK.
+//! Tests of certificates that Java accepts but plain rustls does not, and of those that must still be rejected. The
+//! rules were compared with the trust manager of a JDK.
 
 use kr_client::{Client, Error};
 use rcgen::{BasicConstraints, IsCa, Issuer, KeyPair};
@@ -67,7 +67,7 @@ async fn authority_of_version_1_is_accepted_from_the_trust_store_only() {
     let old_server = old(&authority, authority.issue("localhost", &[]));
     connect(&cluster, &old_server, &trusted, &[]).await.unwrap();
 
-    // Shown by the broker, it vouches for nobody.
+    // A version 1 authority is not trusted if only the broker presents it.
     let root = Authority::new("Root CA");
     let between = root.sign_for(named("Old CA", &[]), authority.key());
     for mut server in [server, old_server] {
@@ -128,12 +128,12 @@ async fn chain_dates_and_signature_of_version_1_are_verified() {
     let foreign = refused(&old(&stranger, stranger.issue("localhost", &[]))).await;
     assert!(foreign.contains("is issued by \"CN=Other CA\", which is not in ssl.ca.pem"), "{foreign}");
 
-    // It calls itself one of the good authority, and another one signed it.
+    // The certificate names the trusted authority as its issuer, but another one signed it.
     let forged = old(&stranger, authority.issue("localhost", &[]));
     let said = refused(&forged).await;
     assert!(said.contains("not signed by the authority with this name in ssl.ca.pem"), "{said}");
 
-    // A certificate that is no authority vouches for another one.
+    // The issuer is not a certificate authority.
     let key = KeyPair::generate().unwrap();
     let shown = authority.sign_for(named("no authority", &[]), &key);
     let own = KeyPair::generate().unwrap();
@@ -153,7 +153,7 @@ async fn chain_of_version_1_may_lead_over_an_authority_that_is_shown() {
     connect(&cluster, &server, &root.pem(), &[]).await.unwrap();
 }
 
-/// The procedure that made the broker's certificate also made those of clients.
+/// Client certificates are often created in the same way as those of brokers.
 #[tokio::test]
 async fn own_certificate_may_be_of_version_1() {
     let (cluster, authority) = (FakeCluster::start(1), Authority::new("Good CA"));

@@ -1,4 +1,4 @@
-//! SASL: who is let in, and what is said to who is not.
+//! Tests of SASL authentication and its error messages.
 
 use kr_client::ErrorClass;
 
@@ -34,7 +34,7 @@ async fn each_mechanism_lets_in_and_keeps_out() {
     }
 }
 
-/// With SASL nothing is asked twice: what the node serves is known before it knows us.
+/// API versions are requested before authentication and not again afterwards.
 #[tokio::test]
 async fn api_versions_are_asked_for_once() {
     let cluster = FakeCluster::start(1);
@@ -85,7 +85,7 @@ async fn a_broker_that_asks_for_too_many_iterations_is_refused_at_once() {
     assert_eq!(said, "SASL SCRAM-SHA-256: the broker requests more than a million iterations");
 }
 
-/// KIP-368: a connection is not used beyond the life of its session.
+/// KIP-368: a connection is not used after its session expires.
 #[tokio::test]
 async fn a_session_that_ends_is_followed_by_another() {
     let cluster = FakeCluster::start(1);
@@ -140,7 +140,7 @@ async fn oauth_token_is_shared_by_all_connections() {
     }
 }
 
-/// KIP-1139: the assertion is exchanged for a token. KIP-1258: it stands for the client's secret.
+/// KIP-1139: the assertion is exchanged for a token. KIP-1258: it replaces the client secret.
 #[tokio::test]
 async fn token_is_given_for_a_signed_assertion() {
     const RETRIEVER: &str = "org.apache.kafka.common.security.oauthbearer.JwtBearerJwtRetriever";

@@ -1,4 +1,4 @@
-//! TLS: who is trusted, who is not, and what is said of it.
+//! Tests of TLS certificate verification and its error messages.
 
 use kr_client::ErrorClass;
 
@@ -61,7 +61,7 @@ async fn wrong_host_is_named_and_can_be_left_unchecked() {
     );
     properties.push(("ssl.endpoint.identification.algorithm", ""));
     use_it(options(&front, &properties)).await.unwrap();
-    // The chain is checked all the same.
+    // The chain is still verified.
     let other = Authority::new("Other CA").file();
     let location = other.path().display().to_string();
     properties.push(("ssl.truststore.location", location.as_str()));
@@ -131,7 +131,7 @@ async fn client_certificate_is_shown_when_it_is_wanted() {
     );
 }
 
-/// Stores of Java are read as they are.
+/// Java key stores and trust stores need no conversion.
 #[tokio::test]
 async fn java_key_and_trust_stores_are_read() {
     let dir = format!("{}/testdata/stores", env!("CARGO_MANIFEST_DIR"));
@@ -257,7 +257,7 @@ async fn versions_without_one_in_common_are_named() {
     assert_eq!(said, "TLS: the broker supports none of the enabled versions (TLSv1.3)");
 }
 
-/// Brokers end connections without the goodbye of TLS (close_notify).
+/// Brokers close connections without a TLS close_notify alert.
 #[tokio::test]
 async fn connection_that_is_closed_without_notice_is_told_without_words_of_the_library() {
     let authority = Authority::new("Good CA");
@@ -267,7 +267,7 @@ async fn connection_that_is_closed_without_notice_is_told_without_words_of_the_l
     tokio::spawn(async move {
         while let Ok((stream, _)) = listener.accept().await {
             let (mut stream, _) = acceptor.accept(stream).await.unwrap().into_inner();
-            // What the client sends is read, or else it would see a reset.
+            // Read the client's data, because it would otherwise get a connection reset.
             tokio::io::AsyncWriteExt::shutdown(&mut stream).await.unwrap();
             tokio::spawn(async move { tokio::io::copy(&mut stream, &mut tokio::io::sink()).await });
         }

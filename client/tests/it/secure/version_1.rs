@@ -1,4 +1,5 @@
-//! Certificates of X.509 version 1, as `openssl x509 -req` makes them: cut out of those of version 3 and signed again.
+//! Creates X.509 version 1 certificates like those of `openssl x509 -req`, by removing fields from a version 3
+//! certificate and signing it again.
 
 use rcgen::{KeyPair, SigningKey};
 use rustls::pki_types::CertificateDer;
@@ -23,7 +24,7 @@ pub fn version_1(certificate: &CertificateDer<'_>, key: &KeyPair) -> Certificate
 
 fn element(tag: u8, contents: &[u8]) -> Vec<u8> {
     let length = u16::try_from(contents.len()).unwrap().to_be_bytes();
-    // DER has one form for each length: the shortest.
+    // DER requires the shortest encoding of a length.
     let head = match length {
         [0, short @ 0..=0x7F] => vec![tag, short],
         [0, low] => vec![tag, 0x81, low],
@@ -32,7 +33,7 @@ fn element(tag: u8, contents: &[u8]) -> Vec<u8> {
     [&head, contents].concat()
 }
 
-/// The bytes behind tag and length.
+/// Returns the bytes after tag and length.
 fn contents(der: &[u8]) -> &[u8] {
     &der[header(der)..]
 }
@@ -42,7 +43,7 @@ fn header(der: &[u8]) -> usize {
     if der[1] < 0x80 { 2 } else { 2 + usize::from(der[1] & 0x7F) }
 }
 
-/// The elements that follow each other, with their tags.
+/// Splits bytes into consecutive elements, including their tags.
 fn parts(mut der: &[u8]) -> Vec<(u8, &[u8])> {
     let mut parts = Vec::new();
     while !der.is_empty() {
