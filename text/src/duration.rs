@@ -1,4 +1,4 @@
-//! Durations as people type them: `30s`, `1h30m`, `7d`, `PT1H`, or a number of seconds; and measured ones in messages.
+//! Parses durations such as `30s`, `1h30m`, `7d`, `PT1H` or a number of seconds, and formats measured durations.
 
 use std::time::Duration;
 
@@ -19,7 +19,7 @@ pub fn parse_duration(text: &str) -> Result<Duration, String> {
     Duration::try_from(span).map_err(|_| format!("`{text}` is negative"))
 }
 
-/// Reads a duration of which a bare number is milliseconds, as for many options of Apache's tools.
+/// Reads a duration; a bare number is milliseconds, as in many options of Apache Kafka's tools.
 ///
 /// # Errors
 /// It is not a duration; the message lists the accepted forms.
@@ -27,7 +27,7 @@ pub fn parse_milliseconds(text: &str) -> Result<Duration, String> {
     text.trim().parse().map(Duration::from_millis).or_else(|_| parse_duration(text))
 }
 
-/// Reads a duration of which a bare number is minutes.
+/// Reads a duration; a bare number is minutes.
 ///
 /// # Errors
 /// It is not a duration; the message lists the accepted forms.
@@ -38,10 +38,10 @@ pub fn parse_minutes(text: &str) -> Result<Duration, String> {
         .or_else(|_| parse_duration(text))
 }
 
-/// Reads a duration that must have a unit, because another tool has the same option with another one.
+/// Reads a duration that must have a unit, because another tool uses a different unit for the same option.
 ///
 /// # Errors
-/// It is a bare number, or not a duration; the message says how to write it.
+/// It is a bare number, or not a duration; the message shows how to write it.
 pub fn parse_with_unit(text: &str) -> Result<Duration, String> {
     match text.trim().parse::<u64>() {
         Ok(number) => Err(format!("`{number}` has no unit: use {number}ms or {number}s")),
@@ -60,13 +60,13 @@ pub fn show_duration(duration: Duration) -> String {
     }
 }
 
-/// Reads a span that may be negative, also one of days and weeks, which have 24 hours and 7 days here.
+/// Reads a span that may be negative. A day is always 24 hours, and a week 7 days.
 pub fn parse_span(text: &str) -> Option<SignedDuration> {
     let Ok(span) = text.parse::<Span>() else { return fraction_of_days(text) };
     span.to_duration(SpanRelativeTo::days_are_24_hours()).ok()
 }
 
-/// Reads `1.5d`, which the parser of spans leaves to calendars.
+/// Reads fractional days such as `1.5d`, which the span parser rejects.
 fn fraction_of_days(text: &str) -> Option<SignedDuration> {
     let days: f64 = text.strip_suffix('d')?.trim_end().parse().ok()?;
     SignedDuration::try_from_secs_f64(days * 86_400.0).ok()

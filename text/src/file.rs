@@ -12,16 +12,16 @@ use std::path::Path;
 pub enum NotText {
     /// Neither UTF-8 nor UTF-16.
     Encoding {
-        /// The first line that cannot be read, from 1.
+        /// Number of the first invalid line, starting at 1.
         line: usize,
-        /// The byte that is not UTF-8 there.
+        /// First invalid byte in that line.
         byte: u8,
     },
-    /// UTF-16 with half a character.
+    /// UTF-16 with an incomplete character.
     Utf16,
     /// Text copied from a page in Markdown, with the fence of its code block.
     Fence {
-        /// The line with the fence, from 1.
+        /// Number of the line with the fence, starting at 1.
         line: usize,
     },
 }
@@ -56,7 +56,7 @@ pub(crate) enum ByteOrder {
 }
 
 impl ByteOrder {
-    /// The first byte of the two is the low one in little-endian text.
+    /// Combines two bytes into a UTF-16 code unit.
     pub(crate) fn unit(self, bytes: [u8; 2]) -> u16 {
         match self {
             Self::Little => u16::from_le_bytes(bytes),
@@ -150,7 +150,8 @@ fn without_fence(text: String) -> Result<String, NotText> {
     if text.trim_start().starts_with("```") { Err(NotText::Fence { line: first + 1 }) } else { Ok(text) }
 }
 
-/// Text in UTF-8 or UTF-16 without its mark; or the bytes, and how many of them are valid UTF-8.
+/// Decodes UTF-8 or UTF-16 and removes the byte-order mark. For other encodings, returns the bytes and the length of
+/// their valid UTF-8 prefix.
 pub(crate) fn unicode(mut bytes: Vec<u8>) -> Result<Result<String, (Vec<u8>, usize)>, NotText> {
     match Opening::of(&bytes) {
         Opening::Utf16Mark(order) => return utf16(&bytes[2..], order).map(Ok),

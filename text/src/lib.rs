@@ -1,11 +1,10 @@
-//! Text as people save and type it, and as it is shown: every crate that reads a user's file or argument uses these
-//! parsers.
+//! Parsing and formatting of text, shared by all crates that read a user's files or arguments.
 //!
-//! [`file`] decodes files and standard input, [`properties`] reads Java's property files. [`size`], [`duration`],
-//! [`time`] and [`ranges`] read what is typed; their errors list the accepted forms. [`zone`] is the time zone of the
-//! command that runs, [`whole`] reads numbers of JSON and YAML files, [`count`] writes numbers with their nouns,
-//! [`escape`] and [`json`] write text that does no harm to a terminal, and [`shell`] quotes the words of commands.
-//! Nothing here knows Kafka.
+//! [`file`] decodes files and standard input, and [`properties`] parses Java property files. [`size`], [`duration`],
+//! [`time`] and [`ranges`] parse arguments; their errors list the accepted forms. [`zone`] holds the time zone of the
+//! running command. [`whole`] parses integers in JSON and YAML files, and [`count`] formats numbers with their nouns.
+//! [`escape`] and [`json`] make text safe for a terminal, and [`shell`] quotes arguments. Nothing here is specific to
+//! Kafka.
 
 pub mod count;
 pub mod duration;

@@ -1,7 +1,7 @@
 //! The syntax of Java's property files (`java.util.Properties`).
 //!
-//! `#` and `!` begin comments, a backslash at the end of a line continues it, keys end at `=`, `:` or a blank, and
-//! `\uXXXX` and friends are escapes. Of several lines with one key the last counts.
+//! `#` and `!` begin comments, and a backslash at the end of a line continues it. Keys end at `=`, `:` or a blank.
+//! Escapes such as `\uXXXX` are decoded. If a key is repeated, the last value applies.
 
 use std::fmt::Write as _;
 
@@ -25,7 +25,7 @@ pub fn parse(text: &str) -> Vec<(String, String)> {
     entries.map(|(key, value)| (key, value.trim_end().to_owned())).collect()
 }
 
-/// Cuts a file into logical lines; together their text is that of the file.
+/// Splits a file into logical lines without losing any text.
 pub fn lines(text: &str) -> impl Iterator<Item = Line<'_>> {
     let mut rest = text;
     std::iter::from_fn(move || {
@@ -35,7 +35,7 @@ pub fn lines(text: &str) -> impl Iterator<Item = Line<'_>> {
     })
 }
 
-/// The bytes of a property file as Java expects them, ISO 8859-1 with escapes, whatever encoding its first bytes mark.
+/// Converts a property file to ISO 8859-1 with escapes, as Java expects. Detects the encoding from the first bytes.
 ///
 /// # Errors
 /// The bytes are damaged UTF-16.
@@ -57,7 +57,7 @@ pub fn to_latin1(bytes: Vec<u8>) -> Result<Vec<u8>, NotText> {
     Ok(latin1)
 }
 
-/// A character as `\uXXXX`: one unit of UTF-16, or two.
+/// Escapes a character as `\uXXXX`, or as two such escapes for a surrogate pair.
 pub fn escaped(c: char) -> String {
     let mut text = String::new();
     for unit in c.encode_utf16(&mut [0; 2]) {
@@ -151,7 +151,7 @@ fn unescape(text: &str) -> String {
     out
 }
 
-/// The character behind `\u` and the bytes that it takes: one unit of UTF-16, or two with a `\u` between them.
+/// Decodes the character after `\u`, which may be a surrogate pair. Also returns the number of bytes consumed.
 fn unicode(text: &str) -> Option<(char, usize)> {
     let unit = |text: &str| {
         let digits = text.get(..4).filter(|digits| digits.bytes().all(|byte| byte.is_ascii_hexdigit()))?;

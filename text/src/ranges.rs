@@ -2,10 +2,10 @@
 
 use std::ops::RangeInclusive;
 
-/// Most numbers that one range may have: more is a typing error, and would fill the memory.
+/// Maximum length of a range. A longer one is probably a typo and could exhaust memory.
 const NUMBERS_MAX: i32 = 1_000_000;
 
-/// Numbers from 0, in the order in which they were typed.
+/// Non-negative numbers, in the order in which they were typed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Ranges(Vec<RangeInclusive<i32>>);
 

@@ -1,6 +1,6 @@
-//! Amounts of bytes as people type and read them: `50MiB/s`, `1.5 GB`, `64k`, `10485760`.
+//! Parses and formats sizes: `50MiB/s`, `1.5 GB`, `64k`, `10485760`.
 
-/// Binary units from the largest, as they are shown; the letter alone names the decimal one.
+/// Binary units, largest first. The first letter alone stands for the decimal unit.
 const UNITS: [(&str, u64); 5] =
     [("PiB", 1 << 50), ("TiB", 1 << 40), ("GiB", 1 << 30), ("MiB", 1 << 20), ("KiB", 1 << 10)];
 
@@ -31,7 +31,7 @@ pub fn parse_bytes(text: &str) -> Result<u64, String> {
     u64::try_from(digits * u128::from(factor) / scale).map_err(|_| wrong())
 }
 
-/// The bytes of a unit.
+/// Returns the number of bytes in a unit.
 fn factor(unit: &str) -> Option<u64> {
     let unit = unit.to_ascii_lowercase();
     let prefix = unit.strip_suffix('b').unwrap_or(&unit);
@@ -44,7 +44,7 @@ fn factor(unit: &str) -> Option<u64> {
     Some(base.pow(u32::try_from(power).ok()?))
 }
 
-/// Writes an amount of bytes for people: three digits and a unit of 1024.
+/// Formats a size with three digits and a binary unit.
 pub fn human_bytes(bytes: u64) -> String {
     let unit = UNITS[1..].iter().find(|(_, factor)| bytes >= *factor);
     let Some((name, factor)) = unit else { return format!("{bytes} B") };

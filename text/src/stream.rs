@@ -1,7 +1,7 @@
 //! Text of any length, decoded as it is read: a byte-order mark is dropped, and UTF-16 with such a mark becomes UTF-8.
 //!
-//! The encoding is judged once, from the first bytes. Everything else is passed on without a copy and without a look at
-//! it, so that bytes of any kind may stand in it. Line ends are left to whoever cuts the text into lines.
+//! The encoding is detected once, from the first bytes. Other input is passed through without copying or validation, so
+//! it may contain arbitrary bytes. Line ends are not converted.
 
 use std::io::{self, Read};
 
@@ -36,7 +36,7 @@ impl<R: Read> TextStream<R> {
         Self { inner, state: State::Start }
     }
 
-    /// Reads as many bytes as tell the encoding; fewer at the end, and where a person types a short line.
+    /// Reads enough bytes to detect the encoding, or fewer if the input ends or a user types a short line.
     fn open(&mut self) -> io::Result<State> {
         let mut opening = vec![0; MARK_BYTES];
         let mut length = 0;
@@ -83,7 +83,7 @@ impl<R: Read> Read for TextStream<R> {
     }
 }
 
-/// Decodes all whole characters that are there after one more read; true at the end of the text.
+/// Reads once and decodes all complete characters. Returns true at the end of the text.
 fn decode(
     order: ByteOrder,
     undecoded: &mut Vec<u8>,
@@ -96,7 +96,7 @@ fn decode(
     undecoded.truncate(filled + count);
     let is_end = count == 0;
     let mut units: Vec<u16> = undecoded.as_chunks::<2>().0.iter().map(|unit| order.unit(*unit)).collect();
-    // The first half of a pair waits for the second.
+    // Keep a high surrogate until the low one arrives.
     if !is_end && units.last().is_some_and(|unit| (0xd800..0xdc00).contains(unit)) {
         units.pop();
     }
@@ -133,7 +133,7 @@ mod tests {
 
     use super::*;
 
-    /// Gives a few bytes at a time.
+    /// Reader that returns a few bytes at a time.
     struct Slow<'a>(&'a [u8], usize);
 
     impl Read for Slow<'_> {

@@ -18,15 +18,15 @@ use crate::duration::parse_span;
 /// The accepted forms, for hints.
 pub const FORMS: &str = "a date or time such as 2026-01-31, 2026-01-31 12:00 or 2026-01-31T12:00:00Z, a duration before now such as -1h, or @1700000000 (seconds or milliseconds since 1970)";
 
-/// Why a text is not taken for a time.
+/// Error from parsing a time.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum TimeError {
-    /// It has none of the forms.
+    /// The text has none of the accepted forms.
     Unknown {
         /// Input text.
         text: String,
     },
-    /// Its digits are a date, and also a time since 1970.
+    /// The digits can be read both as a date and as a Unix timestamp.
     Ambiguous {
         /// Input text.
         text: String,
@@ -103,7 +103,7 @@ fn before_now(text: &str) -> Option<&str> {
     text.strip_prefix('-').or_else(|| text.strip_suffix("ago")).or(text.starts_with('P').then_some(text))
 }
 
-/// The date or time that digits spell without separators, such as `20261201` or `202612011230`.
+/// Parses digits without separators as a date or time, such as `20261201` or `202612011230`.
 fn date_in_digits(digits: &str) -> Option<String> {
     let part = |range: std::ops::Range<usize>| digits.get(range)?.parse::<i8>().ok();
     let year: i16 = digits.get(..4)?.parse().ok().filter(|year| (1970..2100).contains(year))?;
@@ -122,14 +122,14 @@ fn date_in_digits(digits: &str) -> Option<String> {
     Some(date.to_datetime(time).to_string())
 }
 
-/// Returns true if a number is a time since 1970 in milliseconds or a finer unit, from 2001 to 2100; in Kafka hardly
-/// any partition has as many records.
+/// Returns true if a number is a Unix timestamp from 2001 to 2100, in milliseconds or a finer unit. Offsets are rarely
+/// that large.
 pub fn is_fine_epoch(number: i64) -> bool {
     const SECONDS: std::ops::Range<i64> = 978_307_200..4_102_444_800;
     [1_000, 1_000_000, 1_000_000_000].iter().any(|unit| SECONDS.contains(&(number / unit)))
 }
 
-/// The unit follows from the size: in each of them, these are times between 1973 and 5138.
+/// Infers the unit from the magnitude. Each unit covers the years 1973 to 5138.
 fn since_1970_ms(number: u64) -> u64 {
     const FROM: u64 = 100_000_000_000;
     match number {
