@@ -210,7 +210,7 @@ mod tests {
     }
 
     #[test]
-    fn only_times_in_fine_units_are_told_from_offsets() {
+    fn only_timestamps_in_milliseconds_or_finer_are_distinguished_from_offsets() {
         for number in [1_700_000_000_000, 1_700_000_000_000_000, 1_700_000_000_000_000_000] {
             assert!(is_fine_epoch(number), "{number}");
         }

@@ -216,7 +216,7 @@ fn undo_does_not_skip_an_irreversible_change() {
 }
 
 #[test]
-fn undo_skips_a_command_that_found_everything_as_wanted() {
+fn undo_skips_a_command_that_changed_nothing() {
     let desk = Desk::with("");
     assert_eq!(desk.kr(&["topic", "create", "new"]).code, 0);
     assert_eq!(desk.kr(&["topic", "create", "new", "--if-not-exists"]).code, 0);

@@ -36,7 +36,7 @@ fn every_option_of_apache_kafkas_tools_has_a_row() {
 }
 
 #[test]
-fn every_row_has_a_valid_command_later_or_a_reason() {
+fn every_row_has_a_valid_command_or_is_planned_or_omitted() {
     let mut command = tree::command();
     command.build();
     let wrong: BTreeSet<String> = rows()

@@ -59,7 +59,7 @@ async fn validation_creates_nothing() {
 }
 
 #[tokio::test]
-async fn not_controller_leads_to_fresh_metadata_and_another_try() {
+async fn not_controller_refreshes_metadata_and_retries() {
     let cluster = FakeCluster::start(2);
     // Use one bootstrap address. With several, the slower brokers would also receive metadata requests.
     let mut options = options(&cluster);
@@ -78,7 +78,7 @@ async fn not_controller_leads_to_fresh_metadata_and_another_try() {
 }
 
 #[tokio::test]
-async fn what_an_earlier_try_may_have_done_is_told() {
+async fn error_mentions_that_an_earlier_attempt_may_have_succeeded() {
     let cluster = FakeCluster::start(1);
     let client = connect(&cluster).await;
     let mut has_refused = false;
@@ -97,7 +97,7 @@ async fn what_an_earlier_try_may_have_done_is_told() {
 }
 
 #[tokio::test]
-async fn a_refusal_that_stays_is_not_tried_again() {
+async fn permanent_error_is_not_retried() {
     let cluster = FakeCluster::start(1);
     let client = connect(&cluster).await;
     cluster.script(|seen, _| {
@@ -124,7 +124,7 @@ async fn retries_end_at_the_deadline_and_name_the_last_failure() {
 }
 
 #[tokio::test]
-async fn an_unknown_topic_is_said_to_be_unknown() {
+async fn unknown_topic_is_reported() {
     let cluster = FakeCluster::start(1);
     cluster.world().add_topic("t", 2);
     let client = connect(&cluster).await;
@@ -137,7 +137,7 @@ async fn an_unknown_topic_is_said_to_be_unknown() {
 }
 
 #[tokio::test]
-async fn configs_tell_where_they_come_from() {
+async fn configs_include_their_source() {
     let cluster = FakeCluster::start(1);
     cluster.world().add_topic("t", 1);
     let configs = [("retention.ms".to_owned(), "5".to_owned())];
@@ -148,7 +148,7 @@ async fn configs_tell_where_they_come_from() {
 }
 
 #[tokio::test]
-async fn a_moved_coordinator_is_looked_up_anew() {
+async fn moved_coordinator_is_looked_up_again() {
     let cluster = FakeCluster::start(1);
     cluster.world().groups.entry("g".to_owned()).or_default().committed.insert(("t".to_owned(), 1), 42);
     let client = connect(&cluster).await;
@@ -167,7 +167,7 @@ async fn a_moved_coordinator_is_looked_up_anew() {
 }
 
 #[tokio::test]
-async fn many_groups_are_asked_for_in_one_request_to_their_coordinator() {
+async fn groups_with_the_same_coordinator_share_one_request() {
     let cluster = FakeCluster::start(1);
     let ids: Vec<String> = (0..300).map(|index| format!("g{index}")).collect();
     for (offset, id) in (0..).zip(&ids) {
@@ -183,7 +183,7 @@ async fn many_groups_are_asked_for_in_one_request_to_their_coordinator() {
 }
 
 #[tokio::test]
-async fn only_groups_whose_coordinator_moved_are_asked_for_again() {
+async fn only_groups_whose_coordinator_moved_are_retried() {
     let cluster = FakeCluster::start(1);
     for id in ["here", "moved"] {
         cluster.world().groups.entry(id.to_owned()).or_default().committed.insert(("t".to_owned(), 0), 7);
@@ -218,7 +218,7 @@ async fn only_groups_whose_coordinator_moved_are_asked_for_again() {
 }
 
 #[tokio::test]
-async fn offsets_are_set_partition_by_partition_once_the_coordinator_is_there() {
+async fn offset_commit_waits_for_the_coordinator_and_reports_each_partition() {
     let cluster = FakeCluster::start(1);
     cluster.world().refuse_offset.insert(("t".to_owned(), 1), ErrorCode::OFFSET_METADATA_TOO_LARGE.0);
     let client = connect(&cluster).await;
@@ -239,7 +239,7 @@ async fn a_group_that_does_not_exist_is_not_found() {
 }
 
 #[tokio::test]
-async fn a_change_that_nobody_agreed_to_does_not_leave_the_client() {
+async fn change_without_consent_is_not_sent() {
     let cluster = FakeCluster::start(1);
     let guard = Arc::new(Guard::strict(false));
     let client = Client::connect(Options { guard: Arc::clone(&guard), ..options(&cluster) }).await.unwrap();

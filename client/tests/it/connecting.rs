@@ -15,7 +15,7 @@ fn closed_port() -> u16 {
 }
 
 #[tokio::test]
-async fn first_broker_that_answers_is_taken() {
+async fn bootstrap_uses_the_first_broker_that_responds() {
     let cluster = FakeCluster::start(2);
     cluster.script(|seen, _| (seen.node == 1).then_some(Reply::Silence));
     let began = Instant::now();
@@ -25,7 +25,7 @@ async fn first_broker_that_answers_is_taken() {
 }
 
 #[tokio::test]
-async fn unreachable_brokers_are_named_at_once() {
+async fn unreachable_brokers_are_reported_immediately() {
     let cluster = FakeCluster::start(1);
     let mut options = options(&cluster);
     let address = format!("127.0.0.1:{}", closed_port());
@@ -38,7 +38,7 @@ async fn unreachable_brokers_are_named_at_once() {
 }
 
 #[tokio::test]
-async fn api_versions_and_metadata_leave_together() {
+async fn api_versions_and_metadata_requests_are_pipelined() {
     let cluster = FakeCluster::start(1);
     connect(&cluster).await;
     assert_eq!(cluster.requests(), [(1, 18, 4), (1, 3, 7)]);
@@ -46,7 +46,7 @@ async fn api_versions_and_metadata_leave_together() {
 
 /// Kafka before 2.4 rejects ApiVersions version 3 with a version 0 response.
 #[tokio::test]
-async fn older_brokers_are_asked_in_their_version() {
+async fn client_falls_back_to_the_version_of_an_older_broker() {
     let cluster = FakeCluster::start(1);
     for (key, max) in [(18, 2), (3, 7), (19, 3), (2, 4)] {
         cluster.world().apis.insert(key, (0, max));
@@ -69,7 +69,7 @@ async fn an_api_without_a_common_version_is_named() {
 }
 
 #[tokio::test]
-async fn a_broker_that_went_away_is_replaced_by_another() {
+async fn client_fails_over_to_another_broker() {
     let cluster = FakeCluster::start(2);
     let client = connect(&cluster).await;
     cluster.world().add_topic("t", 1);
@@ -98,7 +98,7 @@ async fn metadata_comes_from_another_broker_when_one_is_silent() {
 
 /// Earlier calls of the same command may have used most of its time.
 #[tokio::test]
-async fn a_call_that_is_over_tells_the_time_that_the_options_allow() {
+async fn timeout_error_reports_the_configured_timeout() {
     let cluster = FakeCluster::start(1);
     let deadline = Deadline::after(Duration::from_millis(300));
     let client = Client::connect(Options { deadline, ..options(&cluster) }).await.unwrap();

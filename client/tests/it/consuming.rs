@@ -116,7 +116,7 @@ async fn partition_that_goes_offline_midway_is_lost_and_the_others_are_read() {
 }
 
 #[tokio::test]
-async fn partition_that_gets_a_leader_again_is_read_from_where_it_was_to_begin() {
+async fn partition_that_regains_a_leader_is_read_from_its_start_position() {
     let cluster = filled();
     let leader = std::mem::replace(&mut cluster.world().partition("t", 1).leader, -1);
     let client = connect(&cluster).await;
@@ -158,7 +158,7 @@ async fn members_wait_for_offsets_that_a_transaction_is_about_to_commit() {
 }
 
 #[tokio::test]
-async fn everything_is_read_to_the_end_seen_at_the_start() {
+async fn consumer_stops_at_the_initial_end_offsets() {
     let cluster = filled();
     let client = connect(&cluster).await;
     let starts = [(place(0), StartAt::Earliest), (place(1), StartAt::Tail(3))];
@@ -171,7 +171,7 @@ async fn everything_is_read_to_the_end_seen_at_the_start() {
 }
 
 #[tokio::test]
-async fn reading_goes_on_at_the_new_leader() {
+async fn consumer_continues_at_the_new_leader() {
     let cluster = filled();
     let client = connect(&cluster).await;
     let mut fetches = 0;
@@ -196,7 +196,7 @@ async fn reading_goes_on_at_the_new_leader() {
 
 /// The leader's process is frozen; the others fence it and elect another.
 #[tokio::test]
-async fn a_silent_leader_is_left_when_the_others_say_that_it_is_gone() {
+async fn consumer_abandons_an_unresponsive_leader_once_it_is_fenced() {
     let cluster = filled();
     let options = Options { request_timeout: Duration::from_secs(4), ..options(&cluster) };
     let client = Client::connect(options).await.unwrap();
@@ -234,7 +234,7 @@ async fn a_leader_that_is_not_listed_is_looked_up_again() {
 }
 
 #[tokio::test]
-async fn reading_goes_on_after_records_that_were_deleted() {
+async fn consumer_skips_deleted_records() {
     let cluster = filled();
     let client = connect(&cluster).await;
     let mut consumer = consumer(&client, &[(place(0), StartAt::Earliest)], true).await;
@@ -269,7 +269,7 @@ fn group(cluster: &FakeCluster, client: &Client, to_the_end: bool) -> GroupConsu
 }
 
 #[tokio::test]
-async fn a_member_reads_its_share_and_commits_only_when_told() {
+async fn member_reads_its_assignment_and_commits_only_on_request() {
     let cluster = filled();
     let client = connect(&cluster).await;
     cluster.world().groups.entry("g".to_owned()).or_default().committed.insert(("t".to_owned(), 0), 18);
@@ -302,7 +302,7 @@ async fn a_member_reads_its_share_and_commits_only_when_told() {
 }
 
 #[tokio::test]
-async fn a_member_that_rests_stays_in_the_group_until_it_is_called() {
+async fn paused_member_sends_heartbeats_until_a_rebalance() {
     let cluster = filled();
     let client = connect(&cluster).await;
     let mut member = group(&cluster, &client, false);
@@ -318,7 +318,7 @@ async fn a_member_that_rests_stays_in_the_group_until_it_is_called() {
 }
 
 #[tokio::test]
-async fn a_member_says_when_nothing_comes() {
+async fn member_reports_when_it_is_idle() {
     let cluster = filled();
     let client = connect(&cluster).await;
     let mut member = group(&cluster, &client, false);
@@ -334,7 +334,7 @@ async fn a_member_says_when_nothing_comes() {
 }
 
 #[tokio::test]
-async fn a_rebalance_is_announced_and_joined_again() {
+async fn member_reports_a_rebalance_and_rejoins() {
     let cluster = filled();
     let client = connect(&cluster).await;
     let mut member = group(&cluster, &client, false);

@@ -41,20 +41,20 @@ fn frame(correlation_id: i32, body: &[u8]) -> Vec<u8> {
 }
 
 #[tokio::test]
-async fn silence_ends_at_the_deadline() {
+async fn unresponsive_broker_times_out_at_the_deadline() {
     let text = first_contact(|_| Reply::Silence).await;
     assert!(text.contains("no response") && text.contains("within 400ms"), "{text}");
 }
 
 #[tokio::test]
-async fn a_slow_drip_ends_at_the_deadline() {
+async fn slow_response_times_out_at_the_deadline() {
     let text = first_contact(|seen| Reply::Drip(frame(seen.header.correlation_id, &[0; 500]))).await;
     assert!(text.contains("no response") && text.contains("within 400ms"), "{text}");
 }
 
 /// The client gives up on a peer that sends only an occasional byte, long before the 30 s deadline.
 #[tokio::test]
-async fn a_slow_drip_is_not_waited_for_and_not_tried_again() {
+async fn slow_response_fails_early_without_a_retry() {
     let cluster = FakeCluster::start(1);
     cluster.world().add_topic("orders", 3);
     let client = Client::connect(Options { bootstrap: options(&cluster).bootstrap, ..Options::default() });
@@ -75,7 +75,7 @@ async fn a_wrong_correlation_id_ends_the_connection() {
 }
 
 #[tokio::test]
-async fn an_answer_nobody_asked_for_costs_the_connection_only() {
+async fn unsolicited_response_only_closes_the_connection() {
     let cluster = FakeCluster::start(1);
     let client = Client::connect(hasty(&cluster)).await.unwrap();
     cluster.script(|seen, _| {
@@ -89,13 +89,13 @@ async fn an_answer_nobody_asked_for_costs_the_connection_only() {
 }
 
 #[tokio::test]
-async fn another_protocol_is_told_from_a_broker() {
+async fn peer_with_another_protocol_is_detected() {
     let text = first_contact(|_| Reply::Raw(b"HTTP/1.1 400 Bad Request\r\n\r\n".to_vec())).await;
     assert!(text.contains("it does not respond like a Kafka broker"), "{text}");
 }
 
 #[tokio::test]
-async fn a_closed_connection_is_said_to_be_closed() {
+async fn closed_connection_is_reported() {
     let text = first_contact(|_| Reply::Close).await;
     // Closing a socket with unread data causes a connection reset.
     assert!(
@@ -105,7 +105,7 @@ async fn a_closed_connection_is_said_to_be_closed() {
 }
 
 #[tokio::test]
-async fn counts_beyond_the_answer_are_refused() {
+async fn counts_that_exceed_the_response_size_are_rejected() {
     // ApiVersions v4: no error, then a count of two billion APIs.
     let text = first_contact(|seen| {
         Reply::Raw(frame(seen.header.correlation_id, &[0, 0, 0xff, 0xff, 0xff, 0xff, 0x07]))
@@ -115,7 +115,7 @@ async fn counts_beyond_the_answer_are_refused() {
 }
 
 #[tokio::test]
-async fn random_answers_never_do_more_than_fail() {
+async fn random_responses_cause_no_panic_or_hang() {
     let cluster = FakeCluster::start(1);
     let mut state = 1u64;
     cluster.script(move |seen, _| {
@@ -133,7 +133,7 @@ async fn random_answers_never_do_more_than_fail() {
 }
 
 #[tokio::test]
-async fn a_broker_that_falls_silent_later_ends_a_call_at_its_deadline() {
+async fn call_times_out_if_a_connected_broker_stops_responding() {
     let cluster = FakeCluster::start(1);
     let client = Client::connect(hasty(&cluster)).await.unwrap();
     cluster.script(|_, _| Some(Reply::Silence));

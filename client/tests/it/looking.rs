@@ -32,7 +32,7 @@ fn respond(seen: &Seen<'_>, response: message::ResponseKind) -> Reply {
 }
 
 #[tokio::test]
-async fn epoch_history_is_walked_back_at_the_leader() {
+async fn epoch_history_is_read_backwards_from_the_leader() {
     let cluster = FakeCluster::start(2);
     cluster.world().add_topic("t", 2);
     serve(&cluster, &[23]);
@@ -74,7 +74,7 @@ async fn epoch_history_is_walked_back_at_the_leader() {
 }
 
 #[tokio::test]
-async fn metadata_comes_as_bytes_and_leaves_no_topics_in_the_client() {
+async fn raw_metadata_does_not_add_topics_to_the_cache() {
     let cluster = FakeCluster::start(2);
     cluster.world().add_topic("t", 3);
     let client = connect(&cluster).await;
@@ -88,7 +88,7 @@ async fn metadata_comes_as_bytes_and_leaves_no_topics_in_the_client() {
 }
 
 #[tokio::test]
-async fn each_broker_is_asked_for_its_own_end_and_its_leader_for_the_high_watermark() {
+async fn replicas_report_log_end_offsets_and_the_leader_reports_the_high_watermark() {
     let cluster = FakeCluster::start(2);
     cluster.world().add_topic("t", 1);
     {
@@ -111,7 +111,7 @@ async fn each_broker_is_asked_for_its_own_end_and_its_leader_for_the_high_waterm
 }
 
 #[tokio::test]
-async fn applied_metadata_is_asked_for_anew_each_time() {
+async fn applied_metadata_offset_is_not_cached() {
     let cluster = FakeCluster::start(1);
     let client = connect(&cluster).await;
     let mut epoch = 100;
@@ -128,7 +128,7 @@ async fn applied_metadata_is_asked_for_anew_each_time() {
 }
 
 #[tokio::test]
-async fn broker_that_is_behind_is_waited_for_until_it_has_all_committed_metadata() {
+async fn client_waits_until_a_lagging_broker_has_all_committed_metadata() {
     let cluster = FakeCluster::start(1);
     let client = connect(&cluster).await;
     cluster.world().applied = 90;
@@ -207,7 +207,7 @@ fn controller(seen: &Seen<'_>) -> Option<Reply> {
 }
 
 #[tokio::test]
-async fn the_metadata_log_is_read_as_one_who_is_no_replica() {
+async fn metadata_log_is_fetched_without_a_replica_id() {
     let cluster = FakeCluster::start(1);
     cluster.script(|seen, _| controller(seen));
     let client = connect(&cluster).await;

@@ -42,7 +42,7 @@ fn small_batches() -> ProducerOptions {
 }
 
 #[tokio::test]
-async fn every_codec_arrives_and_offsets_are_those_of_the_log() {
+async fn records_are_written_with_every_codec_and_return_their_offsets() {
     for codec in Codec::ALL {
         let cluster = FakeCluster::start(1);
         cluster.world().add_topic("t", 1);
@@ -56,7 +56,7 @@ async fn every_codec_arrives_and_offsets_are_those_of_the_log() {
 }
 
 #[tokio::test]
-async fn lost_answers_and_moving_leaders_neither_lose_nor_repeat_records() {
+async fn lost_responses_and_leader_changes_neither_lose_nor_duplicate_records() {
     let cluster = FakeCluster::start(3);
     cluster.world().add_topic("t", 1);
     let client = connect(&cluster).await;
@@ -89,7 +89,7 @@ async fn lost_answers_and_moving_leaders_neither_lose_nor_repeat_records() {
 }
 
 #[tokio::test]
-async fn a_refusal_that_names_the_leader_needs_no_metadata() {
+async fn leader_hint_in_an_error_avoids_a_metadata_request() {
     let cluster = FakeCluster::start(2);
     cluster.world().add_topic("t", 1);
     let client = connect(&cluster).await;
@@ -107,7 +107,7 @@ async fn a_refusal_that_names_the_leader_needs_no_metadata() {
 }
 
 #[tokio::test]
-async fn a_topic_that_does_not_exist_fails_its_records() {
+async fn records_for_a_missing_topic_fail() {
     let cluster = FakeCluster::start(1);
     let client = connect(&cluster).await;
     let producer = Producer::new(&client, ProducerOptions::default());
@@ -152,7 +152,7 @@ async fn records_fail_at_the_delivery_timeout_when_the_leader_never_answers() {
 }
 
 #[tokio::test]
-async fn a_batch_that_nobody_answers_fails_at_the_delivery_timeout() {
+async fn batch_without_a_response_fails_at_the_delivery_timeout() {
     let cluster = FakeCluster::start(1);
     cluster.world().add_topic("t", 1);
     let client = connect(&cluster).await;
@@ -170,7 +170,7 @@ async fn a_batch_that_nobody_answers_fails_at_the_delivery_timeout() {
 }
 
 #[tokio::test]
-async fn records_without_a_producer_id_are_known_not_to_be_sent() {
+async fn records_without_a_producer_id_are_reported_as_not_sent() {
     let cluster = FakeCluster::start(1);
     cluster.world().add_topic("t", 1);
     let options = Options { timeout: Duration::from_millis(300), ..options(&cluster) };
@@ -184,7 +184,7 @@ async fn records_without_a_producer_id_are_known_not_to_be_sent() {
 
 /// A leader responds in order, and a batch may wait a long time for unavailable replicas.
 #[tokio::test]
-async fn a_batch_that_is_stuck_holds_no_other_partition_up() {
+async fn stuck_batch_does_not_block_other_partitions() {
     let cluster = FakeCluster::start(1);
     cluster.world().add_topic("t", 2);
     let client = connect(&cluster).await;
@@ -204,7 +204,7 @@ async fn a_batch_that_is_stuck_holds_no_other_partition_up() {
 }
 
 #[tokio::test]
-async fn keys_choose_partitions_as_java_does_and_others_spread() {
+async fn keys_are_partitioned_as_in_java_and_keyless_records_are_spread() {
     let cluster = FakeCluster::start(2);
     cluster.world().add_topic("t", 4);
     let client = Client::connect(options(&cluster)).await.unwrap();

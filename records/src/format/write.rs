@@ -420,7 +420,7 @@ mod tests {
     }
 
     #[test]
-    fn null_is_nothing_or_shown() {
+    fn null_is_printed_as_empty_or_as_a_marker() {
         assert_eq!(render("[%k] %k{json}", Look::default()), "[] null");
         assert_eq!(render("[%k]", Look { shows_null: true, ..Look::default() }), "[NULL]");
     }

@@ -225,7 +225,7 @@ mod tests {
     }
 
     #[test]
-    fn line_groups_nodes_by_state_and_sums_what_is_behind() {
+    fn line_groups_nodes_by_state_and_counts_under_replicated_partitions() {
         let mut fenced = node(4, "running", Some(0));
         fenced.fenced = Some(true);
         let nodes =
@@ -239,7 +239,7 @@ mod tests {
     }
 
     #[test]
-    fn change_of_a_state_is_worth_a_line_and_a_count_that_moves_is_not() {
+    fn state_change_prints_a_line_but_count_change_does_not() {
         let whole = summary(Some(1), vec![node(1, "running", Some(0))]);
         let behind = |count| summary(Some(1), vec![node(1, "running", Some(count))]);
         assert!(whole.differs(&behind(5)));

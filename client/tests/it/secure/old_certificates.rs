@@ -38,7 +38,7 @@ fn old(authority: &Authority, leaf: Leaf) -> Leaf {
 }
 
 #[tokio::test]
-async fn version_1_is_accepted_under_its_authority_for_its_common_name() {
+async fn version_1_is_accepted_with_a_trusted_issuer_and_matching_common_name() {
     let (cluster, authority) = (FakeCluster::start(1), Authority::new("Good CA"));
     let server = old(&authority, authority.issue("localhost", &[]));
     for version in ["TLSv1.2", "TLSv1.3"] {
@@ -77,7 +77,7 @@ async fn authority_of_version_1_is_accepted_from_the_trust_store_only() {
 }
 
 #[tokio::test]
-async fn common_name_counts_only_without_a_dns_name_and_never_for_an_address() {
+async fn common_name_is_used_only_without_a_dns_name_and_never_for_an_address() {
     let (cluster, authority) = (FakeCluster::start(1), Authority::new("Good CA"));
     let trusted = authority.pem();
     connect(&cluster, &authority.issue("localhost", &[]), &trusted, &[]).await.unwrap();
@@ -144,7 +144,7 @@ async fn chain_dates_and_signature_of_version_1_are_verified() {
 }
 
 #[tokio::test]
-async fn chain_of_version_1_may_lead_over_an_authority_that_is_shown() {
+async fn chain_of_version_1_may_include_an_intermediate_authority() {
     let (cluster, root) = (FakeCluster::start(1), Authority::new("Root CA"));
     let between = Authority::under("Issuing CA", &root);
     let mut server = old(&between, between.issue("localhost", &[]));
@@ -155,7 +155,7 @@ async fn chain_of_version_1_may_lead_over_an_authority_that_is_shown() {
 
 /// Client certificates are often created in the same way as those of brokers.
 #[tokio::test]
-async fn own_certificate_may_be_of_version_1() {
+async fn client_certificate_may_be_version_1() {
     let (cluster, authority) = (FakeCluster::start(1), Authority::new("Good CA"));
     let client = old(&authority, authority.issue("kr", &[]));
     let (certificate, key) = (client.pem_of_certificate(), client.key.serialize_pem());

@@ -22,7 +22,7 @@ fn credentials<'a>(mechanism: &'a str, password: &'a str) -> Vec<(&'a str, &'a s
 }
 
 #[tokio::test]
-async fn each_mechanism_lets_in_and_keeps_out() {
+async fn each_mechanism_accepts_only_the_correct_password() {
     let cluster = FakeCluster::start(1);
     let front = Front::before(&cluster, wants(ALL)).await;
     for mechanism in ALL {
@@ -44,7 +44,7 @@ async fn api_versions_are_asked_for_once() {
 }
 
 #[tokio::test]
-async fn sasl_goes_over_tls() {
+async fn sasl_works_over_tls() {
     let (cluster, authority) = (FakeCluster::start(1), Authority::new("Good CA"));
     let tls = Some(authority.issue("broker", &["127.0.0.1"]).server(None));
     let front = Front::before(&cluster, Wants { tls, ..wants(ALL) }).await;
@@ -60,7 +60,7 @@ async fn sasl_goes_over_tls() {
 }
 
 #[tokio::test]
-async fn mechanisms_on_offer_are_named() {
+async fn error_lists_the_mechanisms_of_the_broker() {
     let cluster = FakeCluster::start(1);
     let front = Front::before(&cluster, wants(&["GSSAPI", "SCRAM-SHA-512"])).await;
     let (fault, said) = why(options(&front, &credentials("PLAIN", PASSWORD))).await;
@@ -69,7 +69,7 @@ async fn mechanisms_on_offer_are_named() {
 }
 
 #[tokio::test]
-async fn a_sasl_listener_is_told_from_a_broken_one() {
+async fn listener_that_requires_sasl_is_detected() {
     let cluster = FakeCluster::start(1);
     let front = Front::before(&cluster, wants(ALL)).await;
     let (fault, said) = why(options(&front, &[])).await;
@@ -87,7 +87,7 @@ async fn a_broker_that_asks_for_too_many_iterations_is_refused_at_once() {
 
 /// KIP-368: a connection is not used after its session expires.
 #[tokio::test]
-async fn a_session_that_ends_is_followed_by_another() {
+async fn client_authenticates_again_when_its_session_expires() {
     let cluster = FakeCluster::start(1);
     let front = Front::before(&cluster, Wants { lifetime_ms: 1, ..wants(ALL) }).await;
     let client = use_it(options(&front, &credentials("PLAIN", PASSWORD))).await.unwrap();
@@ -142,7 +142,7 @@ async fn oauth_token_is_shared_by_all_connections() {
 
 /// KIP-1139: the assertion is exchanged for a token. KIP-1258: it replaces the client secret.
 #[tokio::test]
-async fn token_is_given_for_a_signed_assertion() {
+async fn signed_assertion_is_exchanged_for_a_token() {
     const RETRIEVER: &str = "org.apache.kafka.common.security.oauthbearer.JwtBearerJwtRetriever";
     const GRANT: &str = "grant_type=urn%3Aietf%3Aparams%3Aoauth%3Agrant-type%3Ajwt-bearer&assertion=";
     const INSTEAD: &str = "grant_type=client_credentials&client_assertion_type=\
@@ -174,7 +174,7 @@ async fn token_is_given_for_a_signed_assertion() {
 }
 
 #[tokio::test]
-async fn a_token_that_is_about_to_expire_is_asked_for_again() {
+async fn token_is_refreshed_before_it_expires() {
     let cluster = FakeCluster::start(1);
     let front = Front::before(&cluster, wants(&["OAUTHBEARER"])).await;
     let answer = format!("{{\"access_token\":\"{}\"}}", token("me", 5));
@@ -186,7 +186,7 @@ async fn a_token_that_is_about_to_expire_is_asked_for_again() {
 }
 
 #[tokio::test]
-async fn a_refused_client_is_told_by_the_endpoint() {
+async fn rejection_by_the_token_endpoint_is_reported() {
     let cluster = FakeCluster::start(1);
     let front = Front::before(&cluster, wants(&["OAUTHBEARER"])).await;
     let answer = "{\"error\":\"invalid_client\"}".to_owned();
@@ -203,7 +203,7 @@ async fn a_refused_client_is_told_by_the_endpoint() {
 }
 
 #[tokio::test]
-async fn a_refused_token_is_told_by_the_broker() {
+async fn token_rejected_by_the_broker_is_reported() {
     let cluster = FakeCluster::start(1);
     let front = Front::before(&cluster, Wants { tokens: vec!["good"], ..wants(&["OAUTHBEARER"]) }).await;
     let properties = |token| {

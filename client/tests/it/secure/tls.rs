@@ -13,7 +13,7 @@ fn wants(tls: std::sync::Arc<rustls::ServerConfig>) -> Wants {
 }
 
 #[tokio::test]
-async fn broker_is_trusted_by_its_authority() {
+async fn certificate_from_a_trusted_authority_is_accepted() {
     let (cluster, authority) = (FakeCluster::start(1), Authority::new("Good CA"));
     let front = Front::before(&cluster, wants(authority.issue("broker", HOSTS).server(None))).await;
     let ca = authority.file();
@@ -47,7 +47,7 @@ async fn unknown_authority_is_named_with_the_trust_store() {
 }
 
 #[tokio::test]
-async fn wrong_host_is_named_and_can_be_left_unchecked() {
+async fn host_name_mismatch_is_reported_unless_verification_is_disabled() {
     let (cluster, authority) = (FakeCluster::start(1), Authority::new("Good CA"));
     let leaf = authority.issue("broker", &["kafka.example", "10.0.0.1"]);
     let front = Front::before(&cluster, wants(leaf.server(None))).await;
@@ -95,7 +95,7 @@ async fn certificate_in_the_trust_store_is_trusted_itself() {
 }
 
 #[tokio::test]
-async fn client_certificate_is_shown_when_it_is_wanted() {
+async fn client_certificate_is_sent_when_required() {
     let (cluster, authority) = (FakeCluster::start(1), Authority::new("Good CA"));
     let server = authority.issue("broker", HOSTS).server(Some(&authority.der()));
     let front = Front::before(&cluster, wants(server)).await;
@@ -164,7 +164,7 @@ async fn java_key_and_trust_stores_are_read() {
 }
 
 #[tokio::test]
-async fn tls_to_a_plaintext_listener_is_told() {
+async fn tls_to_a_plaintext_listener_is_detected() {
     let cluster = FakeCluster::start(1);
     let front = Front::before(&cluster, Wants::default()).await;
     let ca = Authority::new("Good CA").pem();
@@ -174,7 +174,7 @@ async fn tls_to_a_plaintext_listener_is_told() {
 }
 
 #[tokio::test]
-async fn plaintext_to_a_tls_listener_is_told() {
+async fn plaintext_to_a_tls_listener_is_detected() {
     let (cluster, authority) = (FakeCluster::start(1), Authority::new("Good CA"));
     let front = Front::before(&cluster, wants(authority.issue("broker", HOSTS).server(None))).await;
     let (fault, said) = why(options(&front, &[])).await;
@@ -183,7 +183,7 @@ async fn plaintext_to_a_tls_listener_is_told() {
 }
 
 #[tokio::test]
-async fn a_listener_that_says_nothing_costs_its_time_and_no_more() {
+async fn handshake_with_an_unresponsive_listener_times_out() {
     let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
     let ca = Authority::new("Good CA").pem();
     let server = listener.local_addr().unwrap().to_string();
@@ -194,7 +194,7 @@ async fn a_listener_that_says_nothing_costs_its_time_and_no_more() {
 }
 
 #[tokio::test]
-async fn old_versions_can_be_ruled_out() {
+async fn old_tls_versions_can_be_disabled() {
     let (cluster, authority) = (FakeCluster::start(1), Authority::new("Good CA"));
     let front = Front::before(&cluster, wants(authority.issue("broker", HOSTS).server(None))).await;
     let ca = authority.pem();
@@ -233,7 +233,7 @@ async fn certificate_that_is_not_valid_yet_is_named_with_its_date() {
 }
 
 #[tokio::test]
-async fn authority_that_was_made_anew_is_told_from_an_unknown_one() {
+async fn recreated_authority_is_distinguished_from_an_unknown_one() {
     let (cluster, authority) = (FakeCluster::start(1), Authority::new("Good CA"));
     let front = Front::before(&cluster, wants(authority.issue("broker", HOSTS).server(None))).await;
     let pem = Authority::new("Good CA").pem();
@@ -246,7 +246,7 @@ async fn authority_that_was_made_anew_is_told_from_an_unknown_one() {
 }
 
 #[tokio::test]
-async fn versions_without_one_in_common_are_named() {
+async fn tls_version_mismatch_is_reported() {
     let (cluster, authority) = (FakeCluster::start(1), Authority::new("Good CA"));
     let server = authority.issue("broker", HOSTS).server_of(&[&rustls::version::TLS12], None);
     let front = Front::before(&cluster, wants(server)).await;
@@ -259,7 +259,7 @@ async fn versions_without_one_in_common_are_named() {
 
 /// Brokers close connections without a TLS close_notify alert.
 #[tokio::test]
-async fn connection_that_is_closed_without_notice_is_told_without_words_of_the_library() {
+async fn missing_close_notify_is_reported_as_a_closed_connection() {
     let authority = Authority::new("Good CA");
     let acceptor = tokio_rustls::TlsAcceptor::from(authority.issue("broker", HOSTS).server(None));
     let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
