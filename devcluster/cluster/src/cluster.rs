@@ -29,8 +29,8 @@ const STATUS_SETTLE: Duration = Duration::from_millis(100);
 const READY_POLL: Duration = Duration::from_millis(1);
 /// Maximum interval between two such checks.
 const READY_POLL_MAX: Duration = Duration::from_millis(100);
-/// The pause between readiness checks is the elapsed time divided by this. Each check keeps every node busy, which slows
-/// the start of a cluster with many partitions.
+/// The pause between readiness checks is the elapsed time divided by this. Each check keeps every node busy, which
+/// slows the start of a cluster with many partitions.
 const READY_POLL_DIVISOR: u32 = 50;
 /// Maximum time that a role may be vacant before a target with that role fails, and the pause between two checks.
 const ROLE_TIMEOUT: Duration = Duration::from_secs(5);

@@ -178,8 +178,8 @@ impl ClusterDir {
         Ok(())
     }
 
-    /// Deletes the files that [`ClusterDir::create`] and [`ClusterDir::lock`] created, and the directory if it has no other
-    /// content. Errors are ignored, because leftover files do no harm.
+    /// Deletes the files that [`ClusterDir::create`] and [`ClusterDir::lock`] created, and the directory if it has no
+    /// other content. Errors are ignored, because leftover files do no harm.
     pub(crate) fn vacate(&self) {
         if matches!(self.holds_foreign_files(), Ok(None)) {
             let _ = self.remove();

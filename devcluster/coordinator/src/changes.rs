@@ -64,8 +64,8 @@ impl Change {
 pub(crate) type Changes = BTreeMap<Arc<str>, Change>;
 
 impl GroupShard {
-    /// Appends the records of a draft, and locks the group until they are replicated. Then performs the action that waits
-    /// for them. Performs it immediately if there are no records.
+    /// Appends the records of a draft, and locks the group until they are replicated. Then performs the action that
+    /// waits for them. Performs it immediately if there are no records.
     pub(crate) fn write_draft<P: GroupProtocol>(&mut self, draft: Draft<P>, waiting: Completion, now: Now) {
         let Draft { id, group, records, expired, rebalances } = draft;
         let group = P::INTO_GROUP(group);

@@ -8,8 +8,8 @@ use kr_wire::ids::PartitionId;
 use crate::shard::{Group, GroupShard};
 
 impl GroupShard {
-    /// Returns the generation of a classic group or the epoch of a group of another protocol. `None` if there is no such
-    /// group.
+    /// Returns the generation of a classic group or the epoch of a group of another protocol. `None` if there is no
+    /// such group.
     pub fn generation(&self, group: &str) -> Option<i32> {
         match self.groups.get(group)? {
             Group::Classic(group) => Some(group.generation()),

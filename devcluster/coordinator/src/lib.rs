@@ -4,9 +4,9 @@
 //! partition: it takes requests and the time, and emits responses and records. Its driver appends the records, reports
 //! when they are replicated, and replays them after a change of the leader.
 //!
-//! Classic groups (JoinGroup, SyncGroup), consumer groups (KIP-848), share groups (KIP-932) and streams groups (KIP-1071)
-//! are implemented. The broker authorizes requests, checks that topics exist, and splits requests that concern several
-//! partitions.
+//! Classic groups (JoinGroup, SyncGroup), consumer groups (KIP-848), share groups (KIP-932) and streams groups
+//! (KIP-1071) are implemented. The broker authorizes requests, checks that topics exist, and splits requests that
+//! concern several partitions.
 
 mod appends;
 mod changes;

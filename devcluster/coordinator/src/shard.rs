@@ -150,8 +150,8 @@ impl Group {
         }
     }
 
-    /// Returns the time that a member of a consumer or streams group has to revoke partitions or tasks. `None` if it need
-    /// not revoke any.
+    /// Returns the time that a member of a consumer or streams group has to revoke partitions or tasks. `None` if it
+    /// need not revoke any.
     pub(crate) fn revocation_timeout(&self, member: &str) -> Option<Duration> {
         match self {
             Self::Consumer(group) => group.revocation_timeout(member),

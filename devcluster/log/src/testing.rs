@@ -107,7 +107,8 @@ impl MemDisk {
         self.state().operations
     }
 
-    /// Returns the number of directories that were listed and files that were read completely, whether they exist or not.
+    /// Returns the number of directories that were listed and files that were read completely, whether they exist or
+    /// not.
     pub fn lookups(&self) -> u64 {
         self.state().lookups
     }

@@ -64,8 +64,8 @@ impl Delta {
         delta
     }
 
-    /// Compares an image with an empty one. Lists only the partitions of topics whose names are selected, which takes much
-    /// less time in a large cluster.
+    /// Compares an image with an empty one. Lists only the partitions of topics whose names are selected, which takes
+    /// much less time in a large cluster.
     pub fn initial(image: &Image, is_selected: impl Fn(&str) -> bool) -> Self {
         let mut delta = Self::without_topics(&Image::default(), image);
         for topic in image.topics() {

@@ -1,7 +1,7 @@
 //! Kafka's internal records as trees of named values, for display.
 //!
-//! The names are those of the struct fields. Absent values are [`DisplayValue::Null`]. Trees cannot be converted back to
-//! records.
+//! The names are those of the struct fields. Absent values are [`DisplayValue::Null`]. Trees cannot be converted back
+//! to records.
 
 use bytes::Bytes;
 

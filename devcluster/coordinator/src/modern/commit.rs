@@ -23,7 +23,8 @@ impl<P: ModernProtocol> ModernGroup<P> {
     /// Checks that the sender is a member and that all partitions were already assigned to it in the epoch of the
     /// request. Otherwise the commit is stale: another member may have had the partition since then.
     ///
-    /// `assigned_in` returns the member epoch in which a partition was assigned, or `None` if the member does not have it.
+    /// `assigned_in` returns the member epoch in which a partition was assigned, or `None` if the member does not have
+    /// it.
     pub(crate) fn check_commit<T>(
         &self,
         committer: Committer<'_>,

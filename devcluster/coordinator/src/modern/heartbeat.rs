@@ -44,8 +44,8 @@ impl<P: ModernProtocol> ModernGroup<P> {
 impl<P: ModernProtocol> Draft<P> {
     /// Returns the member that sent a heartbeat with this member epoch, or creates it if it joins.
     ///
-    /// A member that missed the last response still sends its previous epoch. `may_have_missed_response` returns false if
-    /// its report contradicts that.
+    /// A member that missed the last response still sends its previous epoch. `may_have_missed_response` returns false
+    /// if its report contradicts that.
     pub(crate) fn sender(
         &mut self,
         member_id: &Arc<str>,

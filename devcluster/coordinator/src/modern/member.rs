@@ -90,8 +90,8 @@ impl<P: ModernProtocol> ModernMember<P> {
         self.classic_session_timeout().is_some()
     }
 
-    /// Returns true if the timeout to give up partitions or tasks applies. It does not apply to a static member that left
-    /// temporarily.
+    /// Returns true if the timeout to give up partitions or tasks applies. It does not apply to a static member that
+    /// left temporarily.
     pub(crate) fn must_revoke(&self) -> bool {
         self.state == MemberState::Unrevoked && self.epoch != STATIC_MEMBER_LEFT && !self.is_classic()
     }

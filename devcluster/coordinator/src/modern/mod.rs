@@ -183,12 +183,13 @@ impl<P: ModernProtocol> ModernGroup<P> {
         self.assignment_epoch < self.epoch
     }
 
-    /// Returns true if the next target assignment must wait, because less than `interval` has passed since the last one.
+    /// Returns true if the next target assignment must wait, because less than `interval` has passed since the last
+    /// one.
     pub(crate) fn must_delay_assignment(&self, interval: Duration, now: Now) -> bool {
         let last = self.assignment_timestamp;
         let interval = i64::try_from(interval.as_millis()).unwrap_or(i64::MAX);
-        // A timestamp in the future comes from another coordinator's clock, or the clock was set back. It must not delay
-        // the assignment.
+        // A timestamp in the future comes from another coordinator's clock, or the clock was set back. It must not
+        // delay the assignment.
         last != 0 && (last..last.saturating_add(interval)).contains(&now.wall_ms)
     }
 

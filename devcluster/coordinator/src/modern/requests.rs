@@ -36,8 +36,8 @@ impl GroupShard {
         }
     }
 
-    /// Returns a draft of the group from which a member must be removed, because a timeout expired. Returns `None` if the
-    /// group does not have the member.
+    /// Returns a draft of the group from which a member must be removed, because a timeout expired. Returns `None` if
+    /// the group does not have the member.
     pub(crate) fn draft_for_expired<P: GroupProtocol>(
         &mut self,
         id: &Arc<str>,

@@ -1,6 +1,7 @@
 //! Requests to the share coordinators, which create and delete the state of partitions, and the actions that follow.
 //!
-//! Heartbeats never wait for a share coordinator. If state cannot be created, the next heartbeat of a member tries again.
+//! Heartbeats never wait for a share coordinator. If state cannot be created, the next heartbeat of a member tries
+//! again.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

@@ -57,8 +57,8 @@ impl GroupShard {
         self.write_draft(draft, Completion::ShareState(Box::new(call)), now);
     }
 
-    /// Starts to delete the state of an empty share group, before the group itself is deleted. Returns false if there is
-    /// no state to delete.
+    /// Starts to delete the state of an empty share group, before the group itself is deleted. Returns false if there
+    /// is no state to delete.
     pub(crate) fn delete_share_state(&mut self, id: &str, token: Token, now: Now) -> bool {
         let id: Arc<str> = id.into();
         let Ok(mut draft) = self.open_empty_share_group(&id, false) else { return false };

@@ -1,7 +1,7 @@
 //! Share groups (KIP-932): members, assignments, and the partitions that have state. Kafka: `ShareGroup`.
 //!
-//! Several members can read the same partition, so a member gets its target assignment with its next heartbeat and never
-//! waits for another member.
+//! Several members can read the same partition, so a member gets its target assignment with its next heartbeat and
+//! never waits for another member.
 //!
 //! The share coordinator stores the delivery state of each partition. A partition is assigned only after the share
 //! coordinator has created its state:

@@ -19,7 +19,8 @@ pub struct StreamsConfig {
     pub standby_replicas: usize,
     /// `group.streams.max.standby.replicas`: limit for groups.
     pub max_standby_replicas: usize,
-    /// `group.streams.rack.aware.assignment.tags`: client tags that members must have. The sticky assignor ignores them.
+    /// `group.streams.rack.aware.assignment.tags`: client tags that members must have. The sticky assignor ignores
+    /// them.
     pub rack_aware_tags: Vec<String>,
 }
 

@@ -1,4 +1,5 @@
-//! StreamsGroupHeartbeat of members that join or stay in the group. Kafka: `GroupMetadataManager.streamsGroupHeartbeat`.
+//! StreamsGroupHeartbeat of members that join or stay in the group. Kafka:
+//! `GroupMetadataManager.streamsGroupHeartbeat`.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -25,7 +26,8 @@ const FIRST_WITH_CLIENT_TAG_STATUS: i16 = 1;
 /// Time after which members report their changelog offsets again: `group.streams.task.offset.interval.ms`, which is an
 /// internal config of Kafka.
 const TASK_OFFSET_INTERVAL_MS: i32 = 60_000;
-/// Lag up to which a member has caught up: `group.streams.acceptable.recovery.lag`, which is an internal config of Kafka.
+/// Lag up to which a member has caught up: `group.streams.acceptable.recovery.lag`, which is an internal config of
+/// Kafka.
 const ACCEPTABLE_RECOVERY_LAG: i64 = 10_000;
 
 /// Response to a heartbeat, and the internal topics that the broker must create.
@@ -228,8 +230,8 @@ fn missing_tags(member: &StreamsMember, context: &GroupContext) -> Option<Proble
 
 /// Response with the epoch of the member, and with its tasks and the endpoints if they changed.
 ///
-/// A member that reports other tasks than it has may have missed a response, so it gets its tasks again. Kafka 4.4 does not
-/// repeat them, and such a member would stay idle.
+/// A member that reports other tasks than it has may have missed a response, so it gets its tasks again. Kafka 4.4 does
+/// not repeat them, and such a member would stay idle.
 fn respond_to(
     draft: &mut Draft,
     request: &StreamsGroupHeartbeatRequest,

@@ -1,5 +1,5 @@
-//! Validation of a StreamsGroupHeartbeat before the group is looked up. Kafka: `KafkaApis.handleStreamsGroupHeartbeat` and
-//! `GroupCoordinatorService.throwIfStreamsGroupHeartbeatRequestIsInvalid`.
+//! Validation of a StreamsGroupHeartbeat before the group is looked up. Kafka: `KafkaApis.handleStreamsGroupHeartbeat`
+//! and `GroupCoordinatorService.throwIfStreamsGroupHeartbeatRequestIsInvalid`.
 
 use kr_wire::error_code::ErrorCode;
 use kr_wire::messages::StreamsGroupHeartbeatRequest;

@@ -1,8 +1,8 @@
 //! Random simulation of a streams group with slow and failing appends, and random delays.
 //!
 //! Members join, revoke tasks, restart, leave and pause. The coordinator moves, and the source topic gets more
-//! partitions. At any time, no task may have two active owners, no process may run a task twice, and a replay of the log
-//! must give the state of the shard. At the end, all faults stop and every task must be assigned.
+//! partitions. At any time, no task may have two active owners, no process may run a task twice, and a replay of the
+//! log must give the state of the shard. At the end, all faults stop and every task must be assigned.
 
 use std::collections::BTreeSet;
 
@@ -192,8 +192,8 @@ impl World {
         client.next_tasks = outcome.tasks.or(client.next_tasks.take());
     }
 
-    /// Checks that no task has two active owners, and that no process runs a task twice. Clients that were removed from the
-    /// group but do not know it yet are ignored.
+    /// Checks that no task has two active owners, and that no process runs a task twice. Clients that were removed from
+    /// the group but do not know it yet are ignored.
     fn check_owners(&self) {
         let Some(Group::Streams(group)) = self.rig.shard.groups.get("wc") else { return };
         let (mut active, mut in_process) = (BTreeSet::new(), BTreeSet::new());
