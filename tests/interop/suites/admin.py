@@ -10,7 +10,7 @@ from waiting import POLL, Background, run, until
 
 _PAGES = {path.stem for path in (pathlib.Path(__file__).parents[3] / "man").glob("kr-*.1")}
 # Commands that do not contact a cluster, or that are tested elsewhere.
-_ELSEWHERE = ("kr-context", "kr-dev", "kr-completion", "kr-man", "kr-tui", "kr-migrate", "kr-group-regex")
+_NOT_COVERED = ("kr-context", "kr-dev", "kr-completion", "kr-man", "kr-tui", "kr-migrate", "kr-group-regex")
 
 
 class AdminSuite:
@@ -36,10 +36,10 @@ class AdminSuite:
 
     def kr(self, *words, check=True, **options):
         """Runs `kr` on the cluster."""
-        words = self.noted(words)
+        words = self.mark_as_run(words)
         return self.cluster.admin(*words, check=check, **options)
 
-    def noted(self, words):
+    def mark_as_run(self, words):
         """Marks a command as run and returns its arguments as strings."""
         words = [str(word) for word in words]
         pages = ["-".join(["kr", *words[:depth]]) for depth in (4, 3, 2, 1)]
@@ -58,19 +58,19 @@ class AdminSuite:
 
     def document(self, *words, **options):
         """Runs `kr` with `-o json` and returns the document, which must have a kind and no errors."""
-        said = json.loads(self.kr(*words, "-o", "json", **options).stdout)
-        self.assertRegex(said["kind"], r"^kr\.[a-z.-]+/v1$")
-        self.assertEqual([], said["errors"])
-        return said
+        output = json.loads(self.kr(*words, "-o", "json", **options).stdout)
+        self.assertRegex(output["kind"], r"^kr\.[a-z.-]+/v1$")
+        self.assertEqual([], output["errors"])
+        return output
 
     def refused(self, code, pattern, *words, **options):
         """Runs `kr` and checks that it exits with `code` and that its stderr matches `pattern`."""
         done = self.kr(*words, check=False, **options)
-        said = done.stderr.decode()
-        self.assertEqual(code, done.returncode, f"kr {' '.join(map(str, words))}\n{done.stdout.decode()}{said}")
-        self.assertRegex(said, pattern)
-        self.assertNotIn("panicked", said)
-        return said
+        output = done.stderr.decode()
+        self.assertEqual(code, done.returncode, f"kr {' '.join(map(str, words))}\n{done.stdout.decode()}{output}")
+        self.assertRegex(output, pattern)
+        self.assertNotIn("panicked", output)
+        return output
 
     def has(self, what, *words):
         """Returns true if the cluster has the feature. Otherwise checks that this command of `kr` is refused."""
@@ -91,7 +91,7 @@ class AdminSuite:
     def background(self, *words, out, stdin=None):
         """Starts `kr` in the background."""
         return Background(
-            self.cluster.command(*self.noted(words)), out, env=self.cluster.env, **({"stdin": stdin} if stdin else {})
+            self.cluster.command(*self.mark_as_run(words)), out, env=self.cluster.env, **({"stdin": stdin} if stdin else {})
         )
 
     def agree(self, theirs, ours, wanted=None, fits=None, seconds=20):
@@ -103,7 +103,7 @@ class AdminSuite:
         deadline = time.monotonic() + seconds
         while True:
             try:
-                said, seen = theirs(), ours()
+                reference, seen = theirs(), ours()
             except AssertionError:
                 if time.monotonic() > deadline:
                     raise
@@ -111,10 +111,10 @@ class AdminSuite:
                 continue
             if time.monotonic() > deadline:
                 break
-            if said == seen and (wanted is None or seen == wanted) and (fits is None or fits(seen)):
+            if reference == seen and (wanted is None or seen == wanted) and (fits is None or fits(seen)):
                 return seen
             time.sleep(POLL)
-        self.assertEqual(said, seen)
+        self.assertEqual(reference, seen)
         self.assertTrue(wanted is None or wanted == seen, f"expected {wanted}, got {seen}")
         self.assertTrue(fits is None or fits(seen), f"unexpected value: {seen}")
         return seen
@@ -145,5 +145,5 @@ class AdminSuite:
     def test_zz_every_command_was_run(self):
         """Runs last. Checks that the suite ran every command that has a manual page and contacts a cluster."""
         leaves = {page for page in _PAGES if not any(other.startswith(f"{page}-") for other in _PAGES)}
-        missing = {page for page in leaves - self.ran if not page.startswith(_ELSEWHERE)}
+        missing = {page for page in leaves - self.ran if not page.startswith(_NOT_COVERED)}
         self.assertEqual(set(), missing)

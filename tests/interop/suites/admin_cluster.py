@@ -4,7 +4,7 @@ import json
 import re
 import time
 
-import said
+import tool_output
 from cluster import KR
 from waiting import run, until
 
@@ -52,10 +52,10 @@ class ClusterTests:
             self.refused(1, self.lacks["quorum"], "quorum", "remove", 9, "--yes")
             self.assertIn("ZooKeeper", self.kr("controller", "list").stdout.decode())
             return
-        status = said.quorum(self.tool("kafka-metadata-quorum", "describe", "--status"))
+        status = tool_output.quorum(self.tool("kafka-metadata-quorum", "describe", "--status"))
         ours = self.item("quorum", "status")
         self.assertEqual((int(status["LeaderId"]), int(status["LeaderEpoch"])), (ours["leader"], ours["leader_epoch"]))
-        replicas = said.rows(self.tool("kafka-metadata-quorum", "describe", "--replication"), "NodeId")
+        replicas = tool_output.rows(self.tool("kafka-metadata-quorum", "describe", "--replication"), "NodeId")
         theirs = {(int(row["nodeid"]), row["status"].lower().replace("follower", "voter")) for row in replicas}
         self.assertEqual(theirs, {(row["node"], row["role"]) for row in self.items("quorum", "replication")})
         controllers = self.items("controller", "list")
@@ -67,7 +67,7 @@ class ClusterTests:
     def test_features(self):
         self.kr("feature", "mapping", "3.9")
         self.kr("feature", "deps", "metadata.version=20")
-        theirs = said.features(self.tool("kafka-features", "describe"))
+        theirs = tool_output.features(self.tool("kafka-features", "describe"))
         ours = {row["name"]: row for row in self.items("feature", "list")}
         self.assertEqual(theirs.keys(), ours.keys())
         for name, (low, high, level) in theirs.items():
@@ -97,12 +97,12 @@ class ClusterTests:
             level_of = lambda: {row["name"]: row["level"] for row in self.items("feature", "list")}[name] or 0
             self.agree(lambda: level, level_of)
             row = {row["name"]: row for row in self.items("feature", "list")}[name]
-            seen = said.features(self.tool("kafka-features", "describe"))[name][2]
+            seen = tool_output.features(self.tool("kafka-features", "describe"))[name][2]
             self.assertIn(seen, (str(level), row["level_name"]))
         self.refused(1, "(?i)level|version|support", "feature", "upgrade", f"{name}=99", "--yes")
 
     def test_broker_configs(self):
-        describe = lambda *who: said.configs(self.tool("kafka-configs", "--describe --entity-type brokers", *who))
+        describe = lambda *who: tool_output.configs(self.tool("kafka-configs", "--describe --entity-type brokers", *who))
         ours = lambda *who: {row["key"]: row["value"] for row in self.items("broker", "config", "get", *who)}
         # Changing this key restarts nothing. In ZooKeeper mode, some brokers stop listening if the log cleaner does not
         # shut down cleanly.
@@ -148,7 +148,7 @@ class ClusterTests:
             return
         self.kr("client-metrics", "set", "app", *options)
         describe = "--describe --entity-type client-metrics --entity-name app"
-        theirs = lambda: said.configs(self.tool("kafka-configs", describe))
+        theirs = lambda: tool_output.configs(self.tool("kafka-configs", describe))
 
         def ours():
             rows = self.items("client-metrics", "describe", "app")

@@ -2,7 +2,7 @@
 
 import re
 
-import said
+import tool_output
 from waiting import until
 
 
@@ -10,7 +10,7 @@ class GroupTests:
     """Tests of a cluster; see `AdminSuite`."""
 
     def their_offsets(self, group):
-        return said.group_offsets(self.tool("kafka-consumer-groups", "--describe --group", group))
+        return tool_output.group_offsets(self.tool("kafka-consumer-groups", "--describe --group", group))
 
     def our_offsets(self, group):
         """Returns the view of `kr`, in the format of `tool_output.group_offsets`."""
@@ -28,7 +28,7 @@ class GroupTests:
         """Resets all offsets of a group."""
         return self.kr("group", "reset", group, *words, "--yes")
 
-    def test_offsets_reset_to_places_and_times(self):
+    def test_offsets_reset_by_position_and_time(self):
         self.create("reset", 2, 3)
         base = 1_700_000_000_000
         for partition, count in ((0, 10), (1, 20)):
@@ -111,7 +111,7 @@ class GroupTests:
             stable = self.kr("wait", "--for", "group=members:stable", "--for", "lag=members<1")
             self.assertEqual(0, stable.returncode)
             ours = self.item("group", "describe", "members", "--section", "members")["members"]
-            theirs = said.rows(self.tool("kafka-consumer-groups", "--describe --members --group members"), "GROUP")
+            theirs = tool_output.rows(self.tool("kafka-consumer-groups", "--describe --members --group members"), "GROUP")
             self.assertEqual([row["consumer-id"] for row in theirs], [row["member_id"] for row in ours])
             self.assertEqual(["one"], [row["instance_id"] for row in ours])
             self.assertEqual(["shared-0", "shared-1", "shared-2"], ours[0]["partitions"])
@@ -170,7 +170,7 @@ class GroupTests:
                 self.kr("group", "config", *words, check=False)
             return
         self.kr("group", "config", "set", "tuned", "consumer.session.timeout.ms=50000")
-        theirs = lambda: said.configs(self.tool("kafka-configs", "--describe --entity-type groups --entity-name tuned"))
+        theirs = lambda: tool_output.configs(self.tool("kafka-configs", "--describe --entity-type groups --entity-name tuned"))
         ours = lambda: {
             row["name"]: row["value"]
             for row in self.items("group", "config", "get", "tuned")
@@ -198,7 +198,7 @@ class GroupTests:
 
         def theirs():
             described = self.tool("kafka-share-groups", "--describe --group workers")
-            return {int(row["partition"]): int(row["start-offset"]) for row in said.rows(described, "GROUP")}
+            return {int(row["partition"]): int(row["start-offset"]) for row in tool_output.rows(described, "GROUP")}
 
         def ours():
             offsets = self.item("group", "describe", "workers")["offsets"]
@@ -216,7 +216,7 @@ class GroupTests:
         self.kr("group", "delete", "workers", "--yes")
         self.refused(1, "workers", "group", "describe", "workers")
 
-    def test_groups_of_streams_that_are_not_there(self):
+    def test_group_streams_commands_fail_for_a_missing_group(self):
         self.refused(1, "nobody|(?i:streams)", "group", "topology", "nobody")
         words = ("nobody", "-t", "nobody-store-changelog", "--yes")
         self.refused(6, "not an internal topic of nobody", "group", "internal-topics", "delete", *words)

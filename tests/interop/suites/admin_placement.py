@@ -3,7 +3,7 @@
 import json
 import re
 
-import said
+import tool_output
 from waiting import until
 
 
@@ -12,14 +12,14 @@ class PlacementTests:
 
     def replicas(self, topic, wanted=None):
         """Replicas of each partition, on which Apache's tool and `kr` agree."""
-        described = lambda: said.topics(self.tool("kafka-topics", "--describe --topic", topic))[topic]["partitions"]
+        described = lambda: tool_output.topics(self.tool("kafka-topics", "--describe --topic", topic))[topic]["partitions"]
         theirs = lambda: {number: part["replicas"] for number, part in described().items()}
         ours = lambda: {part["partition"]: part["replicas"] for part in self.items("partition", "list", topic)}
         return self.agree(theirs, ours, wanted)
 
     def leaders(self, topic, wanted):
         """Leader of each partition, on which Apache's tool and `kr` agree."""
-        described = lambda: said.topics(self.tool("kafka-topics", "--describe --topic", topic))[topic]["partitions"]
+        described = lambda: tool_output.topics(self.tool("kafka-topics", "--describe --topic", topic))[topic]["partitions"]
         theirs = lambda: {number: part["leader"] for number, part in described().items()}
         ours = lambda: {part["partition"]: part["leader"] for part in self.items("partition", "list", topic)}
         return self.agree(theirs, ours, wanted)
@@ -33,7 +33,7 @@ class PlacementTests:
         path.write_text(json.dumps({"version": 1, "partitions": partitions}))
         return path
 
-    def test_a_broker_is_drained_and_a_plan_of_each_side_is_read_by_the_other(self):
+    def test_a_broker_is_drained_and_plans_are_compatible_with_apache_kafka(self):
         self.assign("drained", (1, 3), (2, 3), (3, 1))
         self.fill("drained", range(300))
         plan = self.cluster.home / "drain.json"
@@ -74,7 +74,7 @@ class PlacementTests:
         until("it has one replica", lambda: {1} == {len(brokers) for brokers in self.replicas("planned").values()}, 20)
         self.kr("topic", "delete", "planned", "--yes")
 
-    def test_a_reassignment_is_seen_and_cancelled(self):
+    def test_a_reassignment_is_listed_and_cancelled(self):
         self.assign("slow", (1,), (1,))
         self.addCleanup(self.kr, "topic", "delete", "slow", "--yes")
         for partition in (0, 1):
@@ -126,7 +126,7 @@ class PlacementTests:
     def test_log_dirs(self):
         self.create("placed-in-dirs", 2, 2)
         self.fill("placed-in-dirs", range(100))
-        theirs = lambda: said.log_dirs(self.tool("kafka-log-dirs", "--describe --topic-list placed-in-dirs"))
+        theirs = lambda: tool_output.log_dirs(self.tool("kafka-log-dirs", "--describe --topic-list placed-in-dirs"))
 
         def ours():
             rows = self.items("logdir", "describe", "-t", "placed-in-dirs")
@@ -157,7 +157,7 @@ class PlacementTests:
         self.kr("partition", "verify", "looked-at-0")
         self.assertEqual(2, self.item("key", "partition", "k", "-t", "looked-at")["partition"] + 2)
 
-    def test_y_a_broker_that_is_gone_is_seen_and_unregistered(self):
+    def test_y_killed_broker_is_reported_and_unregistered(self):
         self.assign("orphaned", (3, 1), (1, 2))
         self.assign("lost", (3,))
         self.fill("orphaned", range(10), "-p", 0)

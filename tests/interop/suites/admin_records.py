@@ -3,7 +3,7 @@
 import json
 import subprocess
 
-import said
+import tool_output
 from records import CODECS, difference, lines
 from waiting import until
 
@@ -51,22 +51,22 @@ class RecordTests:
         rows = self.items("key", "partition", *sample, "-t", "console")
         self.assertEqual({key: partition[key] for key in sample}, {row["key"]: row["partition"] for row in rows})
 
-    def test_json_lines_go_round_without_loss(self):
+    def test_json_lines_round_trip(self):
         self.create("origin", 2, 3)
         self.create("copy", 2, 3)
         self.fill("origin", ["plain", "ümläut", ""], "-H", "a=1", "-H", "a=2", "-k", "key")
         self.kr("produce", "origin", "-p", 1, "--file-per-record", stdin=bytes(range(256)))
         self.kr("produce", "origin", "-Z", "-K", ":", "-T", "1700000000000", stdin=b"tombstone:\n")
-        told = self.kr("consume", "origin", "-J").stdout
-        self.assertEqual(5, told.count(b"\n"))
-        self.kr("produce", "copy", "-J", stdin=told.replace(b'"topic":"origin"', b'"topic":"copy"'))
+        exported = self.kr("consume", "origin", "-J").stdout
+        self.assertEqual(5, exported.count(b"\n"))
+        self.kr("produce", "copy", "-J", stdin=exported.replace(b'"topic":"origin"', b'"topic":"copy"'))
         copied = self.kr("consume", "copy", "-J").stdout.replace(b'"topic":"copy"', b'"topic":"origin"')
-        self.assertEqual(sorted(told.splitlines()), sorted(copied.splitlines()))
+        self.assertEqual(sorted(exported.splitlines()), sorted(copied.splitlines()))
         last = self.kr("tail", "origin", "--tail", 2, "-n", 2, "-J").stdout
         self.assertEqual(2, last.count(b"\n"))
 
     def their_transactions(self):
-        rows = said.rows(self.tool("kafka-transactions", "list"), "TransactionalId")
+        rows = tool_output.rows(self.tool("kafka-transactions", "list"), "TransactionalId")
         return {row["transactionalid"]: (int(row["producerid"]), row["transactionstate"]) for row in rows}
 
     def our_transactions(self):
@@ -88,7 +88,7 @@ class RecordTests:
             until("its records are written", lambda: producer.running() and ends() == 20003, 20)
             self.agree(self.their_transactions, self.our_transactions, fits=in_state("open", "Ongoing"))
             ours = self.item("txn", "describe", "open")
-            theirs = said.rows(self.tool("kafka-transactions", "describe", "--transactional-id open"), "CoordinatorId")[
+            theirs = tool_output.rows(self.tool("kafka-transactions", "describe", "--transactional-id open"), "CoordinatorId")[
                 0
             ]
             self.assertEqual(
@@ -102,7 +102,7 @@ class RecordTests:
                 row for row in self.items("txn", "producers", "booked-0") if row["transaction_start_offset"] is not None
             ]
             words = "--topic booked --partition 0"
-            theirs = said.rows(self.tool("kafka-transactions", "describe-producers", words), "ProducerId")
+            theirs = tool_output.rows(self.tool("kafka-transactions", "describe-producers", words), "ProducerId")
             theirs = {(int(row["producerid"]), row["currenttransactionstartoffset"]) for row in theirs}
             self.assertIn((active[0]["producer_id"], str(active[0]["transaction_start_offset"])), theirs)
             self.assertEqual(len(theirs), len(self.items("topic", "producers", "booked")))
@@ -126,7 +126,7 @@ class RecordTests:
         decoded = self.kr("decode", "__transaction_state", "-J").stdout
         self.assertIn(b'"done"', decoded)
 
-    def test_topics_of_kafka_itself_are_decoded(self):
+    def test_topics_internal_to_kafka_are_decoded(self):
         self.create("kept", 1, 3)
         self.kr("group", "create", "keepers", "-t", "kept", "--to", "earliest")
         if self.has("decode", "decode", "__consumer_offsets"):

@@ -1,6 +1,6 @@
 """ACLs, SCRAM users, quotas and delegation tokens."""
 
-import said
+import tool_output
 
 
 class SecurityTests:
@@ -13,7 +13,7 @@ class SecurityTests:
             fields = ("resource_type", "resource_name", "pattern", "principal", "host", "operation", "permission")
             return {tuple(row[field] for field in fields) for row in self.items("acl", "list")}
 
-        return self.agree(lambda: said.acls(self.tool("kafka-acls", "--list")), ours, wanted)
+        return self.agree(lambda: tool_output.acls(self.tool("kafka-acls", "--list")), ours, wanted)
 
     def test_acls(self):
         if not self.has("acls", "acl", "list"):
@@ -70,7 +70,7 @@ class SecurityTests:
             }
 
         return self.agree(
-            lambda: said.scram(self.tool("kafka-configs", "--describe --entity-type users")), ours, wanted
+            lambda: tool_output.scram(self.tool("kafka-configs", "--describe --entity-type users")), ours, wanted
         )
 
     def test_users(self):
@@ -120,7 +120,7 @@ class SecurityTests:
                 "--entity-type users --entity-type clients",
                 "--entity-type ips",
             )
-            return said.quotas("".join(self.tool("kafka-configs", "--describe", kind) for kind in kinds))
+            return tool_output.quotas("".join(self.tool("kafka-configs", "--describe", kind) for kind in kinds))
 
         def ours():
             words = {"user": "user-principal", "client-id": "client-id", "ip": "ip"}
@@ -187,4 +187,4 @@ class SecurityTests:
             for words in (("list",), ("renew", "x", "--yes"), ("expire", "x", "--yes")):
                 self.refused(1, self.lacks["tokens"], "token", *words)
             return
-        self.tokens_are_made_renewed_and_expired()
+        self.check_token_lifecycle()

@@ -2,14 +2,14 @@
 
 import json
 
-import said
+import tool_output
 
 
 class TopicTests:
     """Tests of a cluster; see `AdminSuite`."""
 
     def their_topics(self):
-        return said.topics(self.tool("kafka-topics", "--describe"))
+        return tool_output.topics(self.tool("kafka-topics", "--describe"))
 
     def our_topics(self):
         """Returns the view of `kr`, in the format of `tool_output.topics`."""
@@ -35,7 +35,7 @@ class TopicTests:
         return self.agree(theirs, self.our_topics, fits=fits)
 
     def their_configs(self, topic):
-        return said.configs(self.tool("kafka-configs", "--describe", "--entity-type topics --entity-name", topic))
+        return tool_output.configs(self.tool("kafka-configs", "--describe", "--entity-type topics --entity-name", topic))
 
     def our_configs(self, topic):
         """Returns the config overrides of the topic."""
@@ -86,14 +86,14 @@ class TopicTests:
         self.fill("described", [f"k{number}:{number}" for number in range(30)], "-K", ":")
         self.kr("group", "create", "describers", "-t", "described", "--to", "earliest")
         topic = self.item("topic", "describe", "described", "--section", "summary,configs,partitions,groups")
-        ends = said.offsets(self.tool("kafka-get-offsets", "--topic described"))
+        ends = tool_output.offsets(self.tool("kafka-get-offsets", "--topic described"))
         self.assertEqual(ends, {("described", part["partition"]): part["end_offset"] for part in topic["partitions"]})
         self.assertEqual(["describers"], [group["group"] for group in topic["groups"]])
         self.assertEqual(30, topic["groups"][0]["lag"])
         self.assertEqual(["describers"], [row["group"] for row in self.items("topic", "groups", "described")])
         listed = self.item("topic", "list", "described", "--count", "--size")
         self.assertEqual(30, listed["records_at_most"])
-        dirs = said.log_dirs(self.tool("kafka-log-dirs", "--describe --topic-list described"))
+        dirs = tool_output.log_dirs(self.tool("kafka-log-dirs", "--describe --topic-list described"))
         self.assertEqual(sum(dirs.values()), listed["replica_bytes"])
         self.assertEqual([], self.items("topic", "list", "--offline"))
         self.refused(1, "missing", "topic", "describe", "missing")
@@ -124,7 +124,7 @@ class TopicTests:
         self.kr("topic", "config", "set", "configured", "retention.ms=1", "--dry-run")
         self.agree(lambda: self.their_configs("configured"), get, wanted)
 
-    def test_a_change_is_taken_back(self):
+    def test_a_change_is_undone(self):
         self.create("undone", 1, 3)
         self.kr("topic", "config", "set", "undone", "retention.ms=3600000", "--yes")
         # At once, while some brokers still report the state before the first change.
@@ -136,7 +136,7 @@ class TopicTests:
         before = {"retention.ms": "3600000"}
         self.agree(lambda: self.their_configs("undone"), lambda: self.our_configs("undone"), before)
 
-    def test_offsets_by_place_and_time(self):
+    def test_offsets_by_position_and_time(self):
         self.create("timed", 2, 3)
         base = 1_700_000_000_000
         for partition in (0, 1):
@@ -152,7 +152,7 @@ class TopicTests:
             (str(base + 3500), str(base + 3500)),
         ):
             with self.subTest(at=at):
-                theirs = said.offsets(self.tool("kafka-get-offsets", "--topic timed --time", time))
+                theirs = tool_output.offsets(self.tool("kafka-get-offsets", "--topic timed --time", time))
                 ours = {
                     ("timed", row["partition"]): row["offset"]
                     for row in self.items("topic", "offsets", "timed", "--at", at)
@@ -164,7 +164,7 @@ class TopicTests:
         self.create("trimmed", 2, 3)
         for partition in (0, 1):
             self.fill("trimmed", range(20), "-p", partition)
-        starts = lambda: said.offsets(self.tool("kafka-get-offsets", "--topic trimmed --time -2"))
+        starts = lambda: tool_output.offsets(self.tool("kafka-get-offsets", "--topic trimmed --time -2"))
         ours = lambda: {
             ("trimmed", row["partition"]): row["offset"]
             for row in self.items("topic", "offsets", "trimmed", "--at", "earliest")

@@ -99,7 +99,7 @@ class ApacheCluster:
                 self.client_properties(user, password)
         if self.mode == "zookeeper":
             self._start("zookeeper", "org.apache.zookeeper.server.ZooKeeperServerMain", self._zookeeper_properties())
-            until("ZooKeeper listens", lambda: self._said("zookeeper", r"binding to port"), 60)
+            until("ZooKeeper listens", lambda: self._has_logged("zookeeper", r"binding to port"), 60)
         files = {node: self._broker_properties(node) for node in self._ports}
         if self.mode == "kraft":
             for node in self._ports:
@@ -111,7 +111,7 @@ class ApacheCluster:
 
     def wait_for_start(self, node):
         """Waits until a node logs that it has started."""
-        started = lambda: self._said(node, r"Kafka Server started|\] started \(kafka.server.KafkaServer\)")
+        started = lambda: self._has_logged(node, r"Kafka Server started|\] started \(kafka.server.KafkaServer\)")
         until(f"node {node} has started", started, 120)
 
     def close(self):
@@ -166,7 +166,7 @@ class ApacheCluster:
             self._began[node] = log.tell()
             self.nodes[node] = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
 
-    def _said(self, node, pattern):
+    def _has_logged(self, node, pattern):
         if self.nodes[node].poll() is not None:
             raise AssertionError(f"node {node} ended with {self.nodes[node].returncode}")
         return re.search(pattern, self._log(node, self._began[node]))

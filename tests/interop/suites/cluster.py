@@ -97,7 +97,7 @@ class Cluster:
         """Returns the status of the cluster and the end of its logs, to diagnose a failed test."""
         status = self.kr("dev", "status", "--name", self.name, check=False)
         logs = self.kr("dev", "logs", "--name", self.name, check=False)
-        return "\n".join(said.decode(errors="replace") for said in (status.stdout, status.stderr, logs.stdout[-4000:]))
+        return "\n".join(output.decode(errors="replace") for output in (status.stdout, status.stderr, logs.stdout[-4000:]))
 
     def node_dirs(self):
         """The data directories of the nodes."""

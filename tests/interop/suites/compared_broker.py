@@ -15,7 +15,7 @@ from waiting import until
 # A broker that is not ready: COORDINATOR_LOAD_IN_PROGRESS, COORDINATOR_NOT_AVAILABLE, NOT_COORDINATOR.
 NOT_READY = {14, 15, 16}
 # Fields that may differ between brokers: times, messages and session ids.
-FREE = {
+IGNORED_FIELDS = {
     "ErrorMessage", "StatusDetail", "TransactionStartTimeMs", "LastTimestamp", "LogAppendTimeMs", "ThrottleTimeMs", "Timestamp",
     "SessionId",
 }  # fmt: skip
@@ -43,12 +43,12 @@ def _kafka_uuid(text):
 class Connection:
     """A connection that sends one request at a time."""
 
-    def __init__(self, address, schemas, patience=40):
-        self._address, self._schemas, self._patience = address, schemas, patience
+    def __init__(self, address, schemas, timeout=40):
+        self._address, self._schemas, self._timeout = address, schemas, timeout
         self._connect()
 
     def _connect(self):
-        self.socket = socket.create_connection(self._address, timeout=self._patience)
+        self.socket = socket.create_connection(self._address, timeout=self._timeout)
         self._stream = self.socket.makefile("rb")
 
     def close(self):
@@ -109,7 +109,7 @@ class ComparedBroker:
     def comparable(self, value, name=""):
         """A response without times, with topics by name, and lists sorted."""
         if isinstance(value, dict):
-            return {field: self.comparable(inner, field) for field, inner in value.items() if field not in FREE}
+            return {field: self.comparable(inner, field) for field, inner in value.items() if field not in IGNORED_FIELDS}
         if isinstance(value, list):
             return sorted((self.comparable(inner, name) for inner in value), key=repr)
         if isinstance(value, uuid.UUID):

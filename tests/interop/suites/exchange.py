@@ -52,8 +52,7 @@ def _write(cluster, client, topic, codec, records):
 
 
 def _write_during_fault(cluster, client, topic, codec, records):
-    """Feeds the producer through a pipe and kills the leader halfway, while records keep flowing. Restarts it
-    afterwards."""
+    """Feeds the producer through a pipe and kills the leader halfway, under load. Restarts it afterwards."""
     pipe = cluster.home / f"{topic}-{codec}.pipe"
     os.mkfifo(pipe)
     failures = []

@@ -85,7 +85,7 @@ class Requests:
     """Generates random requests, based on the results of earlier ones."""
 
     def __init__(self, seed):
-        self._chance = random.Random(seed)
+        self._rng = random.Random(seed)
         self._count = 0
         self.classic = [self._new_group("classic") for _ in range(3)]
         self.consumer = [self._new_group("consumer") for _ in range(3)]
@@ -108,10 +108,10 @@ class Requests:
     def draw(self):
         if self._next:
             return self._next.pop(0)
-        if self._chance.random() < 0.02:
-            self.retire(self._chance.choice([group for groups in self.pools.values() for group in groups]))
+        if self._rng.random() < 0.02:
+            self.retire(self._rng.choice([group for groups in self.pools.values() for group in groups]))
         makers = self.makers()
-        [maker] = self._chance.choices(list(makers), list(makers.values()))
+        [maker] = self._rng.choices(list(makers), list(makers.values()))
         return maker()
 
     def makers(self):
@@ -122,24 +122,24 @@ class Requests:
             self._delete: 3, self._delete_offsets: 4,
         }  # fmt: skip
 
-    def _rarely(self, usual, *others):
-        return usual if self._chance.random() < 0.92 else self._chance.choice(others)
+    def _usually(self, usual, *others):
+        return usual if self._rng.random() < 0.92 else self._rng.choice(others)
 
     def _group(self):
-        return self._rarely(self._chance.choice(self.classic + self.consumer), "", "stranger")
+        return self._usually(self._rng.choice(self.classic + self.consumer), "", "stranger")
 
     def _places(self):
         """Topics with partitions, some of which do not exist."""
         places = {}
-        for _ in range(self._chance.randrange(1, 4)):
-            topic = self._rarely(self._chance.choice(list(TOPICS)), "missing")
-            places.setdefault(topic, set()).add(self._rarely(self._chance.randrange(TOPICS.get(topic, 1)), 99))
+        for _ in range(self._rng.randrange(1, 4)):
+            topic = self._usually(self._rng.choice(list(TOPICS)), "missing")
+            places.setdefault(topic, set()).add(self._usually(self._rng.randrange(TOPICS.get(topic, 1)), 99))
         return {topic: sorted(indexes) for topic, indexes in places.items()}
 
     def _caller(self, group):
         """Returns a function that gives the id and epoch of a member, occasionally wrong ones."""
-        place = group, self._chance.randrange(3)
-        shift, wrong = self._rarely(0, 1, -1), self._rarely(None, "", f"{CHOSEN}-by-nobody")
+        place = group, self._rng.randrange(3)
+        shift, wrong = self._usually(0, 1, -1), self._usually(None, "", f"{CHOSEN}-by-nobody")
 
         def find(side):
             member = side.member(place)
@@ -148,22 +148,22 @@ class Requests:
         return find
 
     def _join(self):
-        group = self._rarely(self._chance.choice(self.classic), "")
+        group = self._usually(self._rng.choice(self.classic), "")
         joined = self._joined.setdefault(group, [])
-        slot = self._chance.choice(joined) if joined and self._chance.random() < 0.4 else self._chance.randrange(3)
+        slot = self._rng.choice(joined) if joined and self._rng.random() < 0.4 else self._rng.randrange(3)
         return self._join_as(group, slot, [other for other in joined if other != slot])
 
     def _join_as(self, group, slot, others, must_succeed=False):
-        place, version = (group, slot), self._chance.randrange(10)
-        session = LONG_MS if must_succeed else self._rarely(LONG_MS, 1, 99_999_999)
+        place, version = (group, slot), self._rng.randrange(10)
+        session = LONG_MS if must_succeed else self._usually(LONG_MS, 1, 99_999_999)
         # A protocol that the other members do not support is rejected.
-        kind = self._rarely("consumer", "connect", "") if others and not must_succeed else "consumer"
+        kind = self._usually("consumer", "connect", "") if others and not must_succeed else "consumer"
         names = ("range", "roundrobin")
         if others and not must_succeed:
-            names = self._rarely(names, ("sticky",), ())
-        topics = self._chance.choice((["ledger"], ["ledger", "audit"]))
+            names = self._usually(names, ("sticky",), ())
+        topics = self._rng.choice((["ledger"], ["ledger", "audit"]))
         protocols = [{"Name": name, "Metadata": subscription(*topics)} for name in names]
-        wrong = None if must_succeed else self._rarely(None, None, f"{CHOSEN}-by-nobody")
+        wrong = None if must_succeed else self._usually(None, None, f"{CHOSEN}-by-nobody")
 
         def fields(side):
             member = side.member(place).id if wrong is None else wrong
@@ -207,18 +207,18 @@ class Requests:
                 "ProtocolType": None, "ProtocolName": None, "Assignments": [] if number else assigned,
             }  # fmt: skip
 
-        return Request("SyncGroup", self._chance.randrange(5), group, fields)
+        return Request("SyncGroup", self._rng.randrange(5), group, fields)
 
     def _sync(self):
         """Returns an invalid SyncGroup request, because a valid one could block."""
-        group, slot = self._group(), self._chance.randrange(3)
-        shift = self._chance.choice((1, -1, 7))
+        group, slot = self._group(), self._rng.randrange(3)
+        shift = self._rng.choice((1, -1, 7))
 
         def fields(side):
             member = side.member((group, slot))
             return {"GroupId": group, "GenerationId": member.epoch + shift, "MemberId": member.id}
 
-        return Request("SyncGroup", self._chance.randrange(5), group, fields)
+        return Request("SyncGroup", self._rng.randrange(5), group, fields)
 
     def _heartbeat(self):
         group = self._group()
@@ -228,11 +228,11 @@ class Requests:
             member, epoch = caller(side)
             return {"GroupId": group, "GenerationId": epoch, "MemberId": member}
 
-        return Request("Heartbeat", self._chance.randrange(5), group, fields)
+        return Request("Heartbeat", self._rng.randrange(5), group, fields)
 
     def _leave(self):
-        group, slots = self._group(), self._chance.sample(range(3), self._rarely(1, 2, 0))
-        version = self._chance.randrange(6)
+        group, slots = self._group(), self._rng.sample(range(3), self._usually(1, 2, 0))
+        version = self._rng.randrange(6)
 
         def fields(side):
             ids = [side.member((group, slot)).id for slot in slots]
@@ -245,22 +245,22 @@ class Requests:
         self._joined[group] = [slot for slot in self._joined.get(group, []) if slot not in slots]
 
     def _consumer_heartbeat(self):
-        group = self._rarely(self._chance.choice(self.consumer), "")
-        slot, version = self._chance.randrange(3), self._chance.choice((0, 1, 1, 1))
-        has_id = self._rarely(True, False)
+        group = self._usually(self._rng.choice(self.consumer), "")
+        slot, version = self._rng.randrange(3), self._rng.choice((0, 1, 1, 1))
+        has_id = self._usually(True, False)
         if not has_id:
             # The order of the member ids decides who gets which partitions: this member is on its own.
             group = self._new_group("single")
         place = group, slot
-        step = self._chance.choices(("go on", "join", "leave", "early", "late"), (70, 15, 8, 4, 3))[0]
-        owns = self._rarely(True, False)
+        step = self._rng.choices(("go on", "join", "leave", "early", "late"), (70, 15, 8, 4, 3))[0]
+        owns = self._usually(True, False)
         # With several topics in a group, the order of their ids decides who gets which partitions.
         group_choice = random.Random(group)
         topics = group_choice.choice((["ledger"], ["audit"], ["ledger", "missing"]))
         # While two assignors have the same number of votes, Apache Kafka starts a rebalance with some heartbeats.
-        assignor = self._rarely(None, group_choice.choice(("range", "uniform")), "unknown")
-        pattern = self._rarely(None, "(") if version else None
-        timeout, resubscribes = self._rarely(LONG_MS, -1, 0), self._chance.random() < 0.1
+        assignor = self._usually(None, group_choice.choice(("range", "uniform")), "unknown")
+        pattern = self._usually(None, "(") if version else None
+        timeout, resubscribes = self._usually(LONG_MS, -1, 0), self._rng.random() < 0.1
 
         def fields(side):
             member = side.member(place)
@@ -286,8 +286,8 @@ class Requests:
 
     def _commit(self):
         group, places = self._group(), self._places()
-        caller = self._caller(group) if self._chance.random() < 0.7 else lambda _: ("", -1)
-        offset, metadata = self._rarely(self._chance.randrange(1000), -5), self._rarely("", None, "m" * 5000)
+        caller = self._caller(group) if self._rng.random() < 0.7 else lambda _: ("", -1)
+        offset, metadata = self._usually(self._rng.randrange(1000), -5), self._usually("", None, "m" * 5000)
         partition = lambda at: {"PartitionIndex": at, "CommittedOffset": offset, "CommittedMetadata": metadata}
 
         def fields(side):
@@ -295,12 +295,12 @@ class Requests:
             topics = self._topics(side, places, partition)
             return {"GroupId": group, "GenerationIdOrMemberEpoch": epoch, "MemberId": member, "Topics": topics}
 
-        return Request("OffsetCommit", self._chance.randrange(2, 11), group, fields)
+        return Request("OffsetCommit", self._rng.randrange(2, 11), group, fields)
 
     def _fetch(self):
         group, places = self._group(), self._places()
-        version, all_topics = self._chance.randrange(1, 11), self._chance.random() < 0.3
-        caller = self._caller(group) if self._chance.random() < 0.5 else lambda _: (None, -1)
+        version, all_topics = self._rng.randrange(1, 11), self._rng.random() < 0.3
+        caller = self._caller(group) if self._rng.random() < 0.5 else lambda _: (None, -1)
 
         def fields(side):
             member, epoch = caller(side)
@@ -312,7 +312,7 @@ class Requests:
 
     def _named(self, api, versions, field, *groups, first=0):
         names = list(dict.fromkeys(groups))
-        return Request(api, first + self._chance.randrange(versions), names[0], lambda _: {field: names})
+        return Request(api, first + self._rng.randrange(versions), names[0], lambda _: {field: names})
 
     def _describe(self):
         return self._named("DescribeGroups", 7, "Groups", self._group(), self._group())
@@ -324,10 +324,10 @@ class Requests:
         return self._named("DeleteGroups", 3, "GroupsNames", self._group())
 
     def _list(self):
-        states = self._chance.sample(("Stable", "Empty", "PreparingRebalance", "Dead", "odd"), self._chance.randrange(3))
-        kinds = self._chance.sample(("classic", "consumer", "odd"), self._chance.randrange(2))
+        states = self._rng.sample(("Stable", "Empty", "PreparingRebalance", "Dead", "odd"), self._rng.randrange(3))
+        kinds = self._rng.sample(("classic", "consumer", "odd"), self._rng.randrange(2))
         fields = lambda _: {"StatesFilter": states, "TypesFilter": kinds}
-        return Request("ListGroups", self._chance.randrange(6), "", fields)
+        return Request("ListGroups", self._rng.randrange(6), "", fields)
 
     def _delete_offsets(self):
         group, places = self._group(), self._places()

@@ -60,8 +60,8 @@ class MigratingCluster(ApacheCluster):
         if self.nodes.keys() & set(CONTROLLERS):
             sources += ["--controllers", self.controllers]
         done = self.kr("migrate", *words, *sources, "-o", "json", check=False, seconds=seconds)
-        said = done.stdout.decode() + done.stderr.decode()
-        assert done.returncode == code, f"kr migrate {' '.join(map(str, words))}\nended with {done.returncode}\n{said}"
+        output = done.stdout.decode() + done.stderr.decode()
+        assert done.returncode == code, f"kr migrate {' '.join(map(str, words))}\nended with {done.returncode}\n{output}"
         return json.loads(done.stdout)["items"]
 
     def put(self, node, file):
@@ -101,10 +101,10 @@ class MigratingCluster(ApacheCluster):
         main = ["org.apache.zookeeper.ZooKeeperMain", "-server", self.zookeeper]
         text = "".join(f"{line}\n" for line in lines)
         done = run([*java(ZOOKEEPER, "-Dkr.level=INFO"), *main], stdin=text.encode())
-        said = done.stdout.decode() + done.stderr.decode()
-        self._shells += said
-        assert not re.search(r"Exception|does not exist|not valid|Usage", said), said
-        return said
+        output = done.stdout.decode() + done.stderr.decode()
+        self._shells += output
+        assert not re.search(r"Exception|does not exist|not valid|Usage", output), output
+        return output
 
     def copied(self):
         """Returns the records that Kafka's migration driver copied from ZooKeeper, as decoded by `kafka-dump-log`."""
@@ -130,7 +130,7 @@ class MigratingCluster(ApacheCluster):
         is_taken_over = lambda transaction: re.search(rb'"kraftControllerEpoch":\d', transaction.body)
         return zookeeper_log.copy_until(self.zookeeper_data, self.home / "before-copy", is_taken_over)
 
-    def strangers(self):
+    def other_sessions(self):
         """Returns the ZooKeeper sessions not opened by Kafka or the shell, each with its first write, if any.
 
         They are read from the transaction log, which records every write.
@@ -142,5 +142,5 @@ class MigratingCluster(ApacheCluster):
             for session in re.findall(r"Session establishment complete on server .*session id = (0x[0-9a-f]+)", text)
         }
         written = zookeeper_log.writers(self.zookeeper_data / "version-2")
-        everybody = zookeeper_log.sessions(self.zookeeper_data / "version-2") | set(written)
-        return {session: written.get(session) for session in everybody - known if session != 0}
+        all_sessions = zookeeper_log.sessions(self.zookeeper_data / "version-2") | set(written)
+        return {session: written.get(session) for session in all_sessions - known if session != 0}

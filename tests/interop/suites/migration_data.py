@@ -65,7 +65,7 @@ def is_complete(seen):
     return counts == [7, 6, 11, 10] and [len(configs) for configs in seen["broker configs"]] == [1, 0, 1]
 
 
-def picture(items):
+def snapshot(items):
     """Returns the metadata that clients see, without leaders, ISRs and counters. `items` runs `kr`."""
     topics = items("topic", "describe", "--regex", ".*", "--section", "partitions,configs")
     # Skip internal topics, which Kafka creates on first use.

@@ -5,7 +5,7 @@ import random
 from group_requests import CHOSEN, LONG_MS, Request, Requests
 
 # Epochs with which a member leaves; a static member that comes back uses the second one.
-LEAVES, LEAVES_FOR_A_WHILE = -1, -2
+LEAVES, LEAVES_TEMPORARILY = -1, -2
 
 
 class NewerRequests(Requests):
@@ -15,7 +15,7 @@ class NewerRequests(Requests):
         super().__init__(seed)
         self.pools = {kind: [self._new_group(kind) for _ in range(3)] for kind in ("static", "share", "streams")}
         # Number of restarts of each static member.
-        self._lives = {}
+        self._restarts = {}
 
     def makers(self):
         return {
@@ -25,23 +25,23 @@ class NewerRequests(Requests):
         }  # fmt: skip
 
     def _group(self):
-        return self._rarely(self._chance.choice([group for pool in self.pools.values() for group in pool]), "stranger")
+        return self._usually(self._rng.choice([group for pool in self.pools.values() for group in pool]), "stranger")
 
     def _step(self, *leaving):
         """Returns a function that maps the member's current epoch to the epoch of its next heartbeat."""
-        step = self._chance.choices(("go on", "join", "leave", "early", "late"), (72, 14, 8, 3, 3))[0]
-        leaves = self._chance.choice(leaving)
+        step = self._rng.choices(("go on", "join", "leave", "early", "late"), (72, 14, 8, 3, 3))[0]
+        leaves = self._rng.choice(leaving)
         by_step = {"join": lambda _: 0, "leave": lambda _: leaves, "early": lambda own: own + 1, "late": lambda own: own - 1}
         return lambda own: by_step.get(step, lambda own: own)(own) if own > 0 else 0
 
     def _static_heartbeat(self):
-        group, slot = self._chance.choice(self.pools["static"]), self._chance.randrange(3)
-        place, next_epoch = (group, slot), self._step(LEAVES, LEAVES_FOR_A_WHILE)
-        if self._chance.random() < 0.1:
-            self._lives[place] = self._lives.get(place, 0) + 1
-        member_id = f"{CHOSEN}-{group}-{slot}-{self._lives.get(place, 0)}"
+        group, slot = self._rng.choice(self.pools["static"]), self._rng.randrange(3)
+        place, next_epoch = (group, slot), self._step(LEAVES, LEAVES_TEMPORARILY)
+        if self._rng.random() < 0.1:
+            self._restarts[place] = self._restarts.get(place, 0) + 1
+        member_id = f"{CHOSEN}-{group}-{slot}-{self._restarts.get(place, 0)}"
         topic = random.Random(group).choice(("ledger", "audit"))
-        owns = self._rarely(True, False)
+        owns = self._usually(True, False)
 
         def fields(side):
             member = side.member(place)
@@ -56,10 +56,10 @@ class NewerRequests(Requests):
         return Request("ConsumerGroupHeartbeat", 1, group, fields, place)
 
     def _share_heartbeat(self):
-        group, slot = self._chance.choice(self.pools["share"]), self._chance.randrange(3)
+        group, slot = self._rng.choice(self.pools["share"]), self._rng.randrange(3)
         place, next_epoch = (group, slot), self._step(LEAVES)
-        topics = self._rarely(["ledger"], ["ledger", "audit"], ["missing"], [])
-        resubscribes, wrong = self._chance.random() < 0.1, self._rarely(None, "", f"{CHOSEN}-by-nobody")
+        topics = self._usually(["ledger"], ["ledger", "audit"], ["missing"], [])
+        resubscribes, wrong = self._rng.random() < 0.1, self._usually(None, "", f"{CHOSEN}-by-nobody")
 
         def fields(side):
             epoch = next_epoch(side.member(place).epoch)
@@ -72,11 +72,11 @@ class NewerRequests(Requests):
         return Request("ShareGroupHeartbeat", 1, group, fields, place)
 
     def _streams_heartbeat(self):
-        group, slot = self._chance.choice(self.pools["streams"]), self._chance.randrange(3)
+        group, slot = self._rng.choice(self.pools["streams"]), self._rng.randrange(3)
         place, next_epoch = (group, slot), self._step(LEAVES)
-        sources = self._rarely(["ledger"], ["missing"], [])
-        topology = {"Epoch": self._rarely(0, 1), "Subtopologies": [{"SubtopologyId": "0", "SourceTopics": sources}]}
-        wrong = self._rarely(None, f"{CHOSEN}-by-nobody")
+        sources = self._usually(["ledger"], ["missing"], [])
+        topology = {"Epoch": self._usually(0, 1), "Subtopologies": [{"SubtopologyId": "0", "SourceTopics": sources}]}
+        wrong = self._usually(None, f"{CHOSEN}-by-nobody")
 
         def fields(side):
             member = side.member(place)
@@ -89,22 +89,22 @@ class NewerRequests(Requests):
                 "ProcessId": f"process-{slot}" if joins else None, "ClientTags": [] if joins else None,
             }  # fmt: skip
 
-        return Request("StreamsGroupHeartbeat", self._chance.randrange(2), group, fields, place)
+        return Request("StreamsGroupHeartbeat", self._rng.randrange(2), group, fields, place)
 
     def _describe_share(self):
-        return self._named("ShareGroupDescribe", 1, "GroupIds", self._group(), self._chance.choice(self.pools["share"]), first=1)
+        return self._named("ShareGroupDescribe", 1, "GroupIds", self._group(), self._rng.choice(self.pools["share"]), first=1)
 
     def _describe_streams(self):
-        return self._named("StreamsGroupDescribe", 1, "GroupIds", self._group(), self._chance.choice(self.pools["streams"]))
+        return self._named("StreamsGroupDescribe", 1, "GroupIds", self._group(), self._rng.choice(self.pools["streams"]))
 
     def _share_offsets(self):
-        group, places = self._rarely(self._chance.choice(self.pools["share"]), self._group()), self._places()
-        topics = None if self._chance.random() < 0.3 else [{"TopicName": name, "Partitions": at} for name, at in places.items()]
+        group, places = self._usually(self._rng.choice(self.pools["share"]), self._group()), self._places()
+        topics = None if self._rng.random() < 0.3 else [{"TopicName": name, "Partitions": at} for name, at in places.items()]
         asked = {"Groups": [{"GroupId": group, "Topics": topics}]}
-        return Request("DescribeShareGroupOffsets", self._chance.randrange(2), group, lambda _: asked)
+        return Request("DescribeShareGroupOffsets", self._rng.randrange(2), group, lambda _: asked)
 
     def _alter_share_offsets(self):
-        group, places = self._rarely(self._chance.choice(self.pools["share"]), self._group()), self._places()
+        group, places = self._usually(self._rng.choice(self.pools["share"]), self._group()), self._places()
         partition = lambda at: {"PartitionIndex": at, "StartOffset": 0}
         # Always include partition 0. If only missing partitions are named, Apache Kafka later starts the topic at its
         # first record.
@@ -113,6 +113,6 @@ class NewerRequests(Requests):
         return Request("AlterShareGroupOffsets", 0, group, lambda _: {"GroupId": group, "Topics": topics})
 
     def _delete_share_offsets(self):
-        group = self._rarely(self._chance.choice(self.pools["share"]), self._group())
+        group = self._usually(self._rng.choice(self.pools["share"]), self._group())
         topics = [{"TopicName": name} for name in self._places()]
         return Request("DeleteShareGroupOffsets", 0, group, lambda _: {"GroupId": group, "Topics": topics})

@@ -10,12 +10,12 @@ ALPHABET = "abcdefghijklmnopqrstuvwxyz ABCDEFGHIJKLMNOPQRSTUVWXYZ 0123456789 Ã¤Ã
 
 def lines(client, codec, count=COUNT):
     """Returns unique, deterministic records for a client and codec, as `key TAB value`."""
-    chance = random.Random(f"{client}/{codec}")
-    pool = "".join(chance.choices(ALPHABET, k=4000))
+    rng = random.Random(f"{client}/{codec}")
+    pool = "".join(rng.choices(ALPHABET, k=4000))
     made = []
     for number in range(count):
-        start = chance.randrange(3500)
-        value = pool[start : start + chance.randrange(400)]
+        start = rng.randrange(3500)
+        value = pool[start : start + rng.randrange(400)]
         made.append(f"{codec}-{number:05}\t{value}".encode())
     return made
 

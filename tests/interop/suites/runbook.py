@@ -56,19 +56,19 @@ class Operator:
             listener.settimeout(POLL)
             running = subprocess.Popen(["sh", script, step], env=self.env, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
             try:
-                for asked in self._asked(listener, running):
+                for call in self._accept_calls(listener, running):
                     # The script continues with the next node when all replicas are in sync.
                     if restarted:
                         yield restarted
-                    with asked:
-                        words = json.loads(asked.makefile().readline())
-                        asked.sendall(json.dumps(self._do(words)).encode())
+                    with call:
+                        words = json.loads(call.makefile().readline())
+                        call.sendall(json.dumps(self._perform(words)).encode())
                     restarted = _id(words[1]) if words[0] == "restart" else None
             finally:
                 running.kill()
                 running.wait()
-        said = self.log.read_text(errors="replace")[-4000:]
-        assert running.returncode == 0, f"sh {script} {step}\nended with {running.returncode}\n{said}"
+        output = self.log.read_text(errors="replace")[-4000:]
+        assert running.returncode == 0, f"sh {script} {step}\nended with {running.returncode}\n{output}"
         if restarted:
             yield restarted
 
@@ -77,7 +77,7 @@ class Operator:
         for _ in self.follow(script, step):
             pass
 
-    def _asked(self, listener, running):
+    def _accept_calls(self, listener, running):
         """Yields a connection for each call of a shell function, until the script exits."""
         while True:
             try:
@@ -86,7 +86,7 @@ class Operator:
                 if running.poll() is not None:
                     return
 
-    def _do(self, words):
+    def _perform(self, words):
         """Performs the call of a shell function. Returns its exit code and output."""
         match words:
             case ["put", node, file]:
@@ -114,15 +114,15 @@ def _id(node):
     return int(node.rpartition("-")[2])
 
 
-def _tell(words):
+def _call_operator(words):
     """Runs in the script: sends a call to the operator, prints its output and exits with its code."""
-    with socket.socket(socket.AF_UNIX) as asking:
-        asking.connect(os.environ["OPERATOR"])
-        asking.sendall(json.dumps(words).encode() + b"\n")
-        code, said = json.loads(asking.makefile().read())
-    print(said)
+    with socket.socket(socket.AF_UNIX) as connection:
+        connection.connect(os.environ["OPERATOR"])
+        connection.sendall(json.dumps(words).encode() + b"\n")
+        code, output = json.loads(connection.makefile().read())
+    print(output)
     sys.exit(code)
 
 
 if __name__ == "__main__":
-    _tell(sys.argv[1:])
+    _call_operator(sys.argv[1:])

@@ -26,7 +26,7 @@ class SecureSuite(AllTests, unittest.TestCase):
     def guest(self, *words, **options):
         return self.kr(*words, user=GUEST[0], **options)
 
-    def test_acls_count(self):
+    def test_acls_are_enforced(self):
         self.create("guarded", 1, 3)
         self.fill("guarded", ["one"])
         guest = {"user": GUEST[0]}
@@ -55,7 +55,7 @@ class SecureSuite(AllTests, unittest.TestCase):
         denied = lambda: self.guest("consume", "guarded", check=False).returncode == 5
         until("the guest may not read any more", denied, 10)
 
-    def test_passwords_count(self):
+    def test_passwords_are_checked(self):
         self.kr("user", "set", "stock", "--password-stdin", "--yes", stdin=b"right\n")
         self.cluster.client_properties("stock", "right")
         until("stock can log in", lambda: self.kr("cluster", "id", user="stock", check=False).returncode == 0, 10)
@@ -65,12 +65,12 @@ class SecureSuite(AllTests, unittest.TestCase):
         self.kr("user", "delete", "stock", "--yes")
         self.refused(5, "(?i)password|authenticat", "cluster", "id", user="stock")
 
-    def test_a_certificate_that_nobody_knows_is_refused(self):
+    def test_a_certificate_from_an_unknown_ca_is_refused(self):
         path = self.cluster.client_properties("careless", "any")
         path.write_text("".join(line for line in path.read_text().splitlines(True) if "truststore" not in line))
         self.refused(4, "(?i)certificate", "cluster", "id", user="careless")
 
-    def tokens_are_made_renewed_and_expired(self):
+    def check_token_lifecycle(self):
         token = self.item("token", "create", "--max-lifetime", "2h", "--renewer", f"User:{GUEST[0]}", "--yes")
         self.assertEqual(64, len(base64.b64decode(token["hmac"])))
 

@@ -7,7 +7,7 @@ import json
 import re
 import unittest
 
-import said
+import tool_output
 from admin import AdminSuite
 from apache_cluster import ApacheCluster
 from cluster import Cluster
@@ -25,8 +25,8 @@ class AgreementTests(AdminSuite):
 
     def their_lag(self, group, topic):
         """Committed offset and lag by partition. The tool also counts records that retention has deleted."""
-        starts = said.offsets(self.tool("kafka-get-offsets", f"--topic {topic} --time earliest"))
-        found = said.group_offsets(self.tool("kafka-consumer-groups", f"--describe --group {group}"))
+        starts = tool_output.offsets(self.tool("kafka-get-offsets", f"--topic {topic} --time earliest"))
+        found = tool_output.group_offsets(self.tool("kafka-consumer-groups", f"--describe --group {group}"))
         unread = lambda place, end, lag: None if lag is None else min(lag, end - starts[place])
         return {place: (offset, unread(place, end, lag)) for place, (offset, end, lag) in found.items()}
 
@@ -65,7 +65,7 @@ class AgreementTests(AdminSuite):
         self.same_lag("readers", "read", None)
 
     def their_configs(self, topic):
-        return said.configs(self.tool("kafka-configs", f"--describe --entity-type topics --entity-name {topic}"))
+        return tool_output.configs(self.tool("kafka-configs", f"--describe --entity-type topics --entity-name {topic}"))
 
     def change(self, *words):
         """Applies a config change, checks that the dry run predicted the new value, and returns the value."""
@@ -74,7 +74,7 @@ class AgreementTests(AdminSuite):
         self.assertEqual(announced, value("--yes"), words)
         return announced[0]
 
-    def test_configs_are_what_the_preview_announced(self):
+    def test_configs_match_the_dry_run(self):
         self.create("kept", 1, 3)
         in_force = "log.cleanup.policy=compact"
         self.kr("config", "set", "broker/default", in_force, "--yes")
@@ -99,36 +99,36 @@ class AgreementTests(AdminSuite):
         finally:
             self.kr("config", "unset", "broker/default", "log.cleanup.policy", "--yes")
 
-    def their_ill(self, kind):
+    def their_unhealthy(self, kind):
         """Returns the partitions that kafka-topics lists for a filter such as `under-replicated`."""
         listed = self.tool("kafka-topics", f"--describe --{kind}-partitions")
         return {(topic, int(number)) for topic, number in re.findall(r"Topic: (\S+)\s+Partition: (\d+)", listed)}
 
-    def our_ill(self, kind):
+    def our_unhealthy(self, kind):
         done = self.cluster.admin("partition", "list", "--internal", f"--{kind}", "-o", "name", check=False)
         names = (line.rpartition("-") for line in done.stdout.decode().split())
         return {(topic, int(number)) for topic, _, number in names}
 
-    def same_ill(self, wanted):
+    def same_unhealthy(self, wanted):
         """Compares under-replicated and below-min-ISR partitions; `wanted` has the counts for the topic `isr`."""
         for kind, count in wanted.items():
             of_topic = lambda found: sum(topic == "isr" for topic, _ in found)
             fits = lambda found: of_topic(found) == count
-            self.agree(lambda: self.their_ill(kind), lambda: self.our_ill(kind), fits=fits, seconds=30)
+            self.agree(lambda: self.their_unhealthy(kind), lambda: self.our_unhealthy(kind), fits=fits, seconds=30)
 
     def test_under_replicated_and_below_min_isr_counts(self):
         self.assign("isr", (1, 2, 3), (2, 3, 1))
         self.assign("without-it", (1, 2))
         self.kr("topic", "config", "set", "isr", "min.insync.replicas=2")
-        self.same_ill({"under-replicated": 0, "under-min-isr": 0})
+        self.same_unhealthy({"under-replicated": 0, "under-min-isr": 0})
         self.fail_broker(VICTIM)
-        self.same_ill({"under-replicated": 2, "under-min-isr": 0})
+        self.same_unhealthy({"under-replicated": 2, "under-min-isr": 0})
         self.kr("topic", "config", "set", "isr", "min.insync.replicas=3")
-        until("the new minimum applies", lambda: len([p for p in self.our_ill("under-min-isr") if p[0] == "isr"]) >= 2)
-        self.agree(lambda: self.their_ill("under-min-isr"), lambda: self.our_ill("under-min-isr"))
+        until("the new minimum applies", lambda: len([p for p in self.our_unhealthy("under-min-isr") if p[0] == "isr"]) >= 2)
+        self.agree(lambda: self.their_unhealthy("under-min-isr"), lambda: self.our_unhealthy("under-min-isr"))
         self.heal_broker(VICTIM)
-        self.same_ill({"under-replicated": 0})
-        self.agree(lambda: self.their_ill("under-min-isr"), lambda: self.our_ill("under-min-isr"))
+        self.same_unhealthy({"under-replicated": 0})
+        self.agree(lambda: self.their_unhealthy("under-min-isr"), lambda: self.our_unhealthy("under-min-isr"))
 
 
 class DevAgreement(AgreementTests, unittest.TestCase):

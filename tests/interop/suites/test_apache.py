@@ -36,8 +36,8 @@ class Console:
         )
         # The producer exits with 0 even if records were rejected, so check its log.
         if "ERROR" in done.err or "Exception" in done.err:
-            said = done.err if len(done.err) < 8000 else f"{done.err[:6000]}\n[...]\n{done.err[-2000:]}"
-            raise AssertionError(f"console producer of {self.tools.version}, {codec}:\n{said}")
+            output = done.err if len(done.err) < 8000 else f"{done.err[:6000]}\n[...]\n{done.err[-2000:]}"
+            raise AssertionError(f"console producer of {self.tools.version}, {codec}:\n{output}")
 
     def _properties(self, line):
         """Writes a properties file, because the flags for single properties differ between versions."""
@@ -60,8 +60,8 @@ class ApacheTests:
         self.tool("kafka-topics", *f"--create --topic {topic} --partitions {PARTITIONS} --replication-factor 3".split())
 
     def end_offsets(self, topic):
-        said = self.tool("kafka-get-offsets", "--topic", topic).out
-        return {int(partition): int(offset) for partition, offset in re.findall(rf"{topic}:(\d+):(\d+)", said)}
+        output = self.tool("kafka-get-offsets", "--topic", topic).out
+        return {int(partition): int(offset) for partition, offset in re.findall(rf"{topic}:(\d+):(\d+)", output)}
 
     def test_console_exchanges_records_in_a_group(self):
         self.create("console")
@@ -98,9 +98,9 @@ class ApacheTests:
         self.create("configured")
         topic = "--entity-type topics --entity-name configured".split()
         self.tool("kafka-configs", *topic, "--alter", "--add-config", "retention.ms=3600000,cleanup.policy=[compact,delete]")
-        said = self.tool("kafka-configs", *topic, "--describe").out
-        self.assertIn("retention.ms=3600000", said)
-        self.assertIn("cleanup.policy=compact,delete", said)
+        output = self.tool("kafka-configs", *topic, "--describe").out
+        self.assertIn("retention.ms=3600000", output)
+        self.assertIn("cleanup.policy=compact,delete", output)
         self.tool("kafka-configs", *topic, "--alter", "--delete-config", "retention.ms")
         self.assertNotIn("retention.ms", self.tool("kafka-configs", *topic, "--describe").out)
         self.assertIn("retention.ms=604800000", self.tool("kafka-configs", *topic, "--describe", "--all").out)
@@ -155,12 +155,12 @@ class ApacheTests:
 
     def test_producer_performance(self):
         self.create("load")
-        said = self.tools.call(
+        output = self.tools.call(
             "kafka-producer-perf-test",
             *"--topic load --num-records 50000 --record-size 200 --throughput -1 --producer-props acks=all".split(),
             f"bootstrap.servers={self.cluster.bootstrap}",
         ).out
-        self.assertRegex(said, r"50000 records sent, .*99\.9th")
+        self.assertRegex(output, r"50000 records sent, .*99\.9th")
         self.assertEqual(50_000, sum(self.end_offsets("load").values()))
 
     def test_verifiable_clients_lose_nothing_when_a_leader_is_killed(self):

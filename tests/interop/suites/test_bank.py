@@ -22,7 +22,7 @@ ACCOUNTS, DEPOSIT, PARTITIONS = 100, 1000, 6
 ORDERS = 1500
 FAULTS = ("kill", "pause", "partition")
 # A client gives up a request to a paused broker after a minute at most.
-PATIENCE = 180
+TIMEOUT = 180
 
 
 class Ledger:
@@ -31,15 +31,15 @@ class Ledger:
     def __init__(self, entries):
         self._file = entries
         self._rest = b""
-        self._chance = random.Random(ACCOUNTS)
+        self._rng = random.Random(ACCOUNTS)
         self.expected, self.seen = Counter(), Counter()
 
     def order(self):
         """New orders as records: key, id, the account that pays, the account that is paid, the amount."""
         first = len(self.expected) // 2
         for number in range(first, first + ORDERS):
-            payer, payee = self._chance.sample(range(ACCOUNTS), 2)
-            amount = self._chance.randrange(1, 100)
+            payer, payee = self._rng.sample(range(ACCOUNTS), 2)
+            amount = self._rng.randrange(1, 100)
             self.expected[payer, number, -amount] += 1
             self.expected[payee, number, amount] += 1
             yield b"%d:%d %d %d %d\n" % (number, number, payer, payee, amount)
@@ -61,7 +61,7 @@ class Ledger:
 class BankSuite(unittest.TestCase):
     def setUp(self):
         self.cluster = self.enterContext(Cluster("bank"))
-        self.chance = random.Random(7)
+        self.rng = random.Random(7)
 
     def start(self, client, name, role, *words):
         command = client.program("bank", role, self.cluster.bootstrap, "bank", *words)
@@ -70,10 +70,10 @@ class BankSuite(unittest.TestCase):
     def order(self, ledger):
         self.cluster.admin("produce", "bank-orders", "-K", ":", stdin=b"".join(ledger.order()))
 
-    def disturb(self, fault, ledger):
+    def inject_fault(self, fault, ledger):
         """Injects a fault into a leader or coordinator and waits for the failover."""
-        internal = (f"@leader:{topic}-{self.chance.randrange(50)}" for topic in ("__transaction_state", "__consumer_offsets"))
-        target = self.chance.choice(("@controller", "@leader:bank-entries-0", *internal))
+        internal = (f"@leader:{topic}-{self.rng.randrange(50)}" for topic in ("__transaction_state", "__consumer_offsets"))
+        target = self.rng.choice(("@controller", "@leader:bank-entries-0", *internal))
         rows = self.cluster.kr_json("dev", fault, target, "--name", self.cluster.name)["items"]
         [victim] = [row["node"] for row in rows if fault != "partition" or len(row["cut_off"]) > 1]
         print(f"  {fault} {target}: node {victim}, {ledger.read()} entries", flush=True)
@@ -98,11 +98,11 @@ class BankSuite(unittest.TestCase):
         while faults < len(FAULTS) or time.monotonic() < end:
             self.order(ledger)
             before = ledger.read()
-            until("some orders are booked", lambda: running() and ledger.read() > before + 100, PATIENCE, seen)
-            self.disturb(FAULTS[faults % len(FAULTS)], ledger)
+            until("some orders are booked", lambda: running() and ledger.read() > before + 100, TIMEOUT, seen)
+            self.inject_fault(FAULTS[faults % len(FAULTS)], ledger)
             faults += 1
             self.cluster.kr("dev", "heal", "--wait", "--name", self.cluster.name)
-            until("every order is booked", lambda: running() and ledger.is_complete(), PATIENCE, seen)
+            until("every order is booked", lambda: running() and ledger.is_complete(), TIMEOUT, seen)
             wrong = (ledger.seen - ledger.expected) + (ledger.expected - ledger.seen)
             self.assertEqual({}, dict(wrong.most_common(5)))
             self.assertEqual(ACCOUNTS * DEPOSIT, ledger.money())

@@ -16,8 +16,8 @@ from versions import CLIENTS
 STEPS = tomllib.loads((SOURCES / "scenario.toml").read_text())["steps"]
 EXPECTED = tomllib.loads((SOURCES / "expected.toml").read_text())
 # Longest time until a library reports that a step is not served. sarama tries 50 times to begin a transaction.
-AT_ONCE = 8
-PATIENCE = 180
+REFUSAL_MAX_SECONDS = 8
+TIMEOUT = 180
 
 
 class ClientTests(unittest.TestCase):
@@ -30,7 +30,7 @@ class ClientTests(unittest.TestCase):
     def run_steps(self, client):
         """Runs the program of a client and returns the results of its steps by name."""
         command = client.command(self.cluster.bootstrap, f"{client.library}-{client.version}".replace(".", "-"))
-        done = subprocess.run(command, capture_output=True, text=True, timeout=PATIENCE)
+        done = subprocess.run(command, capture_output=True, text=True, timeout=TIMEOUT)
         if done.returncode != 0:
             raise AssertionError(f"{' '.join(command)}\nended with {done.returncode}\n{done.stderr[-3000:]}")
         return {step["step"]: step for step in map(json.loads, done.stdout.splitlines())}
@@ -58,7 +58,7 @@ class ClientTests(unittest.TestCase):
             self.assertIsNone(step["error"], STEPS[step["step"]])
             return
         self.assertRegex(str(step["error"]), refusal, "None: served now, and expected.toml is out of date")
-        self.assertLess(step["seconds"], AT_ONCE, "not refused at once")
+        self.assertLess(step["seconds"], REFUSAL_MAX_SECONDS, "not refused at once")
 
 
 def _test(library):

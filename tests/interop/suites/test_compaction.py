@@ -39,19 +39,19 @@ class CompactionSuite(unittest.TestCase):
         words = ["-C", "-t", "settings", "-f", "%o %k %s\n", "-e", "-q"]
         return run(["kcat", "-b", bootstrap, *words]).stdout.splitlines()
 
-    def test_newest_values_stay_and_apache_kafka_takes_the_files_over(self):
+    def test_newest_values_are_kept_and_apache_kafka_recovers_the_files(self):
         config = ("-C", "cleanup.policy=compact")
         self.cluster.kr("topic", "create", "settings", "-p", 1, "-r", 1, *config, "-b", self.cluster.bootstrap)
         rounds = 0
         compacted = lambda: rounds > 6 and len(self.read(self.cluster.bootstrap)) <= 3 * (KEYS + rounds)
 
-        def go_on():
+        def write_round():
             nonlocal rounds
             self.write(rounds)
             rounds += 1
             return compacted()
 
-        until("the topic is compacted", go_on, 60)
+        until("the topic is compacted", write_round, 60)
         newest = {key: value for _, key, value in (line.split(b" ", 2) for line in self.read(self.cluster.bootstrap))}
         self.assertEqual({b"value-%d" % (rounds - 1)}, {newest[b"key-%d" % key] for key in range(KEYS)})
         [node] = self.cluster.node_dirs()
@@ -66,8 +66,8 @@ class CompactionSuite(unittest.TestCase):
         for version in READERS:
             with self.subTest(version), KafkaTools(version, self.cluster.home) as tools:
                 done = tools.call("kafka-dump-log", "--files", ",".join(map(str, files)), "--deep-iteration")
-                said = GAPS.sub("", done.out + done.err)
-                lines = [line for line in said.splitlines() if not line.startswith("|")]
+                output = GAPS.sub("", done.out + done.err)
+                lines = [line for line in output.splitlines() if not line.startswith("|")]
                 self.assertEqual([], [line for line in lines if COMPLAINT.search(line)][:10])
 
     def recovered_by_apache_kafka(self, node):
@@ -91,10 +91,10 @@ class CompactionSuite(unittest.TestCase):
             broker = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=out, stderr=out)
         self.addCleanup(broker.wait)
         self.addCleanup(broker.kill)
-        said = lambda: log.read_text(errors="replace")
-        until("Apache Kafka has started", lambda: "Kafka Server started" in said(), 120, said)
-        self.assertRegex(said(), r"Recovering unflushed segment|Reloading from producer snapshot|Loading producer state")
-        self.assertNotRegex(said(), r"(?i)corrupt|truncating .* settings-0")
+        output = lambda: log.read_text(errors="replace")
+        until("Apache Kafka has started", lambda: "Kafka Server started" in output(), 120, output)
+        self.assertRegex(output(), r"Recovering unflushed segment|Reloading from producer snapshot|Loading producer state")
+        self.assertNotRegex(output(), r"(?i)corrupt|truncating .* settings-0")
         records = lambda: self.read(f"localhost:{plain}")
-        until("the partition has a leader", records, 60, said)
+        until("the partition has a leader", records, 60, output)
         return records()

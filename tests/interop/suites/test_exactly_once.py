@@ -34,32 +34,32 @@ class ExactlyOnceSuite(unittest.TestCase):
         words += ["--group-mode", "--use-group-metadata", "--enable-random-aborts"]
         return tools.start("kafka-transactional-copier", *words, out=self.cluster.home / f"{copy}.out")
 
-    def check(self, version, disturb):
+    def check(self, version, inject_fault):
         source, copy = f"source-{version}", f"copy-{version}"
         self.create(source, copy)
         written = lines("exactly-once", version, COUNT)
         self.cluster.admin("produce", source, stdin=b"".join(line + b"\n" for line in written))
         with self.copier(version, source, copy) as copier:
             until("a part is copied", lambda: len(self.committed(copy)) >= COUNT // 10, 60)
-            disturb(source, copy)
+            inject_fault(source, copy)
             copier.finish(120)
         self.assertEqual("", difference(written, self.committed(copy)))
         group = json.loads(self.cluster.admin("group", "describe", copy, "-o", "json").stdout)["items"][0]
         self.assertEqual([0, 0, 0], [row["lag"] for row in group["offsets"]])
 
     def test_copy_while_leaders_are_killed(self):
-        def disturb(source, copy):
+        def inject_fault(source, copy):
             for topic in (copy, source, copy):
                 self.cluster.kr(*self.cluster.fault_command(topic)[1:])
                 self.cluster.heal()
 
         for version in TOOLS:
             with self.subTest(version=version):
-                self.check(version, disturb)
+                self.check(version, inject_fault)
 
-    def test_copy_goes_on_after_down_and_up(self):
-        def disturb(*_):
+    def test_copy_continues_after_a_cluster_restart(self):
+        def inject_fault(*_):
             self.cluster.down()
             self.cluster.up()
 
-        self.check(TOOLS[0], disturb)
+        self.check(TOOLS[0], inject_fault)

@@ -20,7 +20,7 @@ _TOPIC = "orders"
 
 
 # Shorter timeouts, because the test begins only after the brokers have detected the fault.
-_IMPATIENT = """
+_SHORT_TIMEOUTS = """
 broker.session.timeout.ms=3000
 broker.heartbeat.interval.ms=500
 controller.quorum.fetch.timeout.ms=1000
@@ -31,12 +31,12 @@ zookeeper.session.timeout.ms=3000
 """
 
 
-class ImpatientCluster(ApacheCluster):
+class ShortTimeoutCluster(ApacheCluster):
     """Notices within seconds that a node is gone."""
 
     def _broker_properties(self, node):
         path = super()._broker_properties(node)
-        path.write_text(path.read_text() + _IMPATIENT)
+        path.write_text(path.read_text() + _SHORT_TIMEOUTS)
         return path
 
 
@@ -46,7 +46,7 @@ class FaultTests:
     @classmethod
     def setUpClass(cls):
         name = f"faults-{cls.version}-{cls.mode}"
-        cls.cluster = cls.enterClassContext(ImpatientCluster(name, cls.version, cls.mode))
+        cls.cluster = cls.enterClassContext(ShortTimeoutCluster(name, cls.version, cls.mode))
         cls.cluster.admin("topic", "create", _TOPIC, "-p", 3, "-r", 3)
         cls.settle()
 
@@ -73,24 +73,24 @@ class FaultTests:
         lines = self.out.read_text().splitlines() if self.out.exists() else []
         return [json.loads(line) for line in lines if line.endswith("}")]
 
-    def watching(self, name):
+    def start_watch(self, name):
         """Starts `kr watch` and waits until its first poll is complete."""
         self.out = self.cluster.home / f"{name}.jsonl"
         watch = Background(self.cluster.command("watch", "-o", "jsonl", "--all"), self.out, env=self.cluster.env)
         self.enterContext(watch)
         probe = f"seen-{name}"
         self.cluster.admin("topic", "create", probe, "-p", 1, "-r", 1)
-        until("it watches", lambda: any(row["topic"] == probe for row in self.watched()) or self.again(probe), 60)
+        until("it watches", lambda: any(row["topic"] == probe for row in self.watched()) or self.recreate(probe), 60)
 
-    def again(self, probe):
+    def recreate(self, probe):
         """Deletes and recreates the topic, because a topic that existed before the first poll causes no event."""
         self.cluster.admin("topic", "delete", probe, "--yes", check=False)
         self.cluster.admin("topic", "create", probe, "-p", 1, "-r", 1, check=False)
 
-    def told(self, what, is_it):
+    def wait_for_event(self, what, matches):
         """Waits until `kr watch` prints an event that the brokers already know, and prints the delay."""
         began = time.monotonic()
-        row = until(what, lambda: next((row for row in self.watched() if is_it(row)), None), 30, self.out.read_text)
+        row = until(what, lambda: next((row for row in self.watched() if matches(row)), None), 30, self.out.read_text)
         late = time.monotonic() - began
         print(f"\n  {what}: {late:.1f} s after the brokers{' (late)' if late > _REFRESH else ''}", flush=True)
         return row
@@ -100,33 +100,33 @@ class FaultTests:
         why = self.items("partition", "explain", f"{_TOPIC}-0")[0]
         return " ".join(line["finding"] for line in why["evidence"])
 
-    def lose_leader(self, name, hurt, heal, reason):
+    def lose_leader(self, name, inject, heal, reason):
         self.settle()
-        self.watching(name)
+        self.start_watch(name)
         lost, epoch = self.leader()
-        hurt(lost)
+        inject(lost)
         try:
             until("brokers name another leader", lambda: self.leader()[0] not in (lost, None), 90)
             is_leader = lambda row: row["event"] == "leader" and (row["topic"], row["partition"]) == (_TOPIC, 0)
             # On a busy machine, the broker may have lost the lead before, in an earlier epoch.
             is_new = lambda detail: detail["from"] == lost and detail["to_epoch"] > epoch
-            self.told("the leader", lambda row: is_leader(row) and is_new(row["detail"]))
-            self.told("its fencing", lambda row: row["event"] == "fence" and row["detail"]["broker"] == lost)
+            self.wait_for_event("the leader", lambda row: is_leader(row) and is_new(row["detail"]))
+            self.wait_for_event("its fencing", lambda row: row["event"] == "fence" and row["detail"]["broker"] == lost)
             # Another broker may answer this time, and learn of the fencing later.
             until("the reason is reported", lambda: re.search(reason, self.explained()), 30, self.explained)
             self.assertRegex(self.explained(), rf"broker {lost}\b")
         finally:
             heal(lost)
 
-    def lose_controller(self, name, hurt, heal):
+    def lose_controller(self, name, inject, heal):
         self.settle()
-        self.watching(name)
+        self.start_watch(name)
         before = self.pulse()
         lost = before["controller"]
-        hurt(lost)
+        inject(lost)
         try:
             until("another controller is active", lambda: self.pulse()["controller"] not in (lost, None), 90)
-            row = self.told("the controller", lambda row: row["event"] == "ctrl" and row["detail"]["to"] not in (lost, None))
+            row = self.wait_for_event("the controller", lambda row: row["event"] == "ctrl" and row["detail"]["to"] not in (lost, None))
             if self.mode == "kraft":
                 self.assertGreater(row["detail"]["to_epoch"], before["controller_epoch"])
             else:

@@ -56,13 +56,13 @@ class FilesSuite(unittest.TestCase):
         data = b"".join(line + b"\n" for line in lines("files", codec))
         self.kcat.run("-P", "-t", "stored", "-K", "\t", "-z", codec, stdin=data)
 
-    def test_every_file_is_read_after_a_clean_end(self):
+    def test_every_file_is_readable_after_a_clean_shutdown(self):
         self.fill()
         dirs = self.cluster.node_dirs()
         self.cluster.down()
         self.read_all(dirs)
 
-    def test_every_file_is_read_after_kill_minus_nine(self):
+    def test_every_file_is_readable_after_sigkill(self):
         self.fill()
         dirs = self.cluster.node_dirs()
         source = self.cluster.home / "endless.in"
@@ -97,18 +97,18 @@ class FilesSuite(unittest.TestCase):
         indexes = [file for file in segments if file.suffix in (".index", ".timeindex")]
         for tools in self.tools:
             with self.subTest(tools.version):
-                said = self.dump(tools, "plain", segments)
+                output = self.dump(tools, "plain", segments)
                 for codec in CODECS:
-                    self.assertIn(f"compresscodec: {codec} ", said)
+                    self.assertIn(f"compresscodec: {codec} ", output)
                 self.dump(tools, "deep", [file for file in segments if file.suffix == ".log"], "--deep-iteration")
                 self.dump(tools, "sanity", indexes, "--index-sanity-check")
                 self.dump(tools, "verify", indexes, "--verify-index-only")
-                said = self.dump(tools, "offsets", [file for file in offsets if file.suffix == ".log"], "--offsets-decoder")
-                self.assertIn('"group":"stored-readers","topic":"stored","partition":5', said)
+                output = self.dump(tools, "offsets", [file for file in offsets if file.suffix == ".log"], "--offsets-decoder")
+                self.assertIn('"group":"stored-readers","topic":"stored","partition":5', output)
                 logs = [file for file in metadata if file.suffix == ".log"]
                 bootstrap = [node / "bootstrap.checkpoint" for node in dirs]
-                said = self.dump(tools, "metadata", logs + snapshots + bootstrap, "--cluster-metadata-decoder")
-                self.assertIn('"type":"TOPIC_RECORD"', said)
+                output = self.dump(tools, "metadata", logs + snapshots + bootstrap, "--cluster-metadata-decoder")
+                self.assertIn('"type":"TOPIC_RECORD"', output)
                 # The shell rejects a metadata.version that is newer than its own release.
                 if tools.version == NEWEST:
                     self.browse(tools, max(snapshots, key=lambda file: file.name))
@@ -118,19 +118,19 @@ class FilesSuite(unittest.TestCase):
         """Runs kafka-dump-log, checks that it reports no problem, and returns its output."""
         self.assertTrue(files, f"no files for {how}")
         done = tools.call("kafka-dump-log", "--files", ",".join(map(str, files)), *options)
-        said = FIRST_BATCH.sub("", done.out + done.err)
+        output = FIRST_BATCH.sub("", done.out + done.err)
         # Skip the lines with record contents.
-        lines = [line for line in said.splitlines() if not line.startswith("|")]
+        lines = [line for line in output.splitlines() if not line.startswith("|")]
         complaints = [line for line in lines if COMPLAINT.search(line)]
         self.assertEqual([], complaints[:10], f"{tools.version} {how}, {len(complaints)} complaints")
         dumped = {line.removeprefix("Dumping ") for line in lines if line.startswith("Dumping ")}
         self.assertEqual(set(map(str, files)), dumped)
-        return said
+        return output
 
     def without_control_tail(self, log, tools):
         """Copies the log without trailing control batches. The shell hangs if the log ends with one."""
-        said = tools.call("kafka-dump-log", "--files", log, "--skip-record-metadata").out
-        batches = re.findall(r"^baseOffset: .* isControl: (\w+) .*position: (\d+) .* size: (\d+)", said, re.MULTILINE)
+        output = tools.call("kafka-dump-log", "--files", log, "--skip-record-metadata").out
+        batches = re.findall(r"^baseOffset: .* isControl: (\w+) .*position: (\d+) .* size: (\d+)", output, re.MULTILINE)
         end = max(int(position) + int(size) for control, position, size in batches if control == "false")
         copy = self.cluster.home / log.name
         copy.write_bytes(log.read_bytes()[:end])
@@ -138,14 +138,14 @@ class FilesSuite(unittest.TestCase):
 
     def browse(self, tools, file):
         """Looks for the topic in a file of metadata."""
-        said = []
+        output = []
 
         def found():
             # The shell may answer before it has loaded the file, and then finds no topics.
             done = tools.run("kafka-metadata-shell", "--snapshot", file, "cat", "/image/topics/byName/stored/0")
-            said[:] = [done.stdout.decode(), done.stderr.decode()]
-            return "replicas=[" in said[0]
+            output[:] = [done.stdout.decode(), done.stderr.decode()]
+            return "replicas=[" in output[0]
 
-        until(f"{tools.version} shows a partition of {file}", found, 60, lambda: said)
-        complaints = [line for line in HARMLESS.sub("", said[1]).splitlines() if COMPLAINT.search(line)]
+        until(f"{tools.version} shows a partition of {file}", found, 60, lambda: output)
+        complaints = [line for line in HARMLESS.sub("", output[1]).splitlines() if COMPLAINT.search(line)]
         self.assertEqual([], complaints, f"{tools.version} of {file}")

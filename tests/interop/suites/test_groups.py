@@ -76,13 +76,13 @@ class Broker(ComparedBroker, GroupSide):
         self.find_coordinators((0, "classic-1"))
         fetch = {"Groups": [{"GroupId": f"group-{number}", "Topics": None} for number in range(30)]}
         until("the coordinators are loaded", lambda: not error_codes(self.ask("OffsetFetch", 8, fetch)) & NOT_READY, 60)
-        self._lanes = [self.connect(patience=20) for _ in range(3)]
+        self._join_connections = [self.connect(timeout=20) for _ in range(3)]
         # Number of partitions that each member of a share group has.
         self.shared = {}
 
     def close(self):
-        for lane in self._lanes:
-            lane.close()
+        for connection in self._join_connections:
+            connection.close()
         super().close()
 
     def initialize_share_group(self, group):
@@ -120,14 +120,14 @@ class Broker(ComparedBroker, GroupSide):
             if request.api == "ShareGroupHeartbeat" and answer["Assignment"]:
                 self.shared[request.place] = self.comparable(answer["Assignment"])
             return {request.place if request.api in HEARTBEATS else None: answer}
-        waiting = {request.place: self._lanes[0]}
-        self._lanes[0].send(request.api, request.version, request.fields(self))
+        waiting = {request.place: self._join_connections[0]}
+        self._join_connections[0].send(request.api, request.version, request.fields(self))
         until("the member has joined or waits", lambda: self._is_answered() or self._is_rebalancing(request.group), 30)
         if request.others and self._is_rebalancing(request.group):
-            for lane, place in zip(self._lanes[1:], request.others):
-                lane.send("JoinGroup", 9, requests.rejoin(place).fields(self))
-                waiting[place] = lane
-        answers = {place: lane.receive() for place, lane in waiting.items()}
+            for connection, place in zip(self._join_connections[1:], request.others):
+                connection.send("JoinGroup", 9, requests.rejoin(place).fields(self))
+                waiting[place] = connection
+        answers = {place: connection.receive() for place, connection in waiting.items()}
         for place, answer in answers.items():
             if place != request.place or request.is_itself:
                 self.learn(place, answer)
@@ -154,7 +154,7 @@ class Broker(ComparedBroker, GroupSide):
         assert error_codes(answer) == {0}, answer
 
     def _is_answered(self):
-        return bool(select.select([self._lanes[0].socket], [], [], 0)[0])
+        return bool(select.select([self._join_connections[0].socket], [], [], 0)[0])
 
     def _is_rebalancing(self, group):
         [described] = self.ask("DescribeGroups", 5, {"Groups": [group]})["Groups"]
@@ -177,8 +177,7 @@ class GroupSuite(unittest.TestCase):
         self.compare(NewerRequests(SEED))
 
     def is_tie(self, request, theirs, ours):
-        """Returns true if the clusters differ only in which of several equally suitable members got a task or
-        partition.
+        """Returns true if the clusters differ only in which of the equally suitable members got a task or partition.
         A heartbeat of a share group names the partitions of a member only if they have changed."""
         if request.api != "ShareGroupHeartbeat":
             return without(theirs, "Tasks") == without(ours, "Tasks")

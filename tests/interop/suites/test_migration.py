@@ -16,7 +16,7 @@ from apache_cluster import NODES
 from clients import LOAD_PROGRAM
 from migrating_cluster import CHROOT, CONTROLLERS, PASSWORD_SECRET, MigratingCluster
 from runbook import Operator
-from waiting import Background, Late, run, until
+from waiting import Background, WaitTimeout, run, until
 
 LOAD = "load"
 
@@ -26,45 +26,45 @@ class MigrationSuite(unittest.TestCase):
         self.began = time.monotonic()
         self.cluster = self.enterContext(MigratingCluster("migration"))
         self.operator = Operator(self.cluster)
-        self.say("brokers with ZooKeeper are up")
+        self.log_progress("brokers with ZooKeeper are up")
         migration_data.fill(self.cluster)
         self.acked = self.cluster.home / "load.acked"
         words = ["-brokers", self.cluster.bootstrap, "-topic", LOAD]
         load = [LOAD_PROGRAM, "load", *words, "-pause", "20ms", "-deadline", "20m"]
         self.load = self.enterContext(Background(load, self.acked, env=os.environ))
         until("records are acknowledged", lambda: self.load.running() and self.acked.stat().st_size > 1000)
-        seen = lambda: {what: len(part) for what, part in self.picture().items()}
-        until("the test data is complete", lambda: migration_data.is_complete(self.picture()), state=seen)
-        self.before = self.picture()
-        self.say("the test data is complete")
+        seen = lambda: {what: len(part) for what, part in self.snapshot().items()}
+        until("the test data is complete", lambda: migration_data.is_complete(self.snapshot()), state=seen)
+        self.before = self.snapshot()
+        self.log_progress("the test data is complete")
 
-    def say(self, what):
+    def log_progress(self, what):
         """Prints progress, because the test takes minutes."""
         print(f"{time.monotonic() - self.began:6.1f} s  {what}", file=sys.stderr, flush=True)
 
-    def phase(self, name, to_come=()):
+    def phase(self, name, pending=()):
         """Waits until `kr` reports the phase, checks that there are no problems, and returns the status."""
         wait = ("--wait", name, "--timeout", "90s", "--interval", "200ms")
         [status] = self.cluster.migrate("status", *wait, seconds=100)
-        self.assertEqual((name, list(to_come), []), (status["name"], status["brokers_to_come"], status["troubles"]))
-        self.say(f"phase {status['phase']} {name}" + (f", pending: {list(to_come)}" if to_come else ""))
+        self.assertEqual((name, list(pending), []), (status["name"], status["brokers_to_come"], status["troubles"]))
+        self.log_progress(f"phase {status['phase']} {name}" + (f", pending: {list(pending)}" if pending else ""))
         return status
 
-    def picture(self):
+    def snapshot(self):
         """Returns the metadata that clients see."""
         items = lambda *words: json.loads(self.cluster.admin(*words, "-o", "json").stdout)["items"]
-        return migration_data.picture(items)
+        return migration_data.snapshot(items)
 
-    def same(self):
+    def check_unchanged(self):
         """Checks that the metadata is unchanged and that the producer is still writing."""
         try:
-            until("the metadata is unchanged", lambda: self.picture() == self.before, 20)
-        except Late:
-            self.assertEqual(self.before, self.picture())
+            until("the metadata is unchanged", lambda: self.snapshot() == self.before, 20)
+        except WaitTimeout:
+            self.assertEqual(self.before, self.snapshot())
         size = self.acked.stat().st_size
         until("more is acknowledged", lambda: self.load.running() and self.acked.stat().st_size > size)
 
-    def proven(self, differences=()):
+    def verify(self, differences=()):
         """Checks that `kr` finds exactly these differences between ZooKeeper, the metadata log and the brokers."""
         [result] = self.cluster.migrate("verify", code=3 if differences else 0)
         found = [(row["kind"], row["name"], row["field"]) for row in result["differences"]]
@@ -94,7 +94,7 @@ class MigrationSuite(unittest.TestCase):
         active = self.active()
         self.cluster.restart(active)
         until("another controller takes over", lambda: self.active() not in (None, active), 60)
-        self.proven()
+        self.verify()
 
     def to_dual_write(self, files):
         """Runs the reversible phases, from ZooKeeper to KRaft brokers with dual write. Returns the script."""
@@ -109,16 +109,16 @@ class MigrationSuite(unittest.TestCase):
                 self.assertIn(f"one at a time: {', '.join(map(str, NODES[node:]))}", status["next"])
         self.phase("hybrid", NODES)
         self.takeover()
-        self.same()
+        self.check_unchanged()
         for node in self.operator.follow(script, "dual-write"):
             if node != NODES[-1]:
                 self.phase("hybrid", NODES[node:])
         self.phase("dual-write")
         self.takeover()
-        self.same()
+        self.check_unchanged()
         return script
 
-    def back(self, files):
+    def roll_back(self, files):
         """Rolls back from dual write to ZooKeeper, with the script that was generated before the migration."""
         script = self.cluster.home / files / "rollback.sh"
         for node in self.operator.follow(script, "1"):
@@ -127,9 +127,9 @@ class MigrationSuite(unittest.TestCase):
         self.cluster.forget_controllers()
         self.operator.finish(script, "3")
         self.phase("zookeeper")
-        self.same()
+        self.check_unchanged()
 
-    def dry_run_is_what_the_driver_wrote(self):
+    def check_dry_run_matches_driver(self):
         """Checks that a dry run on ZooKeeper's earlier state produces the records in the controllers' log."""
         out, secret = (self.cluster.home / name for name in ("bootstrap.checkpoint", "secret"))
         secret.write_text(PASSWORD_SECRET)
@@ -146,39 +146,39 @@ class MigrationSuite(unittest.TestCase):
             for records in (self.cluster.records(out), self.cluster.copied())
         )
         self.assertEqual(wrote, made)
-        self.say(f"the driver wrote the {len(wrote)} records of the dry run")
+        self.log_progress(f"the driver wrote the {len(wrote)} records of the dry run")
 
-    def test_there_and_back_and_to_the_end(self):
+    def test_migration_completes_after_a_rollback(self):
         self.plan("rollback", "plan", "--from", "dual-write", files="first")
         self.to_dual_write("first")
-        self.dry_run_is_what_the_driver_wrote()
-        self.back("first")
+        self.check_dry_run_matches_driver()
+        self.roll_back("first")
         script = self.to_dual_write("second")
-        self.no_way_on_with_a_difference()
+        self.check_difference_blocks_finalize()
         self.operator.finish(script, "final")
         self.phase("final")
-        self.same()
+        self.check_unchanged()
         self.cluster.migrate("gate", "finalize", code=3)
         self.operator.finish(script, "clean-up")
-        self.nothing_is_lost()
+        self.check_nothing_is_lost()
 
-    def no_way_on_with_a_difference(self):
+    def check_difference_blocks_finalize(self):
         """Checks that a change made only in ZooKeeper is detected and blocks finalization."""
-        self.proven()
+        self.verify()
         config = '{"version":1,"config":{"min.insync.replicas":"2","retention.ms":"%d"}}'
         self.cluster.zookeeper_shell(f"set /config/topics/orders '{config % 5}'")
-        self.proven([("topic config", "orders", "retention.ms")])
+        self.verify([("topic config", "orders", "retention.ms")])
         [gate] = self.cluster.migrate("gate", "finalize", code=3)
         self.assertEqual(["S03"], [row["check"] for row in gate["conditions"] if not row["holds"]])
         self.cluster.zookeeper_shell(f"set /config/topics/orders '{config % 7200000}'")
-        self.proven()
+        self.verify()
 
-    def nothing_is_lost(self):
+    def check_nothing_is_lost(self):
         """Checks that no acknowledged record is lost and that none of the ZooKeeper sessions of `kr` wrote anything."""
         self.load.terminate()
         self.load.finish()
         run([LOAD_PROGRAM, "verify", "-brokers", self.cluster.bootstrap, "-topic", LOAD, "-acked", self.acked])
-        strangers = self.cluster.strangers()
-        self.assertGreater(len(strangers), len(NODES) + len(CONTROLLERS))
-        self.assertEqual({}, {session: first for session, first in strangers.items() if first})
-        self.say(f"none of the {len(strangers)} sessions of kr wrote anything")
+        other_sessions = self.cluster.other_sessions()
+        self.assertGreater(len(other_sessions), len(NODES) + len(CONTROLLERS))
+        self.assertEqual({}, {session: first for session, first in other_sessions.items() if first})
+        self.log_progress(f"none of the {len(other_sessions)} sessions of kr wrote anything")

@@ -31,7 +31,7 @@ DIFFERENT = {
     "CreateAcls": "only Apache Kafka has an authorizer here",
     "ShareGroupHeartbeat": "kr dev refuses it, as Apache Kafka does with share.version 0",
 }
-PATIENCE = 40
+TIMEOUT = 40
 
 
 def requests():
@@ -51,7 +51,7 @@ def requests():
 def ask(broker, frame):
     """The response of one broker, or None when it closes the connection."""
     host, port = broker.rsplit(":", 1)
-    with socket.create_connection((host, int(port)), timeout=PATIENCE) as connection:
+    with socket.create_connection((host, int(port)), timeout=TIMEOUT) as connection:
         connection.sendall(struct.pack(">i", len(frame)) + frame)
         stream = connection.makefile("rb")
         try:
@@ -97,7 +97,7 @@ class ReplyTests(unittest.TestCase):
             return None
 
         name = self.schemas.name(key)
-        return until(f"a broker answers {name} {version}", settled, PATIENCE)[0]
+        return until(f"a broker answers {name} {version}", settled, TIMEOUT)[0]
 
     def test_responses_are_those_of_apache_kafka(self):
         versions = self.answer(self.cluster, API_VERSIONS, 0, b"\0\x12\0\0\0\0\0\1\xff\xff")

@@ -17,7 +17,7 @@ class RestartSuite(unittest.TestCase):
         self.cluster = self.enterContext(Cluster("restart"))
         self.kcat = Kcat(self.cluster)
 
-    def picture(self):
+    def snapshot(self):
         """Topics, records, offsets and configs, as a user sees them."""
         bootstrap = ("-b", self.cluster.bootstrap)
         topics = self.cluster.kr_json("topic", "describe", "kept", *bootstrap)["items"]
@@ -57,25 +57,25 @@ class RestartSuite(unittest.TestCase):
         return written
 
     def check_kept(self, before, epochs, written):
-        after = self.picture()
+        after = self.snapshot()
         for what, value in before.items():
             self.assertEqual(value, after[what], what)
         read = [line.split(b" ", 3)[3] for line in after["records"]]
         self.assertEqual("", difference(written, read))
         self.assertTrue(all(new >= old for new, old in zip(self.epochs(), epochs)), f"{self.epochs()} after {epochs}")
 
-    def test_all_is_as_before_after_down_and_up(self):
+    def test_clean_restart_keeps_all_state(self):
         written = self.fill()
-        before, epochs = self.picture(), self.epochs()
+        before, epochs = self.snapshot(), self.epochs()
         for _ in range(2):
             self.cluster.down()
             self.cluster.up()
             self.check_kept(before, epochs, written)
             epochs = self.epochs()
 
-    def test_every_acknowledged_record_is_there_after_kill_minus_nine(self):
+    def test_every_acknowledged_record_survives_sigkill(self):
         written = self.fill()
-        before, epochs = self.picture(), self.epochs()
+        before, epochs = self.snapshot(), self.epochs()
         for attempt in range(3):
             topic = f"loaded-{attempt}"
             acked = self.cluster.home / f"{topic}.acked"

@@ -4,7 +4,7 @@ a consumer crashes or the leaders of partitions and coordinators are killed."""
 import json
 import unittest
 
-import said
+import tool_output
 from cluster import Cluster
 from kafka_tools import KafkaTools
 from records import difference, lines, read_lines
@@ -55,7 +55,7 @@ class ShareGroupsSuite(unittest.TestCase):
     def theirs(self):
         """The lag of each partition as Apache's tool reports it."""
         words = ["--bootstrap-server", self.cluster.bootstrap, "--describe", "--offsets", "--group", self.group]
-        return {row["partition"]: row["lag"] for row in said.rows(self.tools.call("kafka-share-groups", *words).out, "GROUP")}
+        return {row["partition"]: row["lag"] for row in tool_output.rows(self.tools.call("kafka-share-groups", *words).out, "GROUP")}
 
     def test_each_record_is_read_once(self):
         self.begin("once")

@@ -36,33 +36,33 @@ class Requests:
     """Draws requests about the state of share partitions."""
 
     def __init__(self, seed):
-        self._chance = random.Random(seed)
+        self._rng = random.Random(seed)
         self._initialized = set()
 
-    def _rarely(self, usual, *others):
-        return usual if self._chance.random() < 0.9 else self._chance.choice(others)
+    def _usually(self, usual, *others):
+        return usual if self._rng.random() < 0.9 else self._rng.choice(others)
 
     def _partition(self):
-        first = self._chance.randrange(60)
+        first = self._rng.randrange(60)
         batch = {
-            "FirstOffset": first, "LastOffset": first + self._chance.randrange(10),
-            "DeliveryState": self._chance.choice((0, 2, 4)), "DeliveryCount": self._chance.randrange(1, 4),
+            "FirstOffset": first, "LastOffset": first + self._rng.randrange(10),
+            "DeliveryState": self._rng.choice((0, 2, 4)), "DeliveryCount": self._rng.randrange(1, 4),
         }  # fmt: skip
         return {
-            "Partition": self._rarely(self._chance.randrange(3), 99, -1),
-            "StateEpoch": self._rarely(1, 0, 2, -1),
-            "LeaderEpoch": self._rarely(2, 1, 3, -1),
-            "StartOffset": self._rarely(-1, self._chance.randrange(60)),
-            "DeliveryCompleteCount": self._chance.randrange(5),
-            "StateBatches": [batch][: self._rarely(1, 0)],
+            "Partition": self._usually(self._rng.randrange(3), 99, -1),
+            "StateEpoch": self._usually(1, 0, 2, -1),
+            "LeaderEpoch": self._usually(2, 1, 3, -1),
+            "StartOffset": self._usually(-1, self._rng.randrange(60)),
+            "DeliveryCompleteCount": self._rng.randrange(5),
+            "StateBatches": [batch][: self._usually(1, 0)],
         }
 
     def draw(self):
         """API, version and the function that makes the fields."""
-        [api] = self._chance.choices(list(APIS), list(APIS.values()))
-        version = self._chance.randrange(2) if api in ("WriteShareGroupState", "ReadShareGroupStateSummary") else 0
-        group, topic = self._rarely(self._chance.choice(GROUPS), ""), self._rarely("ledger", "missing")
-        partitions = [self._partition()][: self._rarely(1, 0)]
+        [api] = self._rng.choices(list(APIS), list(APIS.values()))
+        version = self._rng.randrange(2) if api in ("WriteShareGroupState", "ReadShareGroupStateSummary") else 0
+        group, topic = self._usually(self._rng.choice(GROUPS), ""), self._usually("ledger", "missing")
+        partitions = [self._partition()][: self._usually(1, 0)]
         if api == "InitializeShareGroupState" and partitions:
             place = group, partitions[0]["Partition"]
             if place in self._initialized:
@@ -91,8 +91,8 @@ class Broker(ComparedBroker):
 
     def records(self, tools, file):
         """The records in a file, without ids and times."""
-        said = tools.call("kafka-dump-log", "--share-group-state-decoder", "--files", file).out
-        records = re.findall(r"key: (\{.*\}) payload: (.*)$", said, re.MULTILINE)
+        output = tools.call("kafka-dump-log", "--share-group-state-decoder", "--files", file).out
+        records = re.findall(r"key: (\{.*\}) payload: (.*)$", output, re.MULTILINE)
         plain = lambda text: re.sub(r'"topicId":"[^"]*"|"(create|write)Timestamp":\d+', "", text)
         return [(plain(key), plain(value)) for key, value in records]
 

@@ -99,7 +99,7 @@ class StreamsGroupsSuite(unittest.TestCase):
         self.write()
         self.wait_for_counts(*instances)
 
-    def test_administration_with_tools_of_both(self):
+    def test_administration_with_kr_and_apache_tools(self):
         self.begin("managed")
         instance = self.instance("first")
         self.write()

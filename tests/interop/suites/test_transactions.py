@@ -7,7 +7,7 @@ import json
 import os
 import unittest
 
-import said
+import tool_output
 from apache_cluster import ApacheCluster
 from batches import batch
 from cluster import Cluster
@@ -88,7 +88,7 @@ class HangingSuite(unittest.TestCase):
 
     def theirs(self):
         words = ("--bootstrap-server", self.cluster.bootstrap, "find-hanging", "--topic", "ledger")
-        rows = said.rows(self.tools.call("kafka-transactions", *words).out, "Topic")
+        rows = tool_output.rows(self.tools.call("kafka-transactions", *words).out, "Topic")
         return {(int(row["partition"]), int(row["producerid"])) for row in rows}
 
     def ours(self):

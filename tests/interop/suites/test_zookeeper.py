@@ -75,8 +75,8 @@ class ZookeeperSuite(unittest.TestCase):
         lines += [f"setAcl {path} {who}:cdrwa" for path, who in reversed(nodes)]
         shell = [*java(ZOOKEEPER), "org.apache.zookeeper.ZooKeeperMain", "-server", f"localhost:{cls.plain}"]
         done = run(shell, stdin="\n".join([*lines, ""]).encode())
-        said = done.stdout.decode() + done.stderr.decode()
-        assert not re.search("Exception|not valid", said), said
+        output = done.stdout.decode() + done.stderr.decode()
+        assert not re.search("Exception|not valid", output), output
 
     def nodes(self, chroot, *options, secure=False, code=0):
         """Exports a chroot. Returns the paths of its znodes, or stderr if the expected exit code is not 0."""
@@ -90,7 +90,7 @@ class ZookeeperSuite(unittest.TestCase):
         self.assertEqual(["/", *NODES[1:]], self.nodes(chroot, *options, secure=secure))
         self.assertIn("no permission to read", self.nodes(chroot, code=1))
 
-    def test_a_digest_opens_what_is_given_to_it(self):
+    def test_a_digest_login_grants_access(self):
         secret = self.home / "login"
         secret.write_text(f"{USER}:{PASSWORD}")
         self.assert_reads("digest", "--zk-auth", f"digest:file:{secret}")
@@ -98,12 +98,12 @@ class ZookeeperSuite(unittest.TestCase):
     def test_the_login_of_a_brokers_jaas_file_is_used(self):
         self.assert_reads("sasl", "--zk-jaas", self.jaas)
 
-    def test_a_wrong_password_is_told(self):
+    def test_a_wrong_password_is_reported(self):
         wrong = self.home / "wrong.conf"
         wrong.write_text(self.jaas.read_text().replace(f'password="{PASSWORD}"', 'password="guess"'))
         self.assertIn("rejected SASL DIGEST-MD5", self.nodes("sasl", "--zk-jaas", wrong, code=5))
 
-    def test_a_certificate_opens_what_is_given_to_it(self):
+    def test_a_client_certificate_grants_access(self):
         ours = ("--zk-tls-cert", self.home / "broker.pem", "--zk-tls-key", self.home / "broker.key")
         self.assert_reads("x509", "--zk-tls-ca", self.home / "ca.pem", *ours, secure=True)
 
@@ -119,6 +119,6 @@ class ZookeeperSuite(unittest.TestCase):
         done = run([KR, "migrate", "export", "--zk-config", config])
         self.assertEqual(len(NODES), len(json.loads(done.stdout)["nodes"]))
 
-    def test_a_server_that_wants_tls_and_a_certificate_says_so(self):
+    def test_missing_tls_options_are_named_in_the_error(self):
         self.assertIn("--zk-tls-ca", self.nodes("open", secure=True, code=4))
         self.assertIn("--zk-tls-key", self.nodes("open", "--zk-tls-ca", self.home / "ca.pem", secure=True, code=5))

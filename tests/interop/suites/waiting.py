@@ -6,7 +6,7 @@ import time
 POLL = 0.02
 
 
-class Late(AssertionError):
+class WaitTimeout(AssertionError):
     """A condition was not met in time."""
 
 
@@ -19,7 +19,7 @@ def until(what, met, seconds=60, state=None):
             return value
         if time.monotonic() > deadline:
             seen = f"; seen: {state()}" if state else ""
-            raise Late(f"waited {seconds} s until {what}{seen}")
+            raise WaitTimeout(f"waited {seconds} s until {what}{seen}")
         time.sleep(POLL)
 
 
@@ -62,8 +62,8 @@ class Background:
     def running(self):
         """Returns true if the process is running. Otherwise raises an error that includes its stderr."""
         if self.process.poll() is not None:
-            said = self.err.read_text(errors="replace")[-3000:]
-            raise AssertionError(f"{' '.join(self.command)}\nended early with {self.process.returncode}\n{said}")
+            output = self.err.read_text(errors="replace")[-3000:]
+            raise AssertionError(f"{' '.join(self.command)}\nended early with {self.process.returncode}\n{output}")
         return True
 
     def finish(self, seconds=60):

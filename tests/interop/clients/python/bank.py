@@ -13,7 +13,7 @@ from confluent_kafka import OFFSET_BEGINNING, Consumer, KafkaException, Message,
 # One in this many transactions is aborted and retried.
 ABORTED = 8
 # Seconds after which a teller without progress starts again.
-PATIENCE = 30
+STALL_TIMEOUT = 30
 
 
 class Progress:
@@ -28,9 +28,9 @@ class Progress:
         self._seen = time.monotonic()
 
     def _watch(self) -> None:
-        while time.monotonic() < self._seen + PATIENCE:
+        while time.monotonic() < self._seen + STALL_TIMEOUT:
             time.sleep(1)
-        print(f"no progress for {PATIENCE} s: starting again", file=sys.stderr, flush=True)
+        print(f"no progress for {STALL_TIMEOUT} s: starting again", file=sys.stderr, flush=True)
         os.execv(sys.executable, [sys.executable, *sys.argv])
 
 
