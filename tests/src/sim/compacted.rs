@@ -102,7 +102,7 @@ impl CommittedRecords {
     ///
     /// # Errors
     /// Fails if the newest record of a key is missing.
-    pub fn look_for_missing(&self, found: &BTreeSet<i64>, from: i64, to: i64) -> Result<(), String> {
+    pub fn check_none_missing(&self, found: &BTreeSet<i64>, from: i64, to: i64) -> Result<(), String> {
         let range = from.max(self.unseen_below)..to.max(from).max(self.unseen_below);
         let missing = self.records.range(range).find(|(offset, known)| {
             let is_newest = self.newest.get(&known.key) == Some(offset);

@@ -73,7 +73,7 @@ impl World {
                 if is_end {
                     self.net.forget(id);
                 }
-                self.with_client(index, |client, around| client.arrived(id, parcel, around));
+                self.with_client(index, |client, ctx| client.arrived(id, parcel, ctx));
             }
             Dialler::Repeater(_) => match parcel {
                 Parcel::Accepted => {
@@ -134,7 +134,7 @@ impl World {
         let Some(connection) = self.net.forget(id) else { return };
         match connection.dialler {
             Dialler::Client(index) => {
-                self.with_client(index, |client, around| client.arrived(id, Parcel::End, around));
+                self.with_client(index, |client, ctx| client.arrived(id, Parcel::End, ctx));
             }
             Dialler::Repeater(_) => {}
             Dialler::Node { node, life, link } => {

@@ -30,8 +30,8 @@ struct Member {
 }
 
 impl ConsumerGroup {
-    /// Processes a record. Returns false if it does not belong to the consumer protocol. With `has_gaps`, earlier records
-    /// may be missing.
+    /// Processes a record. Returns false if it does not belong to the consumer protocol. With `has_gaps`, earlier
+    /// records may be missing.
     ///
     /// # Errors
     /// Fails if the record contradicts earlier ones.
@@ -70,8 +70,8 @@ impl ConsumerGroup {
             None => Member::default(),
             Some(value) => Member {
                 epoch: value.member_epoch,
-                assigned: since(&value.assigned_partitions),
-                pending_revocation: since(&value.partitions_pending_revocation),
+                assigned: assignment_epochs(&value.assigned_partitions),
+                pending_revocation: assignment_epochs(&value.partitions_pending_revocation),
             },
         };
         for partition in member.assigned.keys().chain(member.pending_revocation.keys()) {
@@ -99,8 +99,11 @@ impl ConsumerGroup {
     /// Returns true if the member may commit the partition with this epoch, according to the latest record.
     pub fn may_commit(&self, member: &str, epoch: i32, partition: PartitionOfTopic) -> bool {
         let Some(member) = self.members.get(member) else { return false };
-        let since = member.assigned.get(&partition).or_else(|| member.pending_revocation.get(&partition));
-        epoch == member.epoch || epoch < member.epoch && since.is_some_and(|since| *since <= epoch)
+        let assignment_epochs =
+            member.assigned.get(&partition).or_else(|| member.pending_revocation.get(&partition));
+        epoch == member.epoch
+            || epoch < member.epoch
+                && assignment_epochs.is_some_and(|assignment_epochs| *assignment_epochs <= epoch)
     }
 
     /// Returns true if the member was assigned exactly these partitions in the epoch.
@@ -110,7 +113,7 @@ impl ConsumerGroup {
 
     /// Returns true if the partition is still assigned to the member. Also true if the member is no longer in the
     /// group, because its partitions cannot be taken away too early then.
-    pub fn counts_to(&self, member: &str, partition: PartitionOfTopic) -> bool {
+    pub fn is_assigned_to(&self, member: &str, partition: PartitionOfTopic) -> bool {
         self.members.get(member).is_none_or(|member| member.may_have(partition))
     }
 }
@@ -121,7 +124,7 @@ impl Member {
     }
 }
 
-fn since(topics: &[AssignedPartitions]) -> BTreeMap<PartitionOfTopic, i32> {
+fn assignment_epochs(topics: &[AssignedPartitions]) -> BTreeMap<PartitionOfTopic, i32> {
     let partitions = |topic: &AssignedPartitions| -> Vec<(PartitionOfTopic, i32)> {
         let epochs = topic.assignment_epochs.iter().flatten();
         topic

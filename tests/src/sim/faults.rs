@@ -63,13 +63,13 @@ impl World {
         let mut draw = self.chance.below(self.plan.faults.sum());
         for (fault, weight) in FAULTS.into_iter().zip(self.plan.faults.weights()) {
             if draw < weight {
-                return self.break_something(fault);
+                return self.inject(fault);
             }
             draw -= weight;
         }
     }
 
-    fn break_something(&mut self, fault: Fault) {
+    fn inject(&mut self, fault: Fault) {
         let node = self.chance.between(1, self.plan.nodes as u64) as i32;
         let at = self.agenda.now();
         self.trace.line(at, || format!("fault {fault:?} at node {node}"));
@@ -98,7 +98,7 @@ impl World {
             }
             Fault::Stop if self.may_stop(node) => self.stop(node),
             Fault::Pause if self.may_stop(node) => {
-                let span = self.chance.between(20, if self.plan.patient { 6000 } else { 3000 });
+                let span = self.chance.between(20, if self.plan.uses_timeouts_only { 6000 } else { 3000 });
                 self.pause(node, span * MS);
             }
             Fault::CutOneWay | Fault::CutBothWays => {
@@ -218,7 +218,7 @@ impl World {
         let at = self.agenda.now();
         self.trace.line(at, || format!("cut {directions:?}"));
         let cut = self.net.cut(directions);
-        let span = self.chance.between(20, if self.plan.patient { 8000 } else { 3000 });
+        let span = self.chance.between(20, if self.plan.uses_timeouts_only { 8000 } else { 3000 });
         self.agenda.after(span * MS, Item::Heal(cut));
     }
 

@@ -36,7 +36,7 @@ pub struct Tag {
 #[derive(Debug, Default)]
 pub struct CommittedGroups {
     groups: BTreeMap<String, Group>,
-    /// True while the records are read that faults beyond the guarantees have left. Newer ones may be missing.
+    /// True while reading the records that survived faults beyond the guarantees. Newer ones may be missing.
     pub has_gaps: bool,
 }
 
@@ -83,7 +83,7 @@ impl CommittedGroups {
                 Some(record) if self.learn_of_shares(&record)? => {}
                 Some(record) if self.learn_of_streams(&record)? => {}
                 // No client deletes groups or offsets, and nothing is old enough to expire.
-                other => return Err(format!("I14: {other:?} was written, which nobody asked for")),
+                other => return Err(format!("I14: {other:?} was written, which no client requested")),
             }
         }
         Ok(())
@@ -170,7 +170,7 @@ impl CommittedGroups {
         match self.streams(group).is_some_and(|streams| streams.had(member, epoch, tasks)) {
             true => Ok(()),
             false => Err(format!(
-                "I24: {member} was told {tasks:?} in epoch {epoch} of {group}, which is not committed"
+                "I24: {member} received {tasks:?} in epoch {epoch} of {group}, which is not committed"
             )),
         }
     }
@@ -192,15 +192,15 @@ impl CommittedGroups {
         match consumers.is_some_and(|consumers| consumers.had(member, epoch, partitions.clone())) {
             true => Ok(()),
             false => Err(format!(
-                "I15: {member} was told {partitions:?} in epoch {epoch} of {group}, which is not committed"
+                "I15: {member} received {partitions:?} in epoch {epoch} of {group}, which is not committed"
             )),
         }
     }
 
     /// Returns true if the partition is still assigned to the member of a consumer group.
-    pub fn counts_to(&self, group: &str, member: &str, partition: PartitionOfTopic) -> bool {
+    pub fn is_assigned_to(&self, group: &str, member: &str, partition: PartitionOfTopic) -> bool {
         let consumers = self.groups.get(group).and_then(|group| group.consumers.as_ref());
-        consumers.is_none_or(|consumers| consumers.counts_to(member, partition))
+        consumers.is_none_or(|consumers| consumers.is_assigned_to(member, partition))
     }
 
     /// Returns the names of the groups.
@@ -257,7 +257,7 @@ impl CommittedGroups {
             Some(found) => {
                 let at = tags.iter().rposition(|tag| tag.to_string() == found);
                 1 + at.ok_or_else(|| {
-                    format!("I14: {found} was fetched for {place:?}, which nobody committed")
+                    format!("I14: {found} was fetched for {place:?}, which was never committed")
                 })?
             }
         };
@@ -277,7 +277,7 @@ impl CommittedGroups {
         match self.groups.get(group).is_some_and(|group| group.assigned.contains(&key)) {
             true => Ok(()),
             false => Err(format!(
-                "I15: {member} was told an assignment of generation {generation} of {group} that is not committed"
+                "I15: {member} received an assignment of generation {generation} of {group} that is not committed"
             )),
         }
     }

@@ -138,7 +138,7 @@ fn config(id: i32, plan: &Plan) -> NodeConfig {
     config.broker_port = broker_port(id);
     config.controller_port = controller_port(id);
     config.voters = voters;
-    config.profile = if plan.patient { Profile::Real } else { Profile::Fast };
+    config.profile = if plan.uses_timeouts_only { Profile::Real } else { Profile::Fast };
     config.properties = properties(plan);
     if let Some(mutant) = plan.mutant {
         mutant.plant(&mut config);
@@ -179,7 +179,7 @@ fn properties(plan: &Plan) -> BTreeMap<String, String> {
         ("log.cleaner.io.buffer.size", "600".to_owned()),
         ("log.cleaner.dedupe.buffer.size", "1000000".to_owned()),
     ];
-    if plan.patient {
+    if plan.uses_timeouts_only {
         // Kafka's timeouts divided by about three, so that more happens in the same virtual time.
         properties.extend([
             ("controller.quorum.election.timeout.ms", "300".to_owned()),

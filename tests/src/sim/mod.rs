@@ -55,7 +55,7 @@ pub struct Report {
     pub lines: Vec<String>,
 }
 
-/// Runs a plan to its end or its first failure. With `wordy`, keeps the last events as text.
+/// Runs a plan to its end or its first failure. With `with_log`, keeps the last events as text.
 pub fn run(plan: Plan, steps: Option<u64>, with_log: bool) -> Report {
     World::new(plan, with_log).run(steps)
 }

@@ -72,13 +72,13 @@ pub struct Connection {
     pub closed: (bool, bool),
     /// Number of connection attempts so far.
     attempts: u32,
-    to_server: Lane,
-    to_dialler: Lane,
+    to_server: Pipe,
+    to_dialler: Pipe,
 }
 
 /// Data in one direction.
 #[derive(Debug, Default)]
-struct Lane {
+struct Pipe {
     parcels: VecDeque<Parcel>,
     /// Arrival time of the last parcel. Later parcels must not arrive earlier.
     last_at: u64,
@@ -87,7 +87,7 @@ struct Lane {
 }
 
 impl Connection {
-    fn lane(&mut self, way: Way) -> &mut Lane {
+    fn pipe(&mut self, way: Way) -> &mut Pipe {
         match way {
             Way::ToServer => &mut self.to_server,
             Way::ToDialler => &mut self.to_dialler,
@@ -181,8 +181,8 @@ impl Network {
             accepted: None,
             closed: (false, false),
             attempts: 0,
-            to_server: Lane::default(),
-            to_dialler: Lane::default(),
+            to_server: Pipe::default(),
+            to_dialler: Pipe::default(),
         };
         self.connections.insert(id, connection);
         agenda.after(self.delay(chance), Item::Syn(id));
@@ -262,22 +262,22 @@ impl Network {
     ) {
         let delay = self.delay(chance);
         let Some(connection) = self.connections.get_mut(&id) else { return };
-        let lane = connection.lane(way);
-        lane.last_at = lane.last_at.max(agenda.now() + delay);
-        lane.parcels.push_back(parcel);
-        agenda.at(lane.last_at, Item::Arrive(id, way));
+        let pipe = connection.pipe(way);
+        pipe.last_at = pipe.last_at.max(agenda.now() + delay);
+        pipe.parcels.push_back(parcel);
+        agenda.at(pipe.last_at, Item::Arrive(id, way));
     }
 
     /// Returns the next parcel, which is now due, unless a cut holds it back.
     pub fn arrive(&mut self, id: ConnectionId, way: Way) -> Option<Parcel> {
         let connection = self.connections.get_mut(&id)?;
         let is_cut = self.cuts.contains_key(&connection.machines(way));
-        let lane = connection.lane(way);
+        let pipe = connection.pipe(way);
         if is_cut {
-            lane.held += 1;
+            pipe.held += 1;
             return None;
         }
-        lane.parcels.pop_front()
+        pipe.parcels.pop_front()
     }
 
     /// Cuts the given directions between machines. Returns an id for [`Network::heal`].
@@ -318,11 +318,11 @@ impl Network {
                 if self.cuts.contains_key(&connection.machines(way)) {
                     continue;
                 }
-                let lane = connection.lane(way);
-                for _ in 0..std::mem::take(&mut lane.held) {
+                let pipe = connection.pipe(way);
+                for _ in 0..std::mem::take(&mut pipe.held) {
                     let at = agenda.now() + plan.delay_min + chance.below(plan.delay_spread);
-                    lane.last_at = lane.last_at.max(at);
-                    agenda.at(lane.last_at, Item::Arrive(*id, way));
+                    pipe.last_at = pipe.last_at.max(at);
+                    agenda.at(pipe.last_at, Item::Arrive(*id, way));
                 }
             }
         }

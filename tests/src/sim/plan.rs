@@ -86,7 +86,7 @@ pub struct Plan {
     /// True if the controllers are also brokers.
     pub combined: bool,
     /// True if failed nodes are detected only by timeouts, as in Kafka, not by closed connections.
-    pub patient: bool,
+    pub uses_timeouts_only: bool,
     /// Weights of the faults.
     pub faults: FaultPlan,
     /// Mean time between faults in microseconds.
@@ -166,7 +166,7 @@ impl Plan {
             Mode::Within => {}
             Mode::Beyond => (faults.power, faults.blackout) = (faults.power + 6, chance.between(1, 6)),
         }
-        let patient = chance.percent(25);
+        let uses_timeouts_only = chance.percent(25);
         let mut topics = vec![
             TopicPlan { name: "orders", partitions: 2, is_compacted: false },
             TopicPlan { name: "events", partitions: 1, is_compacted: false },
@@ -180,10 +180,10 @@ impl Plan {
             nodes,
             controllers,
             combined,
-            patient,
+            uses_timeouts_only,
             faults,
-            fault_interval: chance.between(100, if patient { 1500 } else { 700 }) * MS,
-            chaos: chance.between(4, 9) * if patient { 2000 } else { 1000 } * MS,
+            fault_interval: chance.between(100, if uses_timeouts_only { 1500 } else { 700 }) * MS,
+            chaos: chance.between(4, 9) * if uses_timeouts_only { 2000 } else { 1000 } * MS,
             net: NetPlan {
                 delay_min: chance.between(20, 300),
                 delay_spread: *chance.pick(&[200, 1000, 5 * MS, 20 * MS]).expect("there are four"),

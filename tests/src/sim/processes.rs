@@ -1,4 +1,4 @@
-//! Processes: how they start, handle events, and end. Performs the outputs of the nodes.
+//! Starts and ends node processes, passes events to them, and performs their outputs.
 
 use std::sync::Arc;
 
@@ -104,11 +104,11 @@ impl World {
         machine.disk.crash(crash);
         let is_silent = how == Death::Power && self.chance.percent(60);
         machine.is_on = !is_silent;
-        self.gone(id, end, is_silent);
+        self.clean_up_process(id, end, is_silent);
     }
 
     /// Cleans up after the end of a process: ends its connections and schedules its restart.
-    fn gone(&mut self, id: i32, end: End, is_silent: bool) {
+    fn clean_up_process(&mut self, id: i32, end: End, is_silent: bool) {
         let Some(machine) = self.machines.get_mut(&id) else { return };
         machine.node = None;
         machine.deadline = None;
@@ -156,7 +156,7 @@ impl World {
         if let Event::Frame { frame, .. } | Event::LinkFrame { frame, .. } = &event {
             self.trace.bytes(frame);
         }
-        self.trace.line(at, || format!("node {id} <- {}", in_words(&event)));
+        self.trace.line(at, || format!("node {id} <- {}", describe_event(&event)));
         node.handle(event, now);
         self.after_event(id);
     }
@@ -186,18 +186,18 @@ impl World {
         if let Some(node) = &machine.node
             // The state may be inconsistent because the process is about to end.
             && !gives_up
-            && let Err(what) = self.checks.look(id, machine.life, node.inspect(), &machine.disk)
+            && let Err(what) = self.checks.check_node(id, machine.life, node.inspect(), &machine.disk)
         {
             self.fail(what);
         }
         for output in outputs {
             if self.machines[&id].node.is_some() {
-                self.carry_out(id, output);
+                self.perform(id, output);
             }
         }
     }
 
-    fn carry_out(&mut self, id: i32, output: Output) {
+    fn perform(&mut self, id: i32, output: Output) {
         let at = self.agenda.now();
         self.trace.line(at, || format!("node {id} -> {output:?}"));
         let Some(machine) = self.machines.get_mut(&id) else { return };
@@ -254,9 +254,9 @@ impl World {
             Output::Log { .. } => {}
             Output::Stopped => {
                 if machine.is_stopping {
-                    self.gone(id, End::Clean, false);
+                    self.clean_up_process(id, End::Clean, false);
                 } else {
-                    self.fail(format!("node {id} stopped although nobody asked it to"));
+                    self.fail(format!("node {id} stopped unexpectedly"));
                 }
             }
             Output::Fatal { reason } => match machine.disk_fault {
@@ -322,7 +322,7 @@ fn sync_now(files: Vec<Arc<dyn kr_log::DiskFile>>) -> Vec<Arc<dyn kr_log::DiskFi
     Vec::new()
 }
 
-fn in_words(event: &Event) -> String {
+fn describe_event(event: &Event) -> String {
     let key = |frame: &[u8]| match frame {
         [a, b, c, d, ..] => format!("{}v{}", i16::from_be_bytes([*a, *b]), i16::from_be_bytes([*c, *d])),
         _ => "?".to_owned(),

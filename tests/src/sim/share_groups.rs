@@ -1,8 +1,8 @@
 //! Records of a share group (KIP-932) as its members have seen them, and the rules for their delivery (I23).
 //!
 //! No record is locked for two members at once, a finished record is not delivered again, and every committed record is
-//! finished in the end: accepted, rejected, or delivered as often as allowed. Only the current leader of a partition can
-//! know all of this. An earlier leader may deliver records again until it learns that it was replaced.
+//! finished in the end: accepted, rejected, or delivered as often as allowed. Only the current leader of a partition
+//! can know all of this. An earlier leader may deliver records again until it learns that it was replaced.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -48,7 +48,7 @@ struct SharedPartition {
 
 #[derive(Clone, Debug, Default)]
 struct SharedRecord {
-    /// Highest number of deliveries that a member was told.
+    /// Highest number of deliveries that a member received.
     deliveries: i16,
     /// Number of acknowledgements that finish the record and were not refused.
     finishing: i32,

@@ -88,8 +88,8 @@ impl StreamsGroup {
         self.history.contains(&(member.to_owned(), epoch, active.iter().cloned().collect()))
     }
 
-    /// Returns true if the member may run the active task. Also true if the member is no longer in the group, because its
-    /// tasks cannot be taken away too early then.
+    /// Returns true if the member may run the active task. Also true if the member is no longer in the group, because
+    /// its tasks cannot be taken away too early then.
     pub fn may_run(&self, member: &str, task: &Task) -> bool {
         self.members.get(member).is_none_or(|member| member.may_run(task))
     }

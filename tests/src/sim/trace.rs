@@ -14,7 +14,7 @@ pub struct Trace {
 }
 
 impl Trace {
-    /// Creates an empty log. Text lines are kept only with `wordy`, because they take longer than the run itself.
+    /// Creates an empty log. Text lines are kept only with `with_log`, because they take longer than the run itself.
     pub fn new(with_log: bool) -> Self {
         Self { hash: 0xcbf2_9ce4_8422_2325, events: 0, lines: with_log.then(VecDeque::new) }
     }

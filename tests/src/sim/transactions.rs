@@ -1,8 +1,8 @@
 //! Committed transactions: their records, their markers and their outcomes.
 //!
 //! A transaction of a simulated client writes the same [`value`](super::truth::value) to every partition of the topic
-//! [`LEDGER`], and commits its number as an offset of a group. All of this must take effect exactly once, or not at all, and
-//! only if the client requested the commit (I12).
+//! [`LEDGER`], and commits its number as an offset of a group. All of this must take effect exactly once, or not at
+//! all, and only if the client requested the commit (I12).
 
 use std::collections::{BTreeMap, BTreeSet};
 

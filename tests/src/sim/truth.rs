@@ -12,7 +12,7 @@ use super::compacted::CommittedRecords;
 
 /// Committed batch, or a range of them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-struct Fact {
+struct CommittedBatch {
     base: i64,
     next: i64,
     /// Hash of the batch. `None` for a range of batches that were deleted before they were observed.
@@ -22,7 +22,7 @@ struct Fact {
 /// Committed part of a log.
 #[derive(Debug, Default)]
 pub struct CommittedLog {
-    facts: Vec<Fact>,
+    batches: Vec<CommittedBatch>,
     /// Records of a compacted log, whose batches may change.
     records: Option<CommittedRecords>,
 }
@@ -62,7 +62,7 @@ const READ_BYTES: usize = 1 << 20;
 impl CommittedLog {
     /// Returns the end of the committed part.
     pub fn end(&self) -> Offset {
-        Offset(self.facts.last().map_or(0, |fact| fact.next))
+        Offset(self.batches.last().map_or(0, |entry| entry.next))
     }
 
     /// Returns the records of a compacted log.
@@ -72,7 +72,7 @@ impl CommittedLog {
 
     /// Treats the log as compacted if the configuration of a replica says so.
     pub fn expect_settings_of(&mut self, log: &Log) {
-        if self.facts.is_empty() && log.config().cleanup.compact {
+        if self.batches.is_empty() && log.config().cleanup.compact {
             self.records.get_or_insert_default();
         }
     }
@@ -82,7 +82,7 @@ impl CommittedLog {
     ///
     /// # Errors
     /// Fails if the log differs.
-    pub fn hold(
+    pub fn compare_and_extend(
         &mut self,
         log: &Log,
         from: Offset,
@@ -103,7 +103,7 @@ impl CommittedLog {
             for batch in Batches::new(&bytes) {
                 let batch = batch.map_err(|e| format!("bad batch at {at}: {e}"))?;
                 at = batch.header.next_offset();
-                if self.is_news(&batch)? {
+                if self.is_new(&batch)? {
                     if let Some(records) = &mut self.records {
                         records.learn(&batch)?;
                     }
@@ -115,7 +115,7 @@ impl CommittedLog {
             }
         }
         match &self.records {
-            Some(records) => records.look_for_missing(&found, from.max(log.start_offset()).0, to.0),
+            Some(records) => records.check_none_missing(&found, from.max(log.start_offset()).0, to.0),
             None => Ok(()),
         }
     }
@@ -142,39 +142,39 @@ impl CommittedLog {
             }
         }
         if to > self.end() {
-            self.facts.push(Fact { base: self.end().0, next: to.0, hash: None });
+            self.batches.push(CommittedBatch { base: self.end().0, next: to.0, hash: None });
         }
         self.records.get_or_insert_default().skip_to(to.0);
         Ok(())
     }
 
-    fn is_news(&mut self, batch: &Batch<'_>) -> Result<bool, String> {
-        let fact = Fact {
+    fn is_new(&mut self, batch: &Batch<'_>) -> Result<bool, String> {
+        let entry = CommittedBatch {
             base: batch.header.base_offset.0,
             next: batch.header.next_offset().0,
             hash: Some(hash(batch.bytes())),
         };
         let end = self.end().0;
-        if fact.base == end {
-            self.facts.push(fact);
+        if entry.base == end {
+            self.batches.push(entry);
             return Ok(true);
         }
-        if fact.base > end {
-            return Err(format!("batch {}..{} leaves a gap after {end}", fact.base, fact.next));
+        if entry.base > end {
+            return Err(format!("batch {}..{} leaves a gap after {end}", entry.base, entry.next));
         }
-        let at = self.facts.partition_point(|known| known.base <= fact.base);
-        let known = self.facts[at - 1];
-        let is_unseen = known.hash.is_none() && fact.next <= known.next;
+        let at = self.batches.partition_point(|known| known.base <= entry.base);
+        let known = self.batches[at - 1];
+        let is_unseen = known.hash.is_none() && entry.next <= known.next;
         let is_same = match self.records {
-            Some(_) => (known.base, known.next) == (fact.base, fact.next),
-            None => known == fact,
+            Some(_) => (known.base, known.next) == (entry.base, entry.next),
+            None => known == entry,
         };
         if is_same || is_unseen {
             return Ok(false);
         }
         Err(format!(
             "batch {}..{} differs from the committed {}..{}",
-            fact.base, fact.next, known.base, known.next
+            entry.base, entry.next, known.base, known.next
         ))
     }
 
@@ -189,26 +189,26 @@ impl CommittedLog {
         // The log may start inside a batch, which is still stored completely.
         let next = first.map_or(start, |batch| batch.header.base_offset).0;
         if next > self.end().0 {
-            self.facts.push(Fact { base: self.end().0, next, hash: None });
+            self.batches.push(CommittedBatch { base: self.end().0, next, hash: None });
         }
         Ok(())
     }
 }
 
 impl CommittedPartition {
-    /// Like [`CommittedLog::hold`], but also checks that new batches continue the sequence numbers and record numbers
-    /// of their producers.
+    /// Like [`CommittedLog::compare_and_extend`], but also checks that new batches continue the sequence numbers and
+    /// record numbers of their producers.
     ///
     /// # Errors
     /// Fails if the log differs, or if records are lost, duplicated or reordered.
-    pub fn hold_values(&mut self, log: &Log, from: Offset, to: Offset) -> Result<(), String> {
+    pub fn compare_and_extend_values(&mut self, log: &Log, from: Offset, to: Offset) -> Result<(), String> {
         if log.start_offset() > self.log.end() {
             // These records were committed and deleted during the same event.
             self.log.skip_to_first_batch(log)?;
             self.values.resize(self.log.end().0 as usize, UNSEEN);
         }
         let Self { log: committed, values, producers, counters, is_adopted, .. } = self;
-        committed.hold(log, from, to, |batch| {
+        committed.compare_and_extend(log, from, to, |batch| {
             let header = &batch.header;
             let (Some(id), Some(base)) = (header.producer_id, header.base_sequence) else {
                 return Err(format!("the batch at {} has no producer", header.base_offset));
@@ -259,7 +259,7 @@ impl CommittedPartition {
             return self.log.adopt_compacted(log, high_watermark, learn);
         }
         self.log.skip_to_first_batch(log)?;
-        self.log.hold(log, log.start_offset(), high_watermark, learn)
+        self.log.compare_and_extend(log, log.start_offset(), high_watermark, learn)
     }
 
     /// Returns true if the value is committed at the offset, or if the record there was never observed.

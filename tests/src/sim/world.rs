@@ -10,8 +10,8 @@ use super::agenda::{Agenda, Item, MS};
 use super::chance::Chance;
 use super::checks::Checks;
 use super::clients::{
-    Admin, Client, CommittedReader, Committer, Consumer, Member, Producer, ReconcilingMember, ShareMember,
-    StreamsMember, Surroundings, Transactor, VERSIONS,
+    Admin, Client, CommittedReader, Committer, Consumer, Context, Member, Producer, ReconcilingMember,
+    ShareMember, StreamsMember, Transactor, VERSIONS,
 };
 use super::machine::Machine;
 use super::net::Network;
@@ -43,25 +43,25 @@ pub(super) enum Phase {
     /// All faults have ended. The cluster recovers from more than it guarantees to survive.
     Recovery,
     /// Clients work without faults.
-    Peace,
+    FaultFree,
     /// Clients finish their pending work.
-    Calm,
+    Draining,
 }
 
 /// Interval between actions of a client.
 const CLIENT_PERIOD: u64 = 10 * MS;
 
 /// Maximum virtual time until the cluster is healthy after all faults have ended.
-const PATIENCE: u64 = 40_000 * MS;
+const RECOVERY_TIMEOUT: u64 = 40_000 * MS;
 
 /// Duration of the phase in which new clients work.
-const PEACE: u64 = 1500 * MS;
+const FAULT_FREE_DURATION: u64 = 1500 * MS;
 
 /// Offset for the ids of the clients that start after the faults in [`Mode::Beyond`].
 const SECOND_GENERATION: u16 = 100;
 
 /// Interval between health checks.
-const LOOK_PERIOD: u64 = 50 * MS;
+const HEALTH_CHECK_PERIOD: u64 = 50 * MS;
 
 impl World {
     /// Creates the initial state for a plan.
@@ -99,18 +99,18 @@ impl World {
     pub fn run(mut self, steps: Option<u64>) -> Report {
         let steps = steps.unwrap_or(u64::MAX);
         self.run_until(self.plan.chaos, steps);
-        if self.goes_on(steps) {
+        if self.should_continue(steps) {
             self.phase = Phase::Recovery;
             self.heal_everything();
             if self.plan.mode == Mode::Beyond {
-                self.begin_anew(steps);
+                self.recover_from_data_loss(steps);
             }
-            if self.goes_on(steps) {
-                self.phase = Phase::Calm;
-                self.settle_down(steps, true);
+            if self.should_continue(steps) {
+                self.phase = Phase::Draining;
+                self.run_until_healthy(steps, true);
             }
         }
-        self.look_at_logs();
+        self.check_logs();
         let topics = self.plan.topics.iter();
         let partitions =
             topics.flat_map(|topic| (0..topic.partitions).map(|partition| (topic.name, partition)));
@@ -127,54 +127,57 @@ impl World {
         }
     }
 
-    fn goes_on(&self, steps: u64) -> bool {
+    fn should_continue(&self, steps: u64) -> bool {
         self.failure.is_none() && self.trace.events() < steps
     }
 
     fn run_until(&mut self, until: u64, steps: u64) {
-        while self.agenda.now() < until && self.goes_on(steps) {
+        while self.agenda.now() < until && self.should_continue(steps) {
             self.step(until);
         }
     }
 
     /// Waits until the cluster is healthy after faults beyond its guarantees, adopts the remaining records as
     /// committed, and starts new clients.
-    fn begin_anew(&mut self, steps: u64) {
-        self.settle_down(steps, false);
-        if !self.goes_on(steps) {
+    fn recover_from_data_loss(&mut self, steps: u64) {
+        self.run_until_healthy(steps, false);
+        if !self.should_continue(steps) {
             return;
         }
         let nodes = self.machines.values().filter_map(|machine| machine.node.as_ref());
-        if let Err(what) = self.checks.begin_anew(nodes.map(Node::inspect)) {
+        if let Err(what) = self.checks.adopt_current_logs(nodes.map(Node::inspect)) {
             return self.fail(what);
         }
         self.clients = clients(&self.plan, SECOND_GENERATION, &mut self.chance);
-        self.phase = Phase::Peace;
-        self.run_until(self.agenda.now() + PEACE, steps);
+        self.phase = Phase::FaultFree;
+        self.run_until(self.agenda.now() + FAULT_FREE_DURATION, steps);
     }
 
-    /// Runs until the cluster is healthy and, with `with_clients`, all clients have finished. Fails after [`PATIENCE`].
-    fn settle_down(&mut self, steps: u64, with_clients: bool) {
-        let limit = self.agenda.now() + PATIENCE;
-        while self.goes_on(steps) {
-            self.run_until(self.agenda.now() + LOOK_PERIOD, steps);
+    /// Runs until the cluster is healthy and, with `with_clients`, all clients have finished. Fails after
+    /// [`RECOVERY_TIMEOUT`].
+    fn run_until_healthy(&mut self, steps: u64, with_clients: bool) {
+        let limit = self.agenda.now() + RECOVERY_TIMEOUT;
+        while self.should_continue(steps) {
+            self.run_until(self.agenda.now() + HEALTH_CHECK_PERIOD, steps);
             let of_clients = || self.clients.iter().find_map(|c| c.unfinished(&self.checks, &self.plan));
-            let missing = self.what_is_missing().or_else(|| of_clients().filter(|_| with_clients));
+            let missing = self.health_problem().or_else(|| of_clients().filter(|_| with_clients));
             match missing {
                 None => return,
                 Some(what) if self.agenda.now() >= limit => {
-                    return self
-                        .fail(format!("I20: {} s after all faults ended {what}", PATIENCE / MS / 1000));
+                    return self.fail(format!(
+                        "I20: {} s after all faults ended {what}",
+                        RECOVERY_TIMEOUT / MS / 1000
+                    ));
                 }
                 Some(_) => {}
             }
         }
     }
 
-    fn look_at_logs(&mut self) {
+    fn check_logs(&mut self) {
         let nodes = self.machines.iter().filter_map(|(id, machine)| Some((id, machine.node.as_ref()?)));
         let found = nodes.filter_map(|(id, node)| {
-            let what = self.checks.look_at_logs(node.inspect()).err()?;
+            let what = self.checks.check_logs(node.inspect()).err()?;
             Some(format!("{what} (node {id})"))
         });
         if let Some(what) = found.take(1).last() {
@@ -205,7 +208,7 @@ impl World {
     }
 
     /// Describes a condition that prevents the cluster from being healthy, or returns `None`.
-    fn what_is_missing(&self) -> Option<String> {
+    fn health_problem(&self) -> Option<String> {
         let (offset, image) = self.checks.image();
         for (id, machine) in &self.machines {
             let Some(node) = &machine.node else { return Some(format!("node {id} is not up")) };
@@ -247,14 +250,14 @@ impl World {
             }
             (_, Some(at)) if at < until => {
                 if let Some(item) = self.agenda.take() {
-                    self.happen(item);
+                    self.handle(item);
                 }
             }
             _ => self.agenda.advance(until),
         }
     }
 
-    fn happen(&mut self, item: Item) {
+    fn handle(&mut self, item: Item) {
         match item {
             Item::Syn(id) => self.connect(id),
             Item::Arrive(id, way) => {
@@ -275,7 +278,7 @@ impl World {
             Item::Resume(id) => self.resume(id),
             Item::Client(index) => {
                 self.agenda.after(CLIENT_PERIOD, Item::Client(index));
-                self.with_client(index, |client, around| client.run(around));
+                self.with_client(index, |client, ctx| client.run(ctx));
             }
             Item::Fault => {
                 if self.phase == Phase::Chaos {
@@ -307,21 +310,21 @@ impl World {
     pub(super) fn with_client(
         &mut self,
         index: usize,
-        what: impl FnOnce(&mut Client, &mut Surroundings<'_>) -> Result<(), String>,
+        what: impl FnOnce(&mut Client, &mut Context<'_>) -> Result<(), String>,
     ) {
-        let mut around = Surroundings {
+        let mut ctx = Context {
             index,
             agenda: &mut self.agenda,
             net: &mut self.net,
             chance: &mut self.chance,
             checks: &mut self.checks,
             plan: &self.plan,
-            is_busy: matches!(self.phase, Phase::Chaos | Phase::Peace),
+            is_busy: matches!(self.phase, Phase::Chaos | Phase::FaultFree),
             trace: &mut self.trace,
         };
         let Some(client) = self.clients.get_mut(index) else { return };
-        around.trace.note(&[around.agenda.now(), 4, index as u64]);
-        if let Err(what) = what(client, &mut around)
+        ctx.trace.note(&[ctx.agenda.now(), 4, index as u64]);
+        if let Err(what) = what(client, &mut ctx)
             && !self.checks.is_lenient()
         {
             self.fail(format!("{what} (client {index})"));

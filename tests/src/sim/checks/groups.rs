@@ -12,14 +12,14 @@ use crate::sim::transactions::LEDGER;
 pub(super) const OFFSETS_TOPIC: &str = "__consumer_offsets";
 
 impl Checks {
-    pub(super) fn look_at_groups(&mut self, id: i32, node: Inspection<'_>) -> Result<(), String> {
+    pub(super) fn check_groups(&mut self, id: i32, node: Inspection<'_>) -> Result<(), String> {
         let memo = self.nodes.entry(id).or_default();
         memo.coordinators.clear();
         for coordinator in node.coordinators() {
             memo.coordinators.insert(coordinator.partition, coordinator.epoch);
         }
         for coordinator in node.coordinators() {
-            if !self.is_in_office(id, coordinator.partition) {
+            if !self.is_active_coordinator(id, coordinator.partition) {
                 continue;
             }
             let shard = coordinator.shard;
@@ -58,7 +58,7 @@ impl Checks {
 
     /// Returns true if the node coordinates the group according to the latest metadata, and has taken over this role.
     pub fn coordinates(&self, id: i32, group: &str) -> bool {
-        self.partition_of(group).is_some_and(|partition| self.is_in_office(id, partition))
+        self.partition_of(group).is_some_and(|partition| self.is_active_coordinator(id, partition))
     }
 
     /// Returns the number of commits that a node must know: all of them if it is the current coordinator, otherwise
@@ -72,7 +72,7 @@ impl Checks {
         Some(kr_coordinator::partition_for(group, topic.partitions.len() as i32))
     }
 
-    fn is_in_office(&self, id: i32, partition: PartitionId) -> bool {
+    fn is_active_coordinator(&self, id: i32, partition: PartitionId) -> bool {
         let Some(memo) = self.nodes.get(&id).filter(|memo| memo.is_running) else { return false };
         let topic = self.image.1.topic_by_name(OFFSETS_TOPIC);
         let Some(found) = topic.and_then(|topic| topic.partitions.get(&partition)) else { return false };

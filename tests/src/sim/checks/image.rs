@@ -10,7 +10,7 @@ use super::Checks;
 const KEPT_IMAGES: usize = 500;
 
 impl Checks {
-    pub(super) fn look_at_image(&mut self, id: i32, node: Inspection<'_>) -> Result<(), String> {
+    pub(super) fn check_image(&mut self, id: i32, node: Inspection<'_>) -> Result<(), String> {
         let applied = node.applied();
         let memo = &mut self.nodes.entry(id).or_default().quorum;
         if memo.applied == applied {
@@ -32,14 +32,14 @@ impl Checks {
         }
         if applied > self.image.0 {
             self.image = (applied, image.clone());
-            look_at_brokers(image)?;
-            self.look_at_in_sync_replicas()?;
+            check_brokers(image)?;
+            self.check_in_sync_replicas()?;
         }
         Ok(())
     }
 }
 
-fn look_at_brokers(image: &Image) -> Result<(), String> {
+fn check_brokers(image: &Image) -> Result<(), String> {
     for topic in image.topics() {
         for (index, partition) in &topic.partitions {
             let name = format!("{}-{index}", topic.name);

@@ -108,7 +108,13 @@ impl Checks {
     ///
     /// # Errors
     /// Fails with the violated invariant.
-    pub fn look(&mut self, id: i32, life: u64, node: Inspection<'_>, disk: &MemDisk) -> Result<(), String> {
+    pub fn check_node(
+        &mut self,
+        id: i32,
+        life: u64,
+        node: Inspection<'_>,
+        disk: &MemDisk,
+    ) -> Result<(), String> {
         let memo = self.nodes.entry(id).or_default();
         if memo.life != life {
             memo.life = life;
@@ -118,13 +124,13 @@ impl Checks {
         memo.is_running = true;
         memo.broker_epoch = node.broker_epoch().map(|epoch| epoch.0);
         let labelled = |what: String| format!("{what} (node {id})");
-        self.look_at_quorum(id, life, node, disk).map_err(labelled)?;
-        self.look_at_image(id, node).map_err(labelled)?;
+        self.check_quorum(id, life, node, disk).map_err(labelled)?;
+        self.check_image(id, node).map_err(labelled)?;
         if self.is_lenient {
             return Ok(());
         }
-        self.look_at_replicas(id, node).map_err(labelled)?;
-        self.look_at_groups(id, node).map_err(labelled)
+        self.check_replicas(id, node).map_err(labelled)?;
+        self.check_groups(id, node).map_err(labelled)
     }
 
     /// Returns true if committed records may have been lost.
@@ -136,7 +142,10 @@ impl Checks {
     ///
     /// # Errors
     /// Fails if a log cannot be read or its records are inconsistent.
-    pub fn begin_anew<'a>(&mut self, nodes: impl Iterator<Item = Inspection<'a>>) -> Result<(), String> {
+    pub fn adopt_current_logs<'a>(
+        &mut self,
+        nodes: impl Iterator<Item = Inspection<'a>>,
+    ) -> Result<(), String> {
         self.is_lenient = false;
         // Lost records may be replaced by others with the same offsets.
         self.shares = SharedRecords::default();
@@ -245,7 +254,7 @@ impl Checks {
     ///
     /// # Errors
     /// Fails if a record is missing that compaction must keep.
-    pub fn was_given(
+    pub fn check_received(
         &self,
         topic: &str,
         partition: i32,
@@ -253,7 +262,7 @@ impl Checks {
         found: &BTreeSet<i64>,
     ) -> Result<(), String> {
         let records = self.committed(topic, partition).and_then(|committed| committed.log.records());
-        let missing = records.map_or(Ok(()), |records| records.look_for_missing(found, from, to));
+        let missing = records.map_or(Ok(()), |records| records.check_none_missing(found, from, to));
         missing.map_err(|what| format!("{what} ({topic}-{partition}, read by a consumer)"))
     }
 

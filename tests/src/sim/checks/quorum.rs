@@ -44,7 +44,7 @@ impl QuorumMemo {
 const METADATA_DIR: &str = "/data/__cluster_metadata-0";
 
 impl Checks {
-    pub(super) fn look_at_quorum(
+    pub(super) fn check_quorum(
         &mut self,
         id: i32,
         life: u64,
@@ -61,15 +61,15 @@ impl Checks {
         }
         let is_new_leader = is_leader && (!memo.is_leader || epoch != memo.epoch);
         let was_leader = is_leader && !is_new_leader;
-        let is_news = epoch != memo.epoch || leader != memo.leader || voted != memo.voted;
+        let is_new = epoch != memo.epoch || leader != memo.leader || voted != memo.voted;
         (memo.epoch, memo.is_leader, memo.leader, memo.voted) = (epoch, is_leader, leader, voted);
-        if is_news {
-            self.look_at_election(id, epoch, leader, voted, disk)?;
+        if is_new {
+            self.check_election(id, epoch, leader, voted, disk)?;
         }
         if was_leader {
-            self.look_at_own_epoch(id, epoch, node)?;
+            self.check_own_epoch(id, epoch, node)?;
         }
-        self.look_at_metadata_log(id, life, node, disk)?;
+        self.check_metadata_log(id, life, node, disk)?;
         // A node may learn late that it was elected. If it has been replaced since, it need not have all committed
         // records.
         let is_newest = self.quorum_leaders.last_key_value().is_none_or(|(newest, _)| *newest <= epoch);
@@ -84,13 +84,13 @@ impl Checks {
             }
             let from = self.nodes[&id].quorum.verified.max(log.start_offset());
             self.metadata
-                .hold(log, from, end, |_| Ok(()))
+                .compare_and_extend(log, from, end, |_| Ok(()))
                 .map_err(|what| format!("I5: new leader: {what}"))?;
         }
         Ok(())
     }
 
-    fn look_at_election(
+    fn check_election(
         &mut self,
         id: i32,
         epoch: i32,
@@ -127,7 +127,7 @@ impl Checks {
 
     /// Checks that the leader does not advance its high watermark with records of earlier epochs alone, because these
     /// can still be replaced.
-    fn look_at_own_epoch(&self, id: i32, epoch: i32, node: Inspection<'_>) -> Result<(), String> {
+    fn check_own_epoch(&self, id: i32, epoch: i32, node: Inspection<'_>) -> Result<(), String> {
         let own = node.metadata_log().epochs().entries().iter().find(|entry| entry.epoch.0 == epoch);
         let (committed, before) = (node.committed(), self.nodes[&id].quorum.committed);
         match own {
@@ -139,7 +139,7 @@ impl Checks {
         }
     }
 
-    fn look_at_metadata_log(
+    fn check_metadata_log(
         &mut self,
         id: i32,
         life: u64,
@@ -159,7 +159,7 @@ impl Checks {
             memo.durable = memo.durable.max(committed);
         } else {
             if end < memo.verified {
-                return Err(format!("I8: the metadata log was cut to {end} below {}", memo.verified));
+                return Err(format!("I8: the metadata log was truncated to {end} below {}", memo.verified));
             }
             if committed < memo.committed {
                 return Err(format!(
@@ -173,22 +173,24 @@ impl Checks {
         memo.durable = memo.durable.min(end).max(log.recovery_point().min(end));
         if start != memo.start {
             memo.start = start;
-            look_at_snapshots(start, disk)?;
+            check_snapshots(start, disk)?;
         }
         let from = memo.verified.max(start);
         let to = committed.min(end);
         if to > from {
             let known = self.metadata.end();
-            self.metadata.hold(log, from, to, |_| Ok(())).map_err(|what| format!("I4: metadata: {what}"))?;
+            self.metadata
+                .compare_and_extend(log, from, to, |_| Ok(()))
+                .map_err(|what| format!("I4: metadata: {what}"))?;
             self.nodes.entry(id).or_default().quorum.verified = to;
             if self.metadata.end() > known {
-                self.look_for_majority()?;
+                self.check_durable_on_majority()?;
             }
         }
         Ok(())
     }
 
-    fn look_for_majority(&self) -> Result<(), String> {
+    fn check_durable_on_majority(&self) -> Result<(), String> {
         let end = self.metadata.end();
         // A process that ended during an event may have flushed more than was observed.
         let may_hold = |memo: &Memo| memo.quorum.durable >= end || memo.quorum.is_unsure;
@@ -201,7 +203,7 @@ impl Checks {
     }
 }
 
-fn look_at_snapshots(start: Offset, disk: &MemDisk) -> Result<(), String> {
+fn check_snapshots(start: Offset, disk: &MemDisk) -> Result<(), String> {
     if start == Offset::ZERO {
         return Ok(());
     }

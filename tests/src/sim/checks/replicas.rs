@@ -38,7 +38,7 @@ pub(super) struct ReplicaMemo {
 }
 
 impl Checks {
-    pub(super) fn look_at_replicas(&mut self, id: i32, node: Inspection<'_>) -> Result<(), String> {
+    pub(super) fn check_replicas(&mut self, id: i32, node: Inspection<'_>) -> Result<(), String> {
         let seen = &mut self.nodes.entry(id).or_default().replicas;
         // A replica that was moved away can return with an empty log.
         let held: BTreeSet<PartitionName> = node.replicas().map(|r| (r.key().0, r.key().1.0)).collect();
@@ -49,26 +49,26 @@ impl Checks {
             let labelled = |what: String| format!("{what} ({}-{partition})", replica.topic());
             let memo = self.nodes.entry(id).or_default().replicas.get(&name);
             match memo {
-                Some(memo) if memo.is_still(&replica) => {}
+                Some(memo) if memo.is_unchanged(&replica) => {}
                 Some(memo) => {
                     let memo = memo.clone();
-                    self.look_at_replica(id, name, &replica, memo).map_err(labelled)?;
+                    self.check_replica(id, name, &replica, memo).map_err(labelled)?;
                 }
                 None => {
-                    look_at_log(replica.log()).map_err(labelled)?;
+                    check_log(replica.log()).map_err(labelled)?;
                     let memo = ReplicaMemo {
                         name: format!("{}-{partition}", replica.topic()),
                         leader_epoch: -1,
                         ..ReplicaMemo::default()
                     };
-                    self.look_at_replica(id, name, &replica, memo).map_err(labelled)?;
+                    self.check_replica(id, name, &replica, memo).map_err(labelled)?;
                 }
             }
         }
         Ok(())
     }
 
-    fn look_at_replica(
+    fn check_replica(
         &mut self,
         id: i32,
         name: PartitionName,
@@ -81,7 +81,10 @@ impl Checks {
             return Err(format!("I2: the leader epoch went back from {} to {epoch}", memo.leader_epoch));
         }
         if end < memo.verified {
-            return Err(format!("I8: the log was cut to {end}, below {}, which is committed", memo.verified));
+            return Err(format!(
+                "I8: the log was truncated to {end}, below {}, which is committed",
+                memo.verified
+            ));
         }
         let is_new_leader = replica.leads() && (!memo.leads || epoch != memo.leader_epoch);
         if replica.leads() && !is_new_leader && high_watermark < memo.high_watermark {
@@ -110,24 +113,26 @@ impl Checks {
         if is_trusted && (high_watermark > memo.verified || log.start_offset() > known) {
             let from = memo.verified;
             let held = match replica.topic() {
-                OFFSETS_TOPIC => committed.log.hold(log, from, high_watermark, |batch| {
+                OFFSETS_TOPIC => committed.log.compare_and_extend(log, from, high_watermark, |batch| {
                     match batch.header.attributes.is_transactional() {
                         true => self.transactions.learn_offsets((OFFSETS_TOPIC.to_owned(), name.1), batch),
                         false => self.groups.learn(batch),
                     }
                 }),
-                LEDGER => committed
-                    .log
-                    .hold(log, from, high_watermark, |batch| self.transactions.learn(name.1, batch)),
-                topic if self.topics.contains(&topic) => committed.hold_values(log, from, high_watermark),
-                _ => committed.log.hold(log, from, high_watermark, |_| Ok(())),
+                LEDGER => committed.log.compare_and_extend(log, from, high_watermark, |batch| {
+                    self.transactions.learn(name.1, batch)
+                }),
+                topic if self.topics.contains(&topic) => {
+                    committed.compare_and_extend_values(log, from, high_watermark)
+                }
+                _ => committed.log.compare_and_extend(log, from, high_watermark, |_| Ok(())),
             };
             held.map_err(|what| if what.starts_with('I') { what } else { format!("I4: {what}") })?;
             memo.verified = high_watermark;
         }
         let grew = committed.log.end() > known;
         if is_new_leader {
-            self.look_at_new_leader(id, name, log, epoch, &mut memo)?;
+            self.check_new_leader(id, name, log, epoch, &mut memo)?;
         }
         let shrank = end < memo.end;
         memo.leads = replica.leads();
@@ -141,15 +146,15 @@ impl Checks {
             known.replicas.insert(name, memo);
         }
         if grew || shrank {
-            self.look_for_holders(name)?;
+            self.check_isr_has_committed(name)?;
         }
         if replica.leads() {
-            self.look_at_maximal_isr(name, replica)?;
+            self.check_maximal_isr(name, replica)?;
         }
         Ok(())
     }
 
-    fn look_at_new_leader(
+    fn check_new_leader(
         &mut self,
         id: i32,
         name: PartitionName,
@@ -174,7 +179,7 @@ impl Checks {
         }
         committed
             .log
-            .hold(log, memo.verified, end, |_| Ok(()))
+            .compare_and_extend(log, memo.verified, end, |_| Ok(()))
             .map_err(|what| format!("I5: new leader: {what}"))?;
         memo.verified = memo.verified.max(end);
         Ok(())
@@ -201,7 +206,7 @@ impl Checks {
     }
 
     /// Checks that every running in-sync replica with a current registration has all committed records.
-    fn look_for_holders(&self, name: PartitionName) -> Result<(), String> {
+    fn check_isr_has_committed(&self, name: PartitionName) -> Result<(), String> {
         let image = &self.image.1;
         let Some(partition) = image.partition(name.0, name.1.into()) else { return Ok(()) };
         let Some(committed) = self.partitions.get(&name) else { return Ok(()) };
@@ -224,16 +229,16 @@ impl Checks {
         Ok(())
     }
 
-    pub(super) fn look_at_in_sync_replicas(&self) -> Result<(), String> {
+    pub(super) fn check_in_sync_replicas(&self) -> Result<(), String> {
         for name in self.partitions.keys() {
-            self.look_for_holders(*name)?;
+            self.check_isr_has_committed(*name)?;
         }
         Ok(())
     }
 
     /// Checks that the ISR of the leader contains all replicas in the controller's ISR, if both have the same leader
     /// epoch.
-    fn look_at_maximal_isr(&self, name: PartitionName, replica: &ReplicaView<'_>) -> Result<(), String> {
+    fn check_maximal_isr(&self, name: PartitionName, replica: &ReplicaView<'_>) -> Result<(), String> {
         let Some(partition) = self.image.1.partition(name.0, name.1.into()) else { return Ok(()) };
         if partition.leader_epoch != replica.leader_epoch() {
             return Ok(());
@@ -247,17 +252,17 @@ impl Checks {
     }
 
     /// Checks the cached state of all logs at the end of a run.
-    pub fn look_at_logs(&self, node: Inspection<'_>) -> Result<(), String> {
+    pub fn check_logs(&self, node: Inspection<'_>) -> Result<(), String> {
         for replica in node.replicas() {
             let (_, partition) = replica.key();
-            look_at_log(replica.log()).map_err(|what| format!("{what} ({}-{partition})", replica.topic()))?;
+            check_log(replica.log()).map_err(|what| format!("{what} ({}-{partition})", replica.topic()))?;
         }
         Ok(())
     }
 }
 
 impl ReplicaMemo {
-    fn is_still(&self, replica: &ReplicaView<'_>) -> bool {
+    fn is_unchanged(&self, replica: &ReplicaView<'_>) -> bool {
         self.high_watermark == replica.high_watermark()
             && self.start == replica.log().start_offset()
             && self.end == replica.log().end_offset()
@@ -269,7 +274,7 @@ impl ReplicaMemo {
 }
 
 /// Checks that the cached leader epochs and producers of a log match its batches.
-fn look_at_log(log: &Log) -> Result<(), String> {
+fn check_log(log: &Log) -> Result<(), String> {
     let (start, end) = (log.start_offset(), log.end_offset());
     let mut epochs: Vec<(i32, i64)> = Vec::new();
     let mut producers: BTreeMap<i64, (i16, i32)> = BTreeMap::new();

@@ -15,7 +15,7 @@ use kr_wire::messages::{
     IncrementalAlterConfigsRequest, TopicName,
 };
 
-use super::Surroundings;
+use super::Context;
 use super::calls::{Body, Calls, Outcome, Reply, any_broker};
 use super::routes::Routes;
 use crate::sim::agenda::MS;
@@ -65,7 +65,7 @@ pub struct Admin {
     routes: Routes,
     /// Pending tasks, in order.
     tasks: Vec<Task>,
-    flying: BTreeMap<u64, Task>,
+    in_flight: BTreeMap<u64, Task>,
     not_before: u64,
     made: u32,
 }
@@ -85,25 +85,25 @@ impl Admin {
             calls: Calls::default(),
             routes: Routes::new(),
             tasks: tasks.collect(),
-            flying: BTreeMap::new(),
+            in_flight: BTreeMap::new(),
             not_before: 0,
             made: 0,
         }
     }
 
-    pub(super) fn run(&mut self, around: &mut Surroundings<'_>) {
-        if !self.flying.is_empty() || self.not_before > around.agenda.now() {
+    pub(super) fn run(&mut self, ctx: &mut Context<'_>) {
+        if !self.in_flight.is_empty() || self.not_before > ctx.agenda.now() {
             return;
         }
         if self.tasks.is_empty() {
-            if !around.is_busy {
+            if !ctx.is_busy {
                 return;
             }
-            self.invent(around);
+            self.add_random_task(ctx);
         }
-        self.routes.run(&mut self.calls, around);
+        self.routes.run(&mut self.calls, ctx);
         let task = self.tasks.remove(0);
-        let mut node = any_broker(around);
+        let mut node = any_broker(ctx);
         let (version, request) = match &task {
             Task::Create { name, partitions, configs } => {
                 (7, RequestKind::CreateTopics(create(name, *partitions, configs)))
@@ -120,55 +120,51 @@ impl Admin {
                 (0, RequestKind::AlterPartitionReassignments(reassign(topic, *partition, replicas)))
             }
         };
-        let tag = self.calls.call(node, version, &Body::Message(Box::new(request)), around);
-        self.flying.insert(tag, task);
-        self.not_before = around.agenda.now() + around.chance.between(100, 800) * MS;
+        let tag = self.calls.call(node, version, &Body::Message(Box::new(request)), ctx);
+        self.in_flight.insert(tag, task);
+        self.not_before = ctx.agenda.now() + ctx.chance.between(100, 800) * MS;
     }
 
     /// Adds a random task.
-    fn invent(&mut self, around: &mut Surroundings<'_>) {
-        if around.plan.retains && around.chance.percent(50) {
-            let topic = around.chance.pick(&around.plan.topics).expect("there are topics").name;
+    fn add_random_task(&mut self, ctx: &mut Context<'_>) {
+        if ctx.plan.retains && ctx.chance.percent(50) {
+            let topic = ctx.chance.pick(&ctx.plan.topics).expect("there are topics").name;
             // Segments are closed by age, because Kafka does not accept a segment size below 1 MiB.
             let draws = [("segment.ms", 20, 300), ("retention.bytes", 1, 20_000), ("retention.ms", 50, 2000)];
-            let (key, low, high) = *around.chance.pick(&draws).expect("there are three");
-            let value = around.chance.percent(80).then(|| around.chance.between(low, high));
+            let (key, low, high) = *ctx.chance.pick(&draws).expect("there are three");
+            let value = ctx.chance.percent(80).then(|| ctx.chance.between(low, high));
             self.tasks.push(Task::Configure { topic, key, value });
             return;
         }
-        if around.plan.trims && around.chance.percent(60) {
-            let topic = around.chance.pick(&around.plan.topics).expect("there are topics");
-            let partition = around.chance.below(topic.partitions as u64) as i32;
-            self.tasks.push(if around.chance.percent(50) {
-                let end = around.checks.committed_end(topic.name, partition).0;
-                Task::Trim {
-                    topic: topic.name,
-                    partition,
-                    offset: around.chance.below(end as u64 + 1) as i64,
-                }
+        if ctx.plan.trims && ctx.chance.percent(60) {
+            let topic = ctx.chance.pick(&ctx.plan.topics).expect("there are topics");
+            let partition = ctx.chance.below(topic.partitions as u64) as i32;
+            self.tasks.push(if ctx.chance.percent(50) {
+                let end = ctx.checks.committed_end(topic.name, partition).0;
+                Task::Trim { topic: topic.name, partition, offset: ctx.chance.below(end as u64 + 1) as i64 }
             } else {
-                Task::Move { topic: topic.name, partition, replicas: some_brokers(around) }
+                Task::Move { topic: topic.name, partition, replicas: some_brokers(ctx) }
             });
             return;
         }
         self.made += 1;
         let name = format!("other-{}", self.made);
         self.tasks.push(Task::Create { name: name.clone(), partitions: 1, configs: Vec::new() });
-        if around.chance.percent(70) {
+        if ctx.chance.percent(70) {
             self.tasks.push(Task::Delete { name });
         }
     }
 
-    pub(super) fn settle(
+    pub(super) fn handle_outcome(
         &mut self,
         tag: u64,
         outcome: Outcome,
-        around: &mut Surroundings<'_>,
+        ctx: &mut Context<'_>,
     ) -> Result<(), String> {
-        if self.routes.settle(tag, &outcome) {
+        if self.routes.handle_outcome(tag, &outcome) {
             return Ok(());
         }
-        let Some(task) = self.flying.remove(&tag) else { return Ok(()) };
+        let Some(task) = self.in_flight.remove(&tag) else { return Ok(()) };
         let code = match &outcome {
             Some(Reply::Message(reply)) => match &**reply {
                 ResponseKind::CreateTopics(response) => response.topics.first().map(|topic| topic.error_code),
@@ -204,20 +200,22 @@ impl Admin {
             // Too few brokers have registered.
             (_, Some(ErrorCode::INVALID_REPLICATION_FACTOR)) => false,
             (_, Some(code)) if code.is_retriable() => false,
-            (task, Some(code)) => return Err(format!("the cluster refused for good: {task:?}: {code}")),
+            (task, Some(code)) => {
+                return Err(format!("the cluster refused with a fatal error: {task:?}: {code}"));
+            }
         };
         if code != Some(ErrorCode::NONE) {
-            self.routes.doubt();
+            self.routes.mark_stale();
         }
         if !is_done {
             self.tasks.insert(0, task);
-            self.not_before = around.agenda.now() + 50 * MS;
+            self.not_before = ctx.agenda.now() + 50 * MS;
         }
         Ok(())
     }
 
     pub(super) fn unfinished(&self) -> Option<String> {
-        let task = self.tasks.first().or(self.flying.values().next())?;
+        let task = self.tasks.first().or(self.in_flight.values().next())?;
         Some(format!("the administrator has yet to finish {task:?}"))
     }
 }
@@ -261,11 +259,11 @@ fn configure(topic: &'static str, key: &'static str, value: Option<u64>) -> Incr
 }
 
 /// Returns two or three brokers in random order, which is enough for `min.insync.replicas`.
-fn some_brokers(around: &mut Surroundings<'_>) -> Vec<i32> {
-    let wanted = around.chance.between(2, 3) as usize;
+fn some_brokers(ctx: &mut Context<'_>) -> Vec<i32> {
+    let wanted = ctx.chance.between(2, 3) as usize;
     let mut brokers = Vec::new();
     while brokers.len() < wanted {
-        let broker = any_broker(around);
+        let broker = any_broker(ctx);
         if !brokers.contains(&broker) {
             brokers.push(broker);
         }

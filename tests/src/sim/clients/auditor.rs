@@ -11,7 +11,7 @@ use kr_wire::ids::Offset;
 use kr_wire::message::StrBytes;
 use kr_wire::topic_ref::TopicRef;
 
-use super::Surroundings;
+use super::Context;
 use super::calls::{Body, Calls, Outcome, Reply};
 use crate::sim::agenda::MS;
 use crate::sim::checks::Checks;
@@ -27,20 +27,20 @@ pub struct CommittedReader {
     pub(super) calls: Calls,
     positions: BTreeMap<i32, i64>,
     /// Pending fetches: partition and requested offset.
-    flying: BTreeMap<u64, (i32, i64)>,
+    in_flight: BTreeMap<u64, (i32, i64)>,
     not_before: u64,
 }
 
 impl CommittedReader {
-    pub(super) fn run(&mut self, around: &mut Surroundings<'_>) {
-        if self.not_before > around.agenda.now() {
+    pub(super) fn run(&mut self, ctx: &mut Context<'_>) {
+        if self.not_before > ctx.agenda.now() {
             return;
         }
         for partition in 0..LEDGER_PARTITIONS {
-            if self.flying.values().any(|(flying, _)| *flying == partition) {
+            if self.in_flight.values().any(|(in_flight, _)| *in_flight == partition) {
                 continue;
             }
-            let Some(leader) = around.checks.leader(LEDGER, partition) else { continue };
+            let Some(leader) = ctx.checks.leader(LEDGER, partition) else { continue };
             let position = *self.positions.entry(partition).or_insert(0);
             let asked = FetchPartition {
                 index: partition.into(),
@@ -54,25 +54,25 @@ impl CommittedReader {
             };
             let topic = TopicRef::Name(StrBytes::from_static_str(LEDGER));
             let request = FetchRequest {
-                max_wait_ms: around.chance.below(300) as i32,
+                max_wait_ms: ctx.chance.below(300) as i32,
                 min_bytes: 1,
                 max_bytes: 1 << 20,
                 isolation_level: IsolationLevel::ReadCommitted,
                 topics: vec![FetchTopic { topic, partitions: vec![asked] }],
                 ..FetchRequest::default()
             };
-            let tag = self.calls.call(leader, VERSION, &Body::Fetch(request), around);
-            self.flying.insert(tag, (partition, position));
+            let tag = self.calls.call(leader, VERSION, &Body::Fetch(request), ctx);
+            self.in_flight.insert(tag, (partition, position));
         }
     }
 
-    pub(super) fn settle(
+    pub(super) fn handle_outcome(
         &mut self,
         tag: u64,
         outcome: Outcome,
-        around: &mut Surroundings<'_>,
+        ctx: &mut Context<'_>,
     ) -> Result<(), String> {
-        let Some((partition, position)) = self.flying.remove(&tag) else { return Ok(()) };
+        let Some((partition, position)) = self.in_flight.remove(&tag) else { return Ok(()) };
         let answer = match &outcome {
             Some(Reply::Fetch(response)) => {
                 response.topics.first().and_then(|topic| topic.partitions.first())
@@ -80,16 +80,16 @@ impl CommittedReader {
             _ => None,
         };
         let Some(answer) = answer.filter(|answer| answer.error == ErrorCode::NONE) else {
-            self.not_before = around.agenda.now() + 20 * MS;
+            self.not_before = ctx.agenda.now() + 20 * MS;
             return match answer.map(|answer| answer.error) {
                 Some(code) if !code.is_retriable() && code != ErrorCode::OFFSET_OUT_OF_RANGE => {
-                    Err(format!("{LEDGER}-{partition} refused a fetch for good: {code}"))
+                    Err(format!("{LEDGER}-{partition} refused a fetch with a fatal error: {code}"))
                 }
                 _ => Ok(()),
             };
         };
         let (end, found) = committed(answer, position)?;
-        around.checks.transactions.consumed(partition, (position, end), &found)?;
+        ctx.checks.transactions.consumed(partition, (position, end), &found)?;
         self.positions.insert(partition, end);
         Ok(())
     }
@@ -109,7 +109,7 @@ fn committed(answer: &FetchPartitionResponse, position: i64) -> Result<(i64, Vec
     let mut aborted = answer.aborted_transactions.clone().unwrap_or_default();
     let (mut skipped, mut found, mut end) = (Vec::new(), Vec::new(), position);
     for batch in Batches::new(answer.records.as_deref().unwrap_or_default()) {
-        let batch = batch.map_err(|e| format!("bad batch in a Fetch answer: {e}"))?;
+        let batch = batch.map_err(|e| format!("bad batch in a Fetch response: {e}"))?;
         let id = batch.header.producer_id.ok_or("a batch of the ledger without a producer")?;
         end = batch.header.next_offset().0;
         aborted.retain(|transaction| {

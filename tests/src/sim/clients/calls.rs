@@ -10,7 +10,7 @@ use kr_wire::header::{RequestHeader, decode_response_header};
 use kr_wire::message::{self, RequestKind, ResponseKind};
 use kr_wire::produce::{ProduceRequest, ProduceResponse};
 
-use super::Surroundings;
+use super::Context;
 use crate::sim::agenda::MS;
 use crate::sim::machine::{broker_port, node_of_port};
 use crate::sim::net::{CLIENTS, ConnectionId, Dialler, Parcel, Way};
@@ -38,7 +38,7 @@ pub enum Reply {
 /// Response, or `None` if the request failed or its result is unknown.
 pub type Outcome = Option<Reply>;
 
-struct Flying {
+struct InFlight {
     tag: u64,
     key: i16,
     version: i16,
@@ -46,32 +46,32 @@ struct Flying {
     deadline: u64,
 }
 
-struct Line {
+struct NodeConnection {
     id: ConnectionId,
     is_up: bool,
     unsent: Vec<Bytes>,
-    flying: VecDeque<Flying>,
+    in_flight: VecDeque<InFlight>,
 }
 
 /// Connections of a client, one per node.
 #[derive(Default)]
 pub struct Calls {
-    lines: BTreeMap<i32, Line>,
+    connections: BTreeMap<i32, NodeConnection>,
     correlation: i32,
     next_tag: u64,
-    /// True if the latest request is sent twice. The client never sees the response to the repeated one.
+    /// True if the latest request is sent twice. The client never sees the response to the duplicate.
     pub is_repeated: bool,
 }
 
 /// Maximum time that a client waits for a response.
-const PATIENCE: u64 = 1500 * MS;
+const REQUEST_TIMEOUT: u64 = 1500 * MS;
 
 const PRODUCE: i16 = 0;
 const FETCH: i16 = 1;
 
 impl Calls {
     /// Sends a request to a node. Returns a tag that identifies the outcome.
-    pub fn call(&mut self, node: i32, version: i16, body: &Body, around: &mut Surroundings<'_>) -> u64 {
+    pub fn call(&mut self, node: i32, version: i16, body: &Body, ctx: &mut Context<'_>) -> u64 {
         self.correlation += 1;
         self.next_tag += 1;
         let key = match body {
@@ -83,7 +83,7 @@ impl Calls {
             api_key: key,
             api_version: version,
             correlation_id: self.correlation,
-            client_id: Some(format!("client-{}", around.index)),
+            client_id: Some(format!("client-{}", ctx.index)),
         };
         let frame = match body {
             Body::Message(request) => message::encode_request(&header, request),
@@ -91,23 +91,23 @@ impl Calls {
             Body::Fetch(request) => request.encode(&header),
         };
         let frame = strip(&frame.expect("the client chooses versions that have its fields"));
-        let Surroundings { agenda, net, chance, index, .. } = around;
+        let Context { agenda, net, chance, index, .. } = ctx;
         self.is_repeated = net.maybe_repeat(CLIENTS, node, Listener::Broker, &frame, chance, agenda);
-        let line = self.lines.entry(node).or_insert_with(|| {
+        let conn = self.connections.entry(node).or_insert_with(|| {
             let id = net.dial(Dialler::Client(*index), node, Listener::Broker, chance, agenda);
-            Line { id, is_up: false, unsent: Vec::new(), flying: VecDeque::new() }
+            NodeConnection { id, is_up: false, unsent: Vec::new(), in_flight: VecDeque::new() }
         });
-        line.flying.push_back(Flying {
+        conn.in_flight.push_back(InFlight {
             tag: self.next_tag,
             key,
             version,
             correlation: self.correlation,
-            deadline: agenda.now() + PATIENCE,
+            deadline: agenda.now() + REQUEST_TIMEOUT,
         });
-        if line.is_up {
-            net.send(line.id, Way::ToServer, Parcel::Frame(frame), chance, agenda);
+        if conn.is_up {
+            net.send(conn.id, Way::ToServer, Parcel::Frame(frame), chance, agenda);
         } else {
-            line.unsent.push(frame);
+            conn.unsent.push(frame);
         }
         self.next_tag
     }
@@ -120,23 +120,23 @@ impl Calls {
         &mut self,
         id: ConnectionId,
         parcel: Parcel,
-        around: &mut Surroundings<'_>,
+        ctx: &mut Context<'_>,
     ) -> Result<Vec<(u64, Outcome)>, String> {
-        let Some((node, line)) = self.lines.iter_mut().find(|(_, line)| line.id == id) else {
+        let Some((node, conn)) = self.connections.iter_mut().find(|(_, conn)| conn.id == id) else {
             return Ok(Vec::new());
         };
         match parcel {
             Parcel::Accepted => {
-                line.is_up = true;
-                for frame in line.unsent.drain(..) {
-                    let Surroundings { net, chance, agenda, .. } = around;
+                conn.is_up = true;
+                for frame in conn.unsent.drain(..) {
+                    let Context { net, chance, agenda, .. } = ctx;
                     net.send(id, Way::ToServer, Parcel::Frame(frame), chance, agenda);
                 }
                 Ok(Vec::new())
             }
             Parcel::Frame(frame) => {
-                let Some(asked) = line.flying.pop_front() else {
-                    return Err(format!("node {node} answered a client that had not asked"));
+                let Some(asked) = conn.in_flight.pop_front() else {
+                    return Err(format!("node {node} sent a response without a request"));
                 };
                 let reply = read(&asked, &frame).map_err(|what| {
                     format!("node {node} answered request {} version {}: {what}", asked.key, asked.version)
@@ -145,60 +145,60 @@ impl Calls {
             }
             Parcel::End => {
                 let node = *node;
-                Ok(self.drop_line(node))
+                Ok(self.drop_connection(node))
             }
         }
     }
 
     /// Returns the current connection to a node.
     pub fn connection(&self, node: i32) -> Option<ConnectionId> {
-        self.lines.get(&node).map(|line| line.id)
+        self.connections.get(&node).map(|conn| conn.id)
     }
 
     /// Closes all connections. Their pending requests have no outcome.
-    pub fn hang_up_all(&mut self, around: &mut Surroundings<'_>) {
-        for node in self.lines.keys().copied().collect::<Vec<_>>() {
-            self.hang_up(node, around);
-            self.drop_line(node);
+    pub fn disconnect_all(&mut self, ctx: &mut Context<'_>) {
+        for node in self.connections.keys().copied().collect::<Vec<_>>() {
+            self.disconnect(node, ctx);
+            self.drop_connection(node);
         }
     }
 
     /// Closes connections with an overdue response. Returns the outcomes of their requests.
-    pub fn expire(&mut self, around: &mut Surroundings<'_>) -> Vec<(u64, Outcome)> {
-        let now = around.agenda.now();
+    pub fn expire(&mut self, ctx: &mut Context<'_>) -> Vec<(u64, Outcome)> {
+        let now = ctx.agenda.now();
         let late: Vec<i32> = self
-            .lines
+            .connections
             .iter()
-            .filter(|(_, line)| line.flying.front().is_some_and(|flying| flying.deadline <= now))
+            .filter(|(_, conn)| conn.in_flight.front().is_some_and(|in_flight| in_flight.deadline <= now))
             .map(|(node, _)| *node)
             .collect();
         let mut lost = Vec::new();
         for node in late {
-            self.hang_up(node, around);
-            lost.extend(self.drop_line(node));
+            self.disconnect(node, ctx);
+            lost.extend(self.drop_connection(node));
         }
         lost
     }
 
-    fn hang_up(&mut self, node: i32, around: &mut Surroundings<'_>) {
-        let Some(line) = self.lines.get(&node) else { return };
-        let Surroundings { net, chance, agenda, .. } = around;
-        if let Some(connection) = net.get_mut(line.id) {
+    fn disconnect(&mut self, node: i32, ctx: &mut Context<'_>) {
+        let Some(conn) = self.connections.get(&node) else { return };
+        let Context { net, chance, agenda, .. } = ctx;
+        if let Some(connection) = net.get_mut(conn.id) {
             connection.closed.1 = true;
         }
-        net.send(line.id, Way::ToServer, Parcel::End, chance, agenda);
+        net.send(conn.id, Way::ToServer, Parcel::End, chance, agenda);
     }
 
-    fn drop_line(&mut self, node: i32) -> Vec<(u64, Outcome)> {
-        let line = self.lines.remove(&node);
-        line.into_iter().flat_map(|line| line.flying).map(|flying| (flying.tag, None)).collect()
+    fn drop_connection(&mut self, node: i32) -> Vec<(u64, Outcome)> {
+        let conn = self.connections.remove(&node);
+        conn.into_iter().flat_map(|conn| conn.in_flight).map(|in_flight| (in_flight.tag, None)).collect()
     }
 }
 
 /// Returns a random broker, for a first request.
-pub fn any_broker(around: &mut Surroundings<'_>) -> i32 {
-    let first = if around.plan.combined { 1 } else { around.plan.controllers + 1 };
-    around.chance.between(first as u64, around.plan.nodes as u64) as i32
+pub fn any_broker(ctx: &mut Context<'_>) -> i32 {
+    let first = if ctx.plan.combined { 1 } else { ctx.plan.controllers + 1 };
+    ctx.chance.between(first as u64, ctx.plan.nodes as u64) as i32
 }
 
 /// Returns the node with this broker port, or `None` if no broker has it.
@@ -215,7 +215,7 @@ pub fn strip(frame: &Frame) -> Bytes {
     }
 }
 
-fn read(asked: &Flying, frame: &Bytes) -> Result<Reply, String> {
+fn read(asked: &InFlight, frame: &Bytes) -> Result<Reply, String> {
     let (correlation, taken) =
         decode_response_header(asked.key, asked.version, frame).map_err(|e| e.to_string())?;
     if correlation != asked.correlation {

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::message::{RequestKind, ResponseKind};
 
-use super::Surroundings;
+use super::Context;
 use super::calls::{Calls, Outcome};
 use super::coordination::{Coordination, Floors, commit, committed, fetched};
 use crate::sim::agenda::MS;
@@ -40,38 +40,38 @@ impl Committer {
         &mut self.coordination.calls
     }
 
-    pub(super) fn run(&mut self, around: &mut Surroundings<'_>) {
-        if !around.is_busy && self.is_checked || self.coordination.ready(around).is_none() {
+    pub(super) fn run(&mut self, ctx: &mut Context<'_>) {
+        if !ctx.is_busy && self.is_checked || self.coordination.ready(ctx).is_none() {
             return;
         }
-        let pause = around.chance.between(20, 200) * MS;
-        self.coordination.pause(pause, around);
-        let place = (around.plan.topics[0].name.to_owned(), 0);
-        if around.is_busy && around.chance.percent(60) {
+        let pause = ctx.chance.between(20, 200) * MS;
+        self.coordination.pause(pause, ctx);
+        let place = (ctx.plan.topics[0].name.to_owned(), 0);
+        if ctx.is_busy && ctx.chance.percent(60) {
             // A commit from outside the group needs no member id.
             let tag = Tag { member: String::new(), generation: NO_GENERATION, offset: self.next };
             self.next += 1;
             self.is_checked = false;
             let tags = BTreeMap::from([(place, tag)]);
             let request = RequestKind::OffsetCommit(commit(GROUP, None, &tags));
-            self.coordination.ask(Question::Commit(tags), VERSION, request, around);
+            self.coordination.ask(Question::Commit(tags), VERSION, request, ctx);
         } else {
-            self.coordination.fetch(&[place], Question::Fetch, around);
+            self.coordination.fetch(&[place], Question::Fetch, ctx);
         }
     }
 
-    pub(super) fn settle(
+    pub(super) fn handle_outcome(
         &mut self,
         tag: u64,
         outcome: Outcome,
-        around: &mut Surroundings<'_>,
+        ctx: &mut Context<'_>,
     ) -> Result<(), String> {
-        let code = match self.coordination.settle(tag, outcome, around) {
+        let code = match self.coordination.handle_outcome(tag, outcome, ctx) {
             Some((Question::Commit(tags), Some(ResponseKind::OffsetCommit(response)))) => {
-                committed(GROUP, &tags, &response, around)?
+                committed(GROUP, &tags, &response, ctx)?
             }
             Some((Question::Fetch(floors), Some(ResponseKind::OffsetFetch(response)))) => {
-                let found = fetched(GROUP, &floors, &response, around)?;
+                let found = fetched(GROUP, &floors, &response, ctx)?;
                 self.is_checked |= found.is_ok();
                 found.err().unwrap_or(ErrorCode::NONE)
             }
@@ -79,8 +79,8 @@ impl Committer {
         };
         match code {
             ErrorCode::NONE => {}
-            code if code.is_retriable() => self.coordination.doubt(around),
-            code => return Err(format!("the coordinator of {GROUP} refused for good: {code}")),
+            code if code.is_retriable() => self.coordination.rediscover(ctx),
+            code => return Err(format!("the coordinator of {GROUP} refused with a fatal error: {code}")),
         }
         Ok(())
     }

@@ -11,7 +11,7 @@ use kr_wire::messages::list_offsets_request::{ListOffsetsPartition, ListOffsetsT
 use kr_wire::messages::{ListOffsetsRequest, TopicName};
 use kr_wire::topic_ref::TopicRef;
 
-use super::Surroundings;
+use super::Context;
 use super::calls::{Body, Calls, Outcome, Reply};
 use super::routes::Routes;
 use crate::sim::agenda::MS;
@@ -28,7 +28,7 @@ pub struct Consumer {
     /// Offsets of the newest records that were read from compacted topics, by key.
     views: BTreeMap<(&'static str, i32), BTreeMap<Vec<u8>, i64>>,
     /// Pending fetches: the node of each, by tag.
-    flying: BTreeMap<u64, i32>,
+    in_flight: BTreeMap<u64, i32>,
     not_before: BTreeMap<i32, u64>,
     /// Partitions whose position is out of range, each with the pending ListOffsets request for the log start, if any.
     lost: BTreeMap<(&'static str, i32), Option<u64>>,
@@ -47,22 +47,22 @@ impl Consumer {
             version,
             positions: all.collect(),
             views: BTreeMap::new(),
-            flying: BTreeMap::new(),
+            in_flight: BTreeMap::new(),
             not_before: BTreeMap::new(),
             lost: BTreeMap::new(),
         }
     }
 
-    pub(super) fn run(&mut self, around: &mut Surroundings<'_>) {
-        self.routes.run(&mut self.calls, around);
-        self.look_for_starts(around);
+    pub(super) fn run(&mut self, ctx: &mut Context<'_>) {
+        self.routes.run(&mut self.calls, ctx);
+        self.request_log_starts(ctx);
         let mut wanted: BTreeMap<i32, BTreeMap<&'static str, Vec<FetchPartition>>> = BTreeMap::new();
         for ((topic, partition), position) in &self.positions {
             if self.lost.contains_key(&(*topic, *partition)) {
                 continue;
             }
             let Some(leader) = self.routes.leader(topic, *partition) else {
-                self.routes.doubt();
+                self.routes.mark_stale();
                 continue;
             };
             let partition = FetchPartition {
@@ -78,22 +78,22 @@ impl Consumer {
             wanted.entry(leader).or_default().entry(topic).or_default().push(partition);
         }
         for (node, topics) in wanted {
-            let is_early = self.not_before.get(&node).is_some_and(|at| *at > around.agenda.now());
-            if !is_early && !self.flying.values().any(|flying| *flying == node) {
-                self.fetch(node, topics, around);
+            let is_early = self.not_before.get(&node).is_some_and(|at| *at > ctx.agenda.now());
+            if !is_early && !self.in_flight.values().any(|in_flight| *in_flight == node) {
+                self.fetch(node, topics, ctx);
             }
         }
     }
 
     /// Requests the log start offsets of the partitions whose position is out of range.
-    fn look_for_starts(&mut self, around: &mut Surroundings<'_>) {
+    fn request_log_starts(&mut self, ctx: &mut Context<'_>) {
         for ((topic, partition), asked) in self.lost.iter_mut().filter(|(_, asked)| asked.is_none()) {
             let Some(leader) = self.routes.leader(topic, *partition) else {
-                self.routes.doubt();
+                self.routes.mark_stale();
                 continue;
             };
             let body = Body::Message(Box::new(RequestKind::ListOffsets(earliest(topic, *partition))));
-            *asked = Some(self.calls.call(leader, LIST_OFFSETS, &body, around));
+            *asked = Some(self.calls.call(leader, LIST_OFFSETS, &body, ctx));
         }
     }
 
@@ -103,28 +103,28 @@ impl Consumer {
         &mut self,
         key: (&'static str, i32),
         outcome: Outcome,
-        around: &Surroundings<'_>,
+        ctx: &Context<'_>,
     ) -> Result<(), String> {
         let start = match outcome {
             Some(Reply::Message(reply)) => match *reply {
                 ResponseKind::ListOffsets(response) => {
                     let found = response.topics.first().and_then(|topic| topic.partitions.first());
-                    let found = found.ok_or("a ListOffsets answer without its partition")?;
+                    let found = found.ok_or("a ListOffsets response without its partition")?;
                     (found.error_code == 0).then_some(found.offset)
                 }
-                _ => return Err("an answer to another question".to_owned()),
+                _ => return Err("the response does not match the request".to_owned()),
             },
             _ => None,
         };
         let Some(start) = start else {
             self.lost.insert(key, None);
-            self.routes.doubt();
+            self.routes.mark_stale();
             return Ok(());
         };
         self.lost.remove(&key);
         let position = self.positions.get_mut(&key).ok_or("a partition that was not asked for")?;
         if start > *position {
-            around.checks.skipped(key.0, key.1, start)?;
+            ctx.checks.skipped(key.0, key.1, start)?;
             *position = start;
         }
         Ok(())
@@ -134,7 +134,7 @@ impl Consumer {
         &mut self,
         node: i32,
         topics: BTreeMap<&'static str, Vec<FetchPartition>>,
-        around: &mut Surroundings<'_>,
+        ctx: &mut Context<'_>,
     ) {
         let topics = topics.into_iter().map(|(name, partitions)| FetchTopic {
             topic: match self.routes.id(name) {
@@ -144,78 +144,69 @@ impl Consumer {
             partitions,
         });
         let request = FetchRequest {
-            max_wait_ms: around.chance.below(300) as i32,
+            max_wait_ms: ctx.chance.below(300) as i32,
             min_bytes: 1,
             max_bytes: 1 << 20,
             topics: topics.collect(),
             ..FetchRequest::default()
         };
-        let tag = self.calls.call(node, self.version, &Body::Fetch(request), around);
-        self.flying.insert(tag, node);
+        let tag = self.calls.call(node, self.version, &Body::Fetch(request), ctx);
+        self.in_flight.insert(tag, node);
     }
 
-    pub(super) fn settle(
+    pub(super) fn handle_outcome(
         &mut self,
         tag: u64,
         outcome: Outcome,
-        around: &mut Surroundings<'_>,
+        ctx: &mut Context<'_>,
     ) -> Result<(), String> {
-        if self.routes.settle(tag, &outcome) {
+        if self.routes.handle_outcome(tag, &outcome) {
             return Ok(());
         }
         if let Some(key) = self.lost.iter().find(|(_, asked)| **asked == Some(tag)).map(|(key, _)| *key) {
-            return self.found_start(key, outcome, around);
+            return self.found_start(key, outcome, ctx);
         }
-        let Some(node) = self.flying.remove(&tag) else { return Ok(()) };
+        let Some(node) = self.in_flight.remove(&tag) else { return Ok(()) };
         let Some(Reply::Fetch(response)) = outcome else {
-            self.pause(node, around);
+            self.pause(node, ctx);
             return Ok(());
         };
         if response.error != ErrorCode::NONE {
-            self.pause(node, around);
+            self.pause(node, ctx);
         }
         for topic in &response.topics {
-            let name = around.plan.topics.iter().map(|t| t.name).find(|name| match &topic.topic {
+            let name = ctx.plan.topics.iter().map(|t| t.name).find(|name| match &topic.topic {
                 TopicRef::Name(found) => found.as_str() == *name,
                 TopicRef::Id(id) => self.routes.id(name) == Some(*id),
             });
-            let name =
-                name.ok_or_else(|| format!("a Fetch answer with {}, which was not asked for", topic.topic))?;
+            let name = name
+                .ok_or_else(|| format!("a Fetch response with {}, which was not asked for", topic.topic))?;
             for partition in &topic.partitions {
                 if partition.error != ErrorCode::NONE {
                     self.refused((name, partition.index.0), partition.error)?;
-                    self.pause(node, around);
+                    self.pause(node, ctx);
                     continue;
                 }
-                self.take(
-                    (name, partition.index.0),
-                    partition.records.as_deref().unwrap_or_default(),
-                    around,
-                )?;
+                self.take((name, partition.index.0), partition.records.as_deref().unwrap_or_default(), ctx)?;
             }
         }
         Ok(())
     }
 
-    fn take(
-        &mut self,
-        key: (&'static str, i32),
-        records: &[u8],
-        around: &Surroundings<'_>,
-    ) -> Result<(), String> {
+    fn take(&mut self, key: (&'static str, i32), records: &[u8], ctx: &Context<'_>) -> Result<(), String> {
         let position = self.positions.get_mut(&key).ok_or("a partition that was not asked for")?;
-        let is_compacted = around.plan.topics.iter().any(|topic| topic.name == key.0 && topic.is_compacted);
+        let is_compacted = ctx.plan.topics.iter().any(|topic| topic.name == key.0 && topic.is_compacted);
         let (from, mut found) = (*position, BTreeSet::new());
         for batch in Batches::new(records) {
-            let batch = batch.map_err(|e| format!("bad batch in a Fetch answer: {e}"))?;
-            batch.verify_crc().map_err(|e| format!("bad batch in a Fetch answer: {e}"))?;
+            let batch = batch.map_err(|e| format!("bad batch in a Fetch response: {e}"))?;
+            batch.verify_crc().map_err(|e| format!("bad batch in a Fetch response: {e}"))?;
             let (base, next) = (batch.header.base_offset.0, batch.header.next_offset().0);
             if base > *position && !is_compacted {
                 return Err(format!("I9: {}-{}: {base} follows {position}", key.0, key.1));
             }
             for (offset, value) in values_of(&batch)? {
                 if offset >= *position {
-                    around.checks.consumed(key.0, key.1, offset, value)?;
+                    ctx.checks.consumed(key.0, key.1, offset, value)?;
                     found.insert(offset);
                 }
             }
@@ -224,11 +215,11 @@ impl Consumer {
             }
             *position = next.max(*position);
         }
-        around.checks.was_given(key.0, key.1, (from, *position), &found)
+        ctx.checks.check_received(key.0, key.1, (from, *position), &found)
     }
 
     fn refused(&mut self, key: (&'static str, i32), code: ErrorCode) -> Result<(), String> {
-        self.routes.doubt();
+        self.routes.mark_stale();
         // Either the records were deleted, or a new leader does not know the latest high watermark yet.
         if code == ErrorCode::OFFSET_OUT_OF_RANGE {
             self.lost.entry(key).or_default();
@@ -237,12 +228,12 @@ impl Consumer {
         if code.is_retriable() {
             return Ok(());
         }
-        Err(format!("{}-{} refused a fetch for good: {code}", key.0, key.1))
+        Err(format!("{}-{} refused a fetch with a fatal error: {code}", key.0, key.1))
     }
 
-    fn pause(&mut self, node: i32, around: &Surroundings<'_>) {
-        self.routes.doubt();
-        self.not_before.insert(node, around.agenda.now() + 20 * MS);
+    fn pause(&mut self, node: i32, ctx: &Context<'_>) {
+        self.routes.mark_stale();
+        self.not_before.insert(node, ctx.agenda.now() + 20 * MS);
     }
 
     pub(super) fn unfinished(&self, checks: &Checks, plan: &Plan) -> Option<String> {

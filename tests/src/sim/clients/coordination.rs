@@ -12,7 +12,7 @@ use kr_wire::messages::{
     OffsetFetchResponse, TopicName,
 };
 
-use super::Surroundings;
+use super::Context;
 use super::calls::{Body, Calls, Outcome, Reply, any_broker, broker_at};
 use crate::sim::agenda::MS;
 use crate::sim::groups::{Place, Tag};
@@ -29,7 +29,7 @@ pub struct Coordination<Q> {
     /// Id of the group.
     pub group: &'static str,
     coordinator: Option<i32>,
-    flying: Option<(u64, Asked<Q>)>,
+    in_flight: Option<(u64, Asked<Q>)>,
     not_before: u64,
 }
 
@@ -38,51 +38,51 @@ enum Asked<Q> {
     Other(Q),
 }
 
-/// Requested offsets. The number is that of the commits that the response must take into account.
+/// Requested partitions, each with the number of commits that the response must reflect.
 pub type Floors = BTreeMap<Place, usize>;
 
 impl<Q> Coordination<Q> {
     /// Creates a client that does not know the coordinator yet.
     pub fn new(group: &'static str) -> Self {
-        Self { calls: Calls::default(), group, coordinator: None, flying: None, not_before: 0 }
+        Self { calls: Calls::default(), group, coordinator: None, in_flight: None, not_before: 0 }
     }
 
     /// Returns the coordinator if a request can be sent now. Looks for it if it is unknown.
-    pub fn ready(&mut self, around: &mut Surroundings<'_>) -> Option<i32> {
-        if self.flying.is_some() || self.not_before > around.agenda.now() {
+    pub fn ready(&mut self, ctx: &mut Context<'_>) -> Option<i32> {
+        if self.in_flight.is_some() || self.not_before > ctx.agenda.now() {
             return None;
         }
         if self.coordinator.is_none() {
             let mut request = FindCoordinatorRequest::default();
             request.coordinator_keys = vec![StrBytes::from_static_str(self.group)];
             let (node, body) =
-                (any_broker(around), Body::Message(Box::new(RequestKind::FindCoordinator(request))));
-            self.flying = Some((self.calls.call(node, 4, &body, around), Asked::Coordinator));
+                (any_broker(ctx), Body::Message(Box::new(RequestKind::FindCoordinator(request))));
+            self.in_flight = Some((self.calls.call(node, 4, &body, ctx), Asked::Coordinator));
         }
         self.coordinator
     }
 
     /// Sends a request to the coordinator.
-    pub fn ask(&mut self, question: Q, version: i16, request: RequestKind, around: &mut Surroundings<'_>) {
+    pub fn ask(&mut self, question: Q, version: i16, request: RequestKind, ctx: &mut Context<'_>) {
         let Some(node) = self.coordinator else { return };
-        let tag = self.calls.call(node, version, &Body::Message(Box::new(request)), around);
-        self.flying = Some((tag, Asked::Other(question)));
+        let tag = self.calls.call(node, version, &Body::Message(Box::new(request)), ctx);
+        self.in_flight = Some((tag, Asked::Other(question)));
     }
 
     /// Handles an outcome. Returns the request that it belongs to, with the response if there is one.
-    pub fn settle(
+    pub fn handle_outcome(
         &mut self,
         tag: u64,
         outcome: Outcome,
-        around: &Surroundings<'_>,
+        ctx: &Context<'_>,
     ) -> Option<(Q, Option<ResponseKind>)> {
-        let (_, asked) = self.flying.take_if(|(flying, _)| *flying == tag)?;
+        let (_, asked) = self.in_flight.take_if(|(in_flight, _)| *in_flight == tag)?;
         let reply = match outcome {
             Some(Reply::Message(reply)) => Some(*reply),
             _ => None,
         };
         if reply.is_none() {
-            self.doubt(around);
+            self.rediscover(ctx);
         }
         match (asked, reply) {
             (Asked::Other(question), reply) => return Some((question, reply)),
@@ -90,7 +90,7 @@ impl<Q> Coordination<Q> {
                 let found = response.coordinators.first().filter(|found| found.error_code == 0);
                 self.coordinator = found.and_then(|found| broker_at(found.port));
                 if self.coordinator.is_none() {
-                    self.pause(BACKOFF, around);
+                    self.pause(BACKOFF, ctx);
                 }
             }
             (Asked::Coordinator, _) => {}
@@ -99,28 +99,23 @@ impl<Q> Coordination<Q> {
     }
 
     /// Looks for the coordinator again after a backoff, because it may have moved.
-    pub fn doubt(&mut self, around: &Surroundings<'_>) {
+    pub fn rediscover(&mut self, ctx: &Context<'_>) {
         self.coordinator = None;
-        self.pause(BACKOFF, around);
+        self.pause(BACKOFF, ctx);
     }
 
     /// Sends no request for `span` microseconds.
-    pub fn pause(&mut self, span: u64, around: &Surroundings<'_>) {
-        self.not_before = self.not_before.max(around.agenda.now() + span);
+    pub fn pause(&mut self, span: u64, ctx: &Context<'_>) {
+        self.not_before = self.not_before.max(ctx.agenda.now() + span);
     }
 
     /// Requests committed offsets. `question` receives the numbers that [`fetched`] needs later.
-    pub fn fetch(
-        &mut self,
-        places: &[Place],
-        question: impl FnOnce(Floors) -> Q,
-        around: &mut Surroundings<'_>,
-    ) {
+    pub fn fetch(&mut self, places: &[Place], question: impl FnOnce(Floors) -> Q, ctx: &mut Context<'_>) {
         let Some(node) = self.coordinator else { return };
-        let floor = |place: &Place| around.checks.commits_known_to(node, self.group, place);
+        let floor = |place: &Place| ctx.checks.commits_known_to(node, self.group, place);
         let floors = places.iter().map(|place| (place.clone(), floor(place))).collect();
         let request = RequestKind::OffsetFetch(fetch(self.group, places));
-        self.ask(question(floors), OFFSET_FETCH, request, around);
+        self.ask(question(floors), OFFSET_FETCH, request, ctx);
     }
 }
 
@@ -156,15 +151,15 @@ pub fn committed(
     group: &str,
     tags: &BTreeMap<Place, Tag>,
     response: &OffsetCommitResponse,
-    around: &Surroundings<'_>,
+    ctx: &Context<'_>,
 ) -> Result<ErrorCode, String> {
     let mut first = ErrorCode::NONE;
     for (place, tag) in tags {
         let topics = response.topics.iter().filter(|topic| topic.name.as_str() == place.0);
         let mut partitions = topics.flat_map(|topic| &topic.partitions);
         let answer = partitions.find(|partition| partition.partition_index == place.1);
-        match ErrorCode(answer.ok_or("an OffsetCommit answer without its partition")?.error_code) {
-            ErrorCode::NONE => around.checks.groups.acknowledged(group, place, tag)?,
+        match ErrorCode(answer.ok_or("an OffsetCommit response without its partition")?.error_code) {
+            ErrorCode::NONE => ctx.checks.groups.acknowledged(group, place, tag)?,
             code if first == ErrorCode::NONE => first = code,
             _ => {}
         }
@@ -180,9 +175,9 @@ pub fn fetched(
     group: &str,
     floors: &Floors,
     response: &OffsetFetchResponse,
-    around: &Surroundings<'_>,
+    ctx: &Context<'_>,
 ) -> Result<Result<BTreeMap<Place, i64>, ErrorCode>, String> {
-    let answer = response.groups.first().ok_or("an OffsetFetch answer without its group")?;
+    let answer = response.groups.first().ok_or("an OffsetFetch response without its group")?;
     if answer.error_code != 0 {
         return Ok(Err(ErrorCode(answer.error_code)));
     }
@@ -191,12 +186,12 @@ pub fn fetched(
         let topics = answer.topics.iter().filter(|topic| topic.name.as_str() == place.0);
         let mut partitions = topics.flat_map(|topic| &topic.partitions);
         let partition = partitions.find(|partition| partition.partition_index == place.1);
-        let partition = partition.ok_or("an OffsetFetch answer without its partition")?;
+        let partition = partition.ok_or("an OffsetFetch response without its partition")?;
         if partition.error_code != 0 {
             return Ok(Err(ErrorCode(partition.error_code)));
         }
         let tag = partition.metadata.as_deref().filter(|_| partition.committed_offset >= 0);
-        around.checks.groups.fetched(group, place, *floor, tag)?;
+        ctx.checks.groups.fetched(group, place, *floor, tag)?;
         found.insert(place.clone(), partition.committed_offset);
     }
     Ok(Ok(found))

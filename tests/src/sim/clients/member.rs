@@ -15,7 +15,7 @@ use kr_wire::messages::{
     GroupId, HeartbeatRequest, JoinGroupRequest, JoinGroupResponse, LeaveGroupRequest, SyncGroupRequest,
 };
 
-use super::Surroundings;
+use super::Context;
 use super::calls::{Calls, Outcome};
 use super::coordination::{Coordination, Floors, commit, committed, fetched};
 use crate::sim::agenda::MS;
@@ -107,38 +107,38 @@ impl Member {
         &mut self.coordination.calls
     }
 
-    pub(super) fn run(&mut self, around: &mut Surroundings<'_>) {
-        if self.coordination.ready(around).is_none() {
+    pub(super) fn run(&mut self, ctx: &mut Context<'_>) {
+        if self.coordination.ready(ctx).is_none() {
             return;
         }
         match &self.stage {
             Stage::Outside => {
-                let request = RequestKind::JoinGroup(self.join(around.plan));
-                self.coordination.ask(Question::Join, self.versions.join, request, around);
+                let request = RequestKind::JoinGroup(self.join(ctx.plan));
+                self.coordination.ask(Question::Join, self.versions.join, request, ctx);
             }
             Stage::Joined { generation, assignments } => {
                 let (generation, assignments) = (*generation, assignments.clone());
                 let request = RequestKind::SyncGroup(self.sync(generation, assignments));
-                self.coordination.ask(Question::Sync { generation }, self.versions.sync, request, around);
+                self.coordination.ask(Question::Sync { generation }, self.versions.sync, request, ctx);
             }
             Stage::Assigned { generation, positions } => {
                 let unread = positions.iter().filter(|(_, position)| position.is_none());
                 let unread: Vec<Place> = unread.map(|(place, _)| place.clone()).collect();
                 let generation = *generation;
                 if unread.is_empty() {
-                    self.work(generation, around);
+                    self.work(generation, ctx);
                 } else {
-                    self.coordination.fetch(&unread, Question::Fetch, around);
+                    self.coordination.fetch(&unread, Question::Fetch, ctx);
                 }
             }
         }
     }
 
     /// Chooses the next action of a member with an assignment.
-    fn work(&mut self, generation: i32, around: &mut Surroundings<'_>) {
-        let pause = around.chance.between(20, 150) * MS;
-        self.coordination.pause(pause, around);
-        let draw = if around.is_busy { around.chance.below(100) } else { 0 };
+    fn work(&mut self, generation: i32, ctx: &mut Context<'_>) {
+        let pause = ctx.chance.between(20, 150) * MS;
+        self.coordination.pause(pause, ctx);
+        let draw = if ctx.is_busy { ctx.chance.below(100) } else { 0 };
         match draw {
             0..=44 => {
                 let mut request = HeartbeatRequest::default();
@@ -147,10 +147,10 @@ impl Member {
                 request.member_id = StrBytes::from_string(self.id.clone());
                 request.group_instance_id = self.instance.map(StrBytes::from_static_str);
                 let request = RequestKind::Heartbeat(request);
-                self.coordination.ask(Question::Heartbeat, self.versions.heartbeat, request, around);
+                self.coordination.ask(Question::Heartbeat, self.versions.heartbeat, request, ctx);
             }
-            45..=84 => self.commit(generation, around),
-            85..=91 => self.commit_late(around),
+            45..=84 => self.commit(generation, ctx),
+            85..=91 => self.commit_late(ctx),
             // The process ends without leaving the group, and a new one replaces it.
             92..=94 => {
                 self.id.clear();
@@ -158,19 +158,19 @@ impl Member {
             }
             // The process is frozen, possibly for longer than the session timeout.
             95..=97 => {
-                let span = around.chance.below(around.plan.session_timeout * 3 / 2);
-                self.coordination.pause(span, around);
+                let span = ctx.chance.below(ctx.plan.session_timeout * 3 / 2);
+                self.coordination.pause(span, ctx);
             }
             _ if self.instance.is_none() => {
                 let request = RequestKind::LeaveGroup(self.leave());
-                self.coordination.ask(Question::Leave, self.versions.leave, request, around);
+                self.coordination.ask(Question::Leave, self.versions.leave, request, ctx);
             }
             // A static member does not send LeaveGroup.
             _ => {}
         }
     }
 
-    fn commit(&mut self, generation: i32, around: &mut Surroundings<'_>) {
+    fn commit(&mut self, generation: i32, ctx: &mut Context<'_>) {
         let Stage::Assigned { positions, .. } = &self.stage else { return };
         let tags: BTreeMap<Place, Tag> = positions
             .iter()
@@ -183,10 +183,10 @@ impl Member {
             return;
         }
         let request = RequestKind::OffsetCommit(commit(GROUP, self.instance, &tags));
-        self.coordination.ask(Question::Commit(tags), self.versions.commit, request, around);
+        self.coordination.ask(Question::Commit(tags), self.versions.commit, request, ctx);
     }
 
-    fn commit_late(&mut self, around: &mut Surroundings<'_>) {
+    fn commit_late(&mut self, ctx: &mut Context<'_>) {
         let Some((member, generation, places)) = self.former.clone() else { return };
         let tag = Tag { member, generation, offset: 1_000_000 };
         let tags: BTreeMap<Place, Tag> = places.into_iter().map(|place| (place, tag.clone())).collect();
@@ -194,24 +194,24 @@ impl Member {
             return;
         }
         let request = RequestKind::OffsetCommit(commit(GROUP, self.instance, &tags));
-        self.coordination.ask(Question::LateCommit, self.versions.commit, request, around);
+        self.coordination.ask(Question::LateCommit, self.versions.commit, request, ctx);
     }
 
-    pub(super) fn settle(
+    pub(super) fn handle_outcome(
         &mut self,
         tag: u64,
         outcome: Outcome,
-        around: &mut Surroundings<'_>,
+        ctx: &mut Context<'_>,
     ) -> Result<(), String> {
-        let Some((question, Some(reply))) = self.coordination.settle(tag, outcome, around) else {
+        let Some((question, Some(reply))) = self.coordination.handle_outcome(tag, outcome, ctx) else {
             return Ok(());
         };
         let code = match (question, reply) {
-            (Question::Join, ResponseKind::JoinGroup(response)) => self.joined(response, around.plan),
+            (Question::Join, ResponseKind::JoinGroup(response)) => self.joined(response, ctx.plan),
             (Question::Sync { generation }, ResponseKind::SyncGroup(response)) => {
                 match ErrorCode(response.error_code) {
                     ErrorCode::NONE => {
-                        self.assigned(generation, &response.assignment, around)?;
+                        self.assigned(generation, &response.assignment, ctx)?;
                         ErrorCode::NONE
                     }
                     code => code,
@@ -228,7 +228,7 @@ impl Member {
                 ErrorCode(code)
             }
             (Question::Fetch(floors), ResponseKind::OffsetFetch(response)) => {
-                match fetched(GROUP, &floors, &response, around)? {
+                match fetched(GROUP, &floors, &response, ctx)? {
                     Ok(found) => {
                         self.read(found);
                         ErrorCode::NONE
@@ -237,7 +237,7 @@ impl Member {
                 }
             }
             (Question::Commit(tags), ResponseKind::OffsetCommit(response)) => {
-                let code = committed(GROUP, &tags, &response, around)?;
+                let code = committed(GROUP, &tags, &response, ctx)?;
                 if code == ErrorCode::NONE {
                     self.read(tags.into_iter().map(|(place, tag)| (place, tag.offset)).collect());
                 }
@@ -254,9 +254,9 @@ impl Member {
                 }
                 return Ok(());
             }
-            _ => return Err("an answer to another question".to_owned()),
+            _ => return Err("the response does not match the request".to_owned()),
         };
-        self.refused(code, around)
+        self.refused(code, ctx)
     }
 
     fn joined(&mut self, response: JoinGroupResponse, plan: &Plan) -> ErrorCode {
@@ -276,8 +276,8 @@ impl Member {
         ErrorCode::NONE
     }
 
-    fn assigned(&mut self, generation: i32, bytes: &Bytes, around: &Surroundings<'_>) -> Result<(), String> {
-        around.checks.groups.assigned(GROUP, generation, &self.id, bytes)?;
+    fn assigned(&mut self, generation: i32, bytes: &Bytes, ctx: &Context<'_>) -> Result<(), String> {
+        ctx.checks.groups.assigned(GROUP, generation, &self.id, bytes)?;
         let partitions = decode_assignment(bytes).map_err(|e| format!("bad assignment: {e}"))?;
         let places: Vec<Place> =
             partitions.into_iter().map(|p| (p.topic.to_string(), p.partition.0)).collect();
@@ -299,7 +299,7 @@ impl Member {
     }
 
     /// Handles an error code.
-    fn refused(&mut self, code: ErrorCode, around: &Surroundings<'_>) -> Result<(), String> {
+    fn refused(&mut self, code: ErrorCode, ctx: &Context<'_>) -> Result<(), String> {
         match code {
             ErrorCode::NONE => {}
             ErrorCode::REBALANCE_IN_PROGRESS | ErrorCode::ILLEGAL_GENERATION => self.stage = Stage::Outside,
@@ -308,8 +308,8 @@ impl Member {
                 self.id.clear();
                 self.stage = Stage::Outside;
             }
-            code if code.is_retriable() => self.coordination.doubt(around),
-            code => return Err(format!("the coordinator of {GROUP} refused for good: {code}")),
+            code if code.is_retriable() => self.coordination.rediscover(ctx),
+            code => return Err(format!("the coordinator of {GROUP} refused with a fatal error: {code}")),
         }
         Ok(())
     }

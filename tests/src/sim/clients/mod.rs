@@ -38,7 +38,7 @@ pub use streams_member::StreamsMember;
 pub use transactor::Transactor;
 
 /// Access of a client to the simulation.
-pub struct Surroundings<'a> {
+pub struct Context<'a> {
     /// Index of the client.
     pub index: usize,
     /// Clock and scheduled events.
@@ -86,43 +86,38 @@ impl Client {
     ///
     /// # Errors
     /// Fails if an invariant is violated.
-    pub fn arrived(
-        &mut self,
-        id: ConnectionId,
-        parcel: Parcel,
-        around: &mut Surroundings<'_>,
-    ) -> Result<(), String> {
-        for (tag, outcome) in self.calls().arrived(id, parcel, around)? {
-            self.settle(tag, outcome, around)?;
+    pub fn arrived(&mut self, id: ConnectionId, parcel: Parcel, ctx: &mut Context<'_>) -> Result<(), String> {
+        for (tag, outcome) in self.calls().arrived(id, parcel, ctx)? {
+            self.handle_outcome(tag, outcome, ctx)?;
         }
-        self.run(around)
+        self.run(ctx)
     }
 
     /// Performs the actions that are due.
     ///
     /// # Errors
     /// Fails if an invariant is violated.
-    pub fn run(&mut self, around: &mut Surroundings<'_>) -> Result<(), String> {
-        for (tag, outcome) in self.calls().expire(around) {
-            self.settle(tag, outcome, around)?;
+    pub fn run(&mut self, ctx: &mut Context<'_>) -> Result<(), String> {
+        for (tag, outcome) in self.calls().expire(ctx) {
+            self.handle_outcome(tag, outcome, ctx)?;
         }
         match self {
-            Self::Producer(client) => client.run(around),
-            Self::Consumer(client) => client.run(around),
-            Self::Admin(client) => client.run(around),
-            Self::Committer(client) => client.run(around),
-            Self::Member(client) => client.run(around),
+            Self::Producer(client) => client.run(ctx),
+            Self::Consumer(client) => client.run(ctx),
+            Self::Admin(client) => client.run(ctx),
+            Self::Committer(client) => client.run(ctx),
+            Self::Member(client) => client.run(ctx),
             Self::ReconcilingMember(client) => {
-                client.check(around)?;
-                client.run(around);
+                client.check(ctx)?;
+                client.run(ctx);
             }
-            Self::ShareMember(client) => client.run(around),
+            Self::ShareMember(client) => client.run(ctx),
             Self::StreamsMember(client) => {
-                client.check(around)?;
-                client.run(around);
+                client.check(ctx)?;
+                client.run(ctx);
             }
-            Self::Transactor(client) => client.run(around)?,
-            Self::CommittedReader(client) => client.run(around),
+            Self::Transactor(client) => client.run(ctx)?,
+            Self::CommittedReader(client) => client.run(ctx),
         }
         Ok(())
     }
@@ -158,18 +153,18 @@ impl Client {
         }
     }
 
-    fn settle(&mut self, tag: u64, outcome: Outcome, around: &mut Surroundings<'_>) -> Result<(), String> {
+    fn handle_outcome(&mut self, tag: u64, outcome: Outcome, ctx: &mut Context<'_>) -> Result<(), String> {
         match self {
-            Self::Producer(client) => client.settle(tag, outcome, around),
-            Self::Consumer(client) => client.settle(tag, outcome, around),
-            Self::Admin(client) => client.settle(tag, outcome, around),
-            Self::Committer(client) => client.settle(tag, outcome, around),
-            Self::Member(client) => client.settle(tag, outcome, around),
-            Self::ReconcilingMember(client) => client.settle(tag, outcome, around),
-            Self::ShareMember(client) => client.settle(tag, outcome, around),
-            Self::StreamsMember(client) => client.settle(tag, outcome, around),
-            Self::Transactor(client) => client.settle(tag, outcome, around),
-            Self::CommittedReader(client) => client.settle(tag, outcome, around),
+            Self::Producer(client) => client.handle_outcome(tag, outcome, ctx),
+            Self::Consumer(client) => client.handle_outcome(tag, outcome, ctx),
+            Self::Admin(client) => client.handle_outcome(tag, outcome, ctx),
+            Self::Committer(client) => client.handle_outcome(tag, outcome, ctx),
+            Self::Member(client) => client.handle_outcome(tag, outcome, ctx),
+            Self::ReconcilingMember(client) => client.handle_outcome(tag, outcome, ctx),
+            Self::ShareMember(client) => client.handle_outcome(tag, outcome, ctx),
+            Self::StreamsMember(client) => client.handle_outcome(tag, outcome, ctx),
+            Self::Transactor(client) => client.handle_outcome(tag, outcome, ctx),
+            Self::CommittedReader(client) => client.handle_outcome(tag, outcome, ctx),
         }
     }
 }

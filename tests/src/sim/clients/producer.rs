@@ -13,7 +13,7 @@ use kr_wire::messages::InitProducerIdRequest;
 use kr_wire::produce::{ProducePartition, ProduceRequest, ProduceTopic};
 use kr_wire::topic_ref::TopicRef;
 
-use super::Surroundings;
+use super::Context;
 use super::calls::{Body, Calls, Outcome, Reply, any_broker};
 use super::routes::Routes;
 use crate::sim::agenda::MS;
@@ -35,11 +35,11 @@ const FIRST_BY_ID: i16 = 13;
 struct Batch {
     values: Vec<u64>,
     bytes: Bytes,
-    flying: Option<u64>,
+    in_flight: Option<u64>,
 }
 
 /// Batches for one partition.
-struct Lane {
+struct PartitionQueue {
     topic: &'static str,
     partition: i32,
     /// True if the records have keys, and some of them no value.
@@ -65,15 +65,15 @@ pub struct Producer {
     version: i16,
     identity: Option<(ProducerId, i16)>,
     asked_identity: Option<u64>,
-    lanes: Vec<Lane>,
-    flying: BTreeMap<u64, usize>,
+    queues: Vec<PartitionQueue>,
+    in_flight: BTreeMap<u64, usize>,
 }
 
 impl Producer {
     /// Creates a producer without a producer id. `id` distinguishes its records from those of other producers.
     pub fn new(id: u16, version: i16, plan: &Plan) -> Self {
-        let lanes = plan.topics.iter().flat_map(|topic| {
-            (0..topic.partitions).map(|partition| Lane {
+        let queues = plan.topics.iter().flat_map(|topic| {
+            (0..topic.partitions).map(|partition| PartitionQueue {
                 topic: topic.name,
                 partition,
                 is_compacted: topic.is_compacted,
@@ -93,74 +93,73 @@ impl Producer {
             version,
             identity: None,
             asked_identity: None,
-            lanes: lanes.collect(),
-            flying: BTreeMap::new(),
+            queues: queues.collect(),
+            in_flight: BTreeMap::new(),
         }
     }
 
-    pub(super) fn run(&mut self, around: &mut Surroundings<'_>) {
-        self.routes.run(&mut self.calls, around);
+    pub(super) fn run(&mut self, ctx: &mut Context<'_>) {
+        self.routes.run(&mut self.calls, ctx);
         let Some(identity) = self.identity else {
             if self.asked_identity.is_none() {
                 let mut request = InitProducerIdRequest::default();
                 request.transactional_id = None;
-                let node = any_broker(around);
+                let node = any_broker(ctx);
                 let body = Body::Message(Box::new(RequestKind::InitProducerId(request)));
-                self.asked_identity = Some(self.calls.call(node, 4, &body, around));
+                self.asked_identity = Some(self.calls.call(node, 4, &body, ctx));
             }
             return;
         };
-        for at in 0..self.lanes.len() {
-            if around.is_busy {
-                self.lanes[at].fill(self.id, identity, around);
+        for at in 0..self.queues.len() {
+            if ctx.is_busy {
+                self.queues[at].fill(self.id, identity, ctx);
             }
-            self.send(at, around);
+            self.send(at, ctx);
         }
     }
 
-    fn send(&mut self, at: usize, around: &mut Surroundings<'_>) {
-        let lane = &mut self.lanes[at];
-        let flying = lane.batches.iter().filter(|batch| batch.flying.is_some()).count();
-        if lane.is_draining && flying > 0 || lane.not_before > around.agenda.now() {
+    fn send(&mut self, at: usize, ctx: &mut Context<'_>) {
+        let queue = &mut self.queues[at];
+        let in_flight = queue.batches.iter().filter(|batch| batch.in_flight.is_some()).count();
+        if queue.is_draining && in_flight > 0 || queue.not_before > ctx.agenda.now() {
             return;
         }
-        lane.is_draining = false;
-        let unsent = lane.batches.iter_mut().filter(|batch| batch.flying.is_none());
-        let most = if lane.is_known { MAX_IN_FLIGHT } else { 1 };
-        for batch in unsent.take(most.saturating_sub(flying)) {
-            let Some(leader) = self.routes.leader(lane.topic, lane.partition) else {
-                return self.routes.doubt();
+        queue.is_draining = false;
+        let unsent = queue.batches.iter_mut().filter(|batch| batch.in_flight.is_none());
+        let most = if queue.is_known { MAX_IN_FLIGHT } else { 1 };
+        for batch in unsent.take(most.saturating_sub(in_flight)) {
+            let Some(leader) = self.routes.leader(queue.topic, queue.partition) else {
+                return self.routes.mark_stale();
             };
-            let topic = match self.routes.id(lane.topic) {
+            let topic = match self.routes.id(queue.topic) {
                 Some(id) if self.version >= FIRST_BY_ID => TopicRef::Id(id),
-                _ => TopicRef::Name(StrBytes::from_static_str(lane.topic)),
+                _ => TopicRef::Name(StrBytes::from_static_str(queue.topic)),
             };
             let partition =
-                ProducePartition { index: lane.partition.into(), records: Some(batch.bytes.clone()) };
+                ProducePartition { index: queue.partition.into(), records: Some(batch.bytes.clone()) };
             let request = ProduceRequest {
                 transactional_id: None,
                 acks: -1,
                 timeout_ms: 1000,
                 topics: vec![ProduceTopic { topic, partitions: vec![partition] }],
             };
-            let tag = self.calls.call(leader, self.version, &Body::Produce(request), around);
-            let (sent_at, first) = (around.agenda.now(), batch.values[0]);
-            let (topic, partition) = (lane.topic, lane.partition);
-            around.trace.line(sent_at, || {
-                format!("{topic}-{partition} is sent the batch of {first:x} at node {leader}")
-            });
-            batch.flying = Some(tag);
-            self.flying.insert(tag, at);
+            let tag = self.calls.call(leader, self.version, &Body::Produce(request), ctx);
+            let (sent_at, first) = (ctx.agenda.now(), batch.values[0]);
+            let (topic, partition) = (queue.topic, queue.partition);
+            ctx.trace
+                .line(sent_at, || format!("{topic}-{partition}: batch of {first:x} sent to node {leader}"));
+            batch.in_flight = Some(tag);
+            self.in_flight.insert(tag, at);
         }
     }
 
-    pub(super) fn settle(
+    pub(super) fn handle_outcome(
         &mut self,
         tag: u64,
         outcome: Outcome,
-        around: &mut Surroundings<'_>,
+        ctx: &mut Context<'_>,
     ) -> Result<(), String> {
-        if self.routes.settle(tag, &outcome) {
+        if self.routes.handle_outcome(tag, &outcome) {
             return Ok(());
         }
         if self.asked_identity == Some(tag) {
@@ -173,107 +172,110 @@ impl Producer {
             }
             return Ok(());
         }
-        let Some(at) = self.flying.remove(&tag) else { return Ok(()) };
+        let Some(at) = self.in_flight.remove(&tag) else { return Ok(()) };
         let (code, base) = match outcome {
             Some(Reply::Produce(response)) => {
                 let answer = response.topics.first().and_then(|topic| topic.partitions.first());
-                let answer = answer.ok_or("a Produce answer without its partition")?;
+                let answer = answer.ok_or("a Produce response without its partition")?;
                 (answer.error, answer.base_offset)
             }
             _ => (ErrorCode::REQUEST_TIMED_OUT, None),
         };
-        self.settle_batch(at, tag, code, base, around)
+        self.handle_batch_outcome(at, tag, code, base, ctx)
     }
 
-    fn settle_batch(
+    fn handle_batch_outcome(
         &mut self,
         at: usize,
         tag: u64,
         code: ErrorCode,
         base: Option<Offset>,
-        around: &mut Surroundings<'_>,
+        ctx: &mut Context<'_>,
     ) -> Result<(), String> {
-        let lane = &mut self.lanes[at];
-        let Some(position) = lane.batches.iter().position(|batch| batch.flying == Some(tag)) else {
+        let queue = &mut self.queues[at];
+        let Some(position) = queue.batches.iter().position(|batch| batch.in_flight == Some(tag)) else {
             return Ok(());
         };
         if code != ErrorCode::NONE {
-            let at = around.agenda.now();
-            let first = lane.batches[position].values[0];
-            let (topic, partition) = (lane.topic, lane.partition);
-            around.trace.line(at, || format!("{topic}-{partition} refuses the batch of {first:x}: {code}"));
+            let at = ctx.agenda.now();
+            let first = queue.batches[position].values[0];
+            let (topic, partition) = (queue.topic, queue.partition);
+            ctx.trace.line(at, || format!("{topic}-{partition} refuses the batch of {first:x}: {code}"));
         } else {
-            let at = around.agenda.now();
-            let first = lane.batches[position].values[0];
-            let (topic, partition) = (lane.topic, lane.partition);
-            around.trace.line(at, || format!("{topic}-{partition} takes the batch of {first:x} at {base:?}"));
+            let at = ctx.agenda.now();
+            let first = queue.batches[position].values[0];
+            let (topic, partition) = (queue.topic, queue.partition);
+            ctx.trace.line(at, || format!("{topic}-{partition} accepts the batch of {first:x} at {base:?}"));
         }
         match code {
             // May arrive before the responses of earlier batches that were sent to a previous leader. Those batches are
             // in the log as well.
             ErrorCode::NONE => {
-                let batch = lane.batches.remove(position).expect("its position was just found");
-                lane.is_known = true;
+                let batch = queue.batches.remove(position).expect("its position was just found");
+                queue.is_known = true;
                 let base = base.ok_or("a batch was acknowledged without an offset")?;
-                around.checks.acknowledged(lane.topic, lane.partition, base.0, &batch.values)?;
+                ctx.checks.acknowledged(queue.topic, queue.partition, base.0, &batch.values)?;
             }
             // The batch was acknowledged long ago, and the broker no longer knows its offset.
             ErrorCode::DUPLICATE_SEQUENCE_NUMBER => {
-                lane.batches.remove(position);
+                queue.batches.remove(position);
             }
             // The batch is committed, but its response was lost so long ago that the log has deleted the batch since
             // and cannot recognise it.
             ErrorCode::OUT_OF_ORDER_SEQUENCE_NUMBER
-                if (around.plan.retains || lane.is_compacted)
-                    && lane.batches[position].values.last().is_some_and(|last| {
+                if (ctx.plan.retains || queue.is_compacted)
+                    && queue.batches[position].values.last().is_some_and(|last| {
                         let (producer, counter) = split(*last);
-                        around.checks.has(lane.topic, lane.partition, producer, counter)
+                        ctx.checks.has(queue.topic, queue.partition, producer, counter)
                     }) =>
             {
-                lane.batches.remove(position);
+                queue.batches.remove(position);
             }
             code if code.is_retriable() || code == ErrorCode::OUT_OF_ORDER_SEQUENCE_NUMBER => {
-                lane.batches[position].flying = None;
-                lane.is_draining = true;
-                lane.not_before = around.agenda.now() + BACKOFF;
-                self.routes.doubt();
+                queue.batches[position].in_flight = None;
+                queue.is_draining = true;
+                queue.not_before = ctx.agenda.now() + BACKOFF;
+                self.routes.mark_stale();
             }
             code => {
-                return Err(format!("{}-{} refused a batch for good: {code}", lane.topic, lane.partition));
+                return Err(format!(
+                    "{}-{} refused a batch with a fatal error: {code}",
+                    queue.topic, queue.partition
+                ));
             }
         }
         Ok(())
     }
 
     pub(super) fn unfinished(&self) -> Option<String> {
-        let lane = self.lanes.iter().find(|lane| !lane.batches.is_empty())?;
-        let (topic, partition, waiting) = (lane.topic, lane.partition, lane.batches.len());
+        let queue = self.queues.iter().find(|queue| !queue.batches.is_empty())?;
+        let (topic, partition, waiting) = (queue.topic, queue.partition, queue.batches.len());
         Some(format!("producer {} still has {waiting} batches for {topic}-{partition}", self.id))
     }
 }
 
-impl Lane {
+impl PartitionQueue {
     /// Creates the next batch if it is due.
-    fn fill(&mut self, producer: u16, (id, epoch): (ProducerId, i16), around: &mut Surroundings<'_>) {
-        let now = around.agenda.now();
+    fn fill(&mut self, producer: u16, (id, epoch): (ProducerId, i16), ctx: &mut Context<'_>) {
+        let now = ctx.agenda.now();
         if self.batches.len() >= 2 * MAX_IN_FLIGHT || self.next_batch_at > now {
             return;
         }
-        let interval = around.plan.batch_interval;
-        self.next_batch_at = now + interval / 2 + around.chance.below(interval);
-        let codec = if around.chance.percent(10) { Codec::Lz4 } else { Codec::None };
+        let interval = ctx.plan.batch_interval;
+        self.next_batch_at = now + interval / 2 + ctx.chance.below(interval);
+        let codec = if ctx.chance.percent(10) { Codec::Lz4 } else { Codec::None };
         let mut builder =
             BatchBuilder::new(Offset::ZERO).codec(codec).producer(id, epoch, Some(self.sequence));
         let mut values = Vec::new();
-        for _ in 0..around.chance.between(1, 4) {
+        for _ in 0..ctx.chance.between(1, 4) {
             self.counter += 1;
             let value = value(producer, self.counter);
             let mut bytes = value.to_be_bytes().to_vec();
-            bytes.resize(8 + around.chance.below(64) as usize, b'.');
+            bytes.resize(8 + ctx.chance.below(64) as usize, b'.');
             let timestamp = 1_700_000_000_000 + (now / 1000) as i64;
             if self.is_compacted {
-                let key = format!("key-{}", around.chance.below(KEYS));
-                let text = around.chance.percent(80).then_some(bytes.as_slice());
+                let key = format!("key-{}", ctx.chance.below(KEYS));
+                let text = ctx.chance.percent(80).then_some(bytes.as_slice());
                 builder.push(timestamp, Some(key.as_bytes()), text, &[("id", Some(&value.to_be_bytes()))]);
             } else {
                 builder.push(timestamp, None, Some(&bytes), &[]);
@@ -281,6 +283,6 @@ impl Lane {
             values.push(value);
         }
         self.sequence += values.len() as i32;
-        self.batches.push_back(Batch { values, bytes: builder.build(), flying: None });
+        self.batches.push_back(Batch { values, bytes: builder.build(), in_flight: None });
     }
 }

@@ -9,7 +9,7 @@ use kr_wire::message::{RequestKind, ResponseKind, StrBytes};
 use kr_wire::messages::consumer_group_heartbeat_request::TopicPartitions;
 use kr_wire::messages::{ConsumerGroupHeartbeatRequest, ConsumerGroupHeartbeatResponse, GroupId, TopicName};
 
-use super::Surroundings;
+use super::Context;
 use super::calls::{Calls, Outcome};
 use super::coordination::{Coordination, Floors, commit, committed, fetched};
 use crate::sim::agenda::MS;
@@ -29,7 +29,7 @@ const REBALANCE_TIMEOUT_MS: i32 = 900;
 /// Special values of the member epoch.
 const OUTSIDE: i32 = 0;
 const LEAVE: i32 = -1;
-const LEAVE_FOR_A_WHILE: i32 = -2;
+const LEAVE_TEMPORARILY: i32 = -2;
 
 enum Question {
     Heartbeat,
@@ -85,46 +85,46 @@ impl ReconcilingMember {
         &mut self.coordination.calls
     }
 
-    pub(super) fn run(&mut self, around: &mut Surroundings<'_>) {
-        if self.coordination.ready(around).is_none() {
+    pub(super) fn run(&mut self, ctx: &mut Context<'_>) {
+        if self.coordination.ready(ctx).is_none() {
             return;
         }
         let unread = self.positions.iter().filter(|(_, position)| position.is_none());
         let unread: Vec<Place> = unread.map(|(place, _)| place.clone()).collect();
         if self.epoch == OUTSIDE {
             if self.id.is_empty() {
-                self.id = format!("{:x}-{:x}", around.index, around.chance.below(1 << 40));
+                self.id = format!("{:x}-{:x}", ctx.index, ctx.chance.below(1 << 40));
             }
-            self.beat(self.epoch, around);
+            self.send_heartbeat(self.epoch, ctx);
         } else if !unread.is_empty() {
-            self.coordination.fetch(&unread, Question::Fetch, around);
+            self.coordination.fetch(&unread, Question::Fetch, ctx);
         } else {
-            self.work(around);
+            self.work(ctx);
         }
     }
 
     /// Chooses the next action of a member.
-    fn work(&mut self, around: &mut Surroundings<'_>) {
-        let pause = around.chance.between(20, 150) * MS;
-        self.coordination.pause(pause, around);
-        let draw = if around.is_busy { around.chance.below(100) } else { 0 };
+    fn work(&mut self, ctx: &mut Context<'_>) {
+        let pause = ctx.chance.between(20, 150) * MS;
+        self.coordination.pause(pause, ctx);
+        let draw = if ctx.is_busy { ctx.chance.below(100) } else { 0 };
         match draw {
-            0..=49 => self.beat(self.epoch, around),
-            50..=79 => self.commit(around),
-            80..=88 => self.commit_late(around),
+            0..=49 => self.send_heartbeat(self.epoch, ctx),
+            50..=79 => self.commit(ctx),
+            80..=88 => self.commit_late(ctx),
             // The process ends without leaving the group, and a new one replaces it.
-            89..=92 => self.start_anew(),
+            89..=92 => self.restart(),
             // The process is frozen, possibly for longer than the session timeout.
             93..=95 => {
-                let span = around.chance.below(around.plan.session_timeout * 3 / 2);
-                self.coordination.pause(span, around);
+                let span = ctx.chance.below(ctx.plan.session_timeout * 3 / 2);
+                self.coordination.pause(span, ctx);
             }
-            _ if self.instance.is_some() => self.beat(LEAVE_FOR_A_WHILE, around),
-            _ => self.beat(LEAVE, around),
+            _ if self.instance.is_some() => self.send_heartbeat(LEAVE_TEMPORARILY, ctx),
+            _ => self.send_heartbeat(LEAVE, ctx),
         }
     }
 
-    fn beat(&mut self, epoch: i32, around: &mut Surroundings<'_>) {
+    fn send_heartbeat(&mut self, epoch: i32, ctx: &mut Context<'_>) {
         let mut request = ConsumerGroupHeartbeatRequest::default();
         request.group_id = GroupId(StrBytes::from_static_str(GROUP));
         request.member_id = StrBytes::from_string(self.id.clone());
@@ -132,7 +132,7 @@ impl ReconcilingMember {
         request.instance_id = self.instance.map(StrBytes::from_static_str);
         if self.must_report || epoch == OUTSIDE {
             request.rebalance_timeout_ms = REBALANCE_TIMEOUT_MS;
-            let names = around.plan.topics.iter().map(|topic| topic.name);
+            let names = ctx.plan.topics.iter().map(|topic| topic.name);
             if self.by_regex {
                 let pattern = names.collect::<Vec<_>>().join("|");
                 request.subscribed_topic_regex = Some(StrBytes::from_string(pattern));
@@ -140,11 +140,11 @@ impl ReconcilingMember {
                 let names = names.map(|name| TopicName(StrBytes::from_static_str(name)));
                 request.subscribed_topic_names = Some(names.collect());
             }
-            request.topic_partitions = Some(self.owned(around.checks));
+            request.topic_partitions = Some(self.owned(ctx.checks));
         }
         let question = if epoch < OUTSIDE { Question::Leave } else { Question::Heartbeat };
         let request = RequestKind::ConsumerGroupHeartbeat(request);
-        self.coordination.ask(question, HEARTBEAT, request, around);
+        self.coordination.ask(question, HEARTBEAT, request, ctx);
     }
 
     fn owned(&self, checks: &Checks) -> Vec<TopicPartitions> {
@@ -159,7 +159,7 @@ impl ReconcilingMember {
         topics.into_iter().map(topic).collect()
     }
 
-    fn commit(&mut self, around: &mut Surroundings<'_>) {
+    fn commit(&mut self, ctx: &mut Context<'_>) {
         let tag = |(place, position): (&Place, &Option<i64>)| {
             let offset = position.map_or(0, |position| position + 1);
             (place.clone(), Tag { member: self.id.clone(), generation: self.epoch, offset })
@@ -169,19 +169,19 @@ impl ReconcilingMember {
             return;
         }
         let request = RequestKind::OffsetCommit(commit(GROUP, self.instance, &tags));
-        self.coordination.ask(Question::Commit(tags), OFFSET_COMMIT, request, around);
+        self.coordination.ask(Question::Commit(tags), OFFSET_COMMIT, request, ctx);
     }
 
-    fn commit_late(&mut self, around: &mut Surroundings<'_>) {
+    fn commit_late(&mut self, ctx: &mut Context<'_>) {
         let Some((member, generation, places)) = self.lost.clone() else { return };
         let tag = Tag { member, generation, offset: 1_000_000 };
         let tags: BTreeMap<Place, Tag> = places.into_iter().map(|place| (place, tag.clone())).collect();
         let request = RequestKind::OffsetCommit(commit(GROUP, self.instance, &tags));
-        self.coordination.ask(Question::LateCommit, OFFSET_COMMIT, request, around);
+        self.coordination.ask(Question::LateCommit, OFFSET_COMMIT, request, ctx);
     }
 
     /// Replaces the process by a new one.
-    fn start_anew(&mut self) {
+    fn restart(&mut self) {
         self.id.clear();
         self.is_certain = true;
         self.abandon();
@@ -195,13 +195,13 @@ impl ReconcilingMember {
         self.must_report = true;
     }
 
-    pub(super) fn settle(
+    pub(super) fn handle_outcome(
         &mut self,
         tag: u64,
         outcome: Outcome,
-        around: &mut Surroundings<'_>,
+        ctx: &mut Context<'_>,
     ) -> Result<(), String> {
-        let (question, reply) = match self.coordination.settle(tag, outcome, around) {
+        let (question, reply) = match self.coordination.handle_outcome(tag, outcome, ctx) {
             Some((question, Some(reply))) => (question, reply),
             Some((Question::Heartbeat | Question::Leave, None)) => {
                 self.is_certain = false;
@@ -214,7 +214,7 @@ impl ReconcilingMember {
             (Question::Heartbeat, ResponseKind::ConsumerGroupHeartbeat(response)) => {
                 match ErrorCode(response.error_code) {
                     ErrorCode::NONE => {
-                        self.heard(&response, around)?;
+                        self.handle_heartbeat(&response, ctx)?;
                         ErrorCode::NONE
                     }
                     code => code,
@@ -225,12 +225,12 @@ impl ReconcilingMember {
                 if code == ErrorCode::NONE {
                     let places: Vec<Place> = self.positions.keys().cloned().collect();
                     self.lost = Some((self.id.clone(), self.epoch, places)).filter(|lost| !lost.2.is_empty());
-                    self.start_anew();
+                    self.restart();
                 }
                 code
             }
             (Question::Fetch(floors), ResponseKind::OffsetFetch(response)) => {
-                match fetched(GROUP, &floors, &response, around)? {
+                match fetched(GROUP, &floors, &response, ctx)? {
                     Ok(found) => {
                         self.read(found);
                         ErrorCode::NONE
@@ -239,7 +239,7 @@ impl ReconcilingMember {
                 }
             }
             (Question::Commit(tags), ResponseKind::OffsetCommit(response)) => {
-                let code = committed(GROUP, &tags, &response, around)?;
+                let code = committed(GROUP, &tags, &response, ctx)?;
                 if code == ErrorCode::NONE {
                     self.read(tags.into_iter().map(|(place, tag)| (place, tag.offset)).collect());
                 }
@@ -252,16 +252,16 @@ impl ReconcilingMember {
                     false => Ok(()),
                 };
             }
-            _ => return Err("an answer to another question".to_owned()),
+            _ => return Err("the response does not match the request".to_owned()),
         };
-        self.refused(code, around)
+        self.refused(code, ctx)
     }
 
     /// Handles a heartbeat response. The member immediately releases the partitions that are not in its new assignment.
-    fn heard(
+    fn handle_heartbeat(
         &mut self,
         response: &ConsumerGroupHeartbeatResponse,
-        around: &Surroundings<'_>,
+        ctx: &Context<'_>,
     ) -> Result<(), String> {
         self.must_report = false;
         if let Some(given_up) = self.given_up.take_if(|(_, epoch, _)| response.member_epoch > *epoch) {
@@ -273,10 +273,10 @@ impl ReconcilingMember {
         let partitions: Vec<_> = topics
             .flat_map(|topic| topic.partitions.iter().map(|index| (TopicId(topic.topic_id), *index)))
             .collect();
-        around.checks.groups.reconciled(GROUP, &self.id, self.epoch, &partitions)?;
+        ctx.checks.groups.reconciled(GROUP, &self.id, self.epoch, &partitions)?;
         let mut before = std::mem::take(&mut self.positions);
         for (topic, index) in partitions {
-            let Some(topic) = around.checks.image().1.topic(topic) else { continue };
+            let Some(topic) = ctx.checks.image().1.topic(topic) else { continue };
             let place = (topic.name.to_string(), index);
             let position = before.remove(&place).flatten();
             self.positions.insert(place, position);
@@ -297,7 +297,7 @@ impl ReconcilingMember {
     }
 
     /// Reacts to an error code.
-    fn refused(&mut self, code: ErrorCode, around: &Surroundings<'_>) -> Result<(), String> {
+    fn refused(&mut self, code: ErrorCode, ctx: &Context<'_>) -> Result<(), String> {
         match code {
             ErrorCode::NONE => {}
             // The next heartbeat returns the current epoch.
@@ -305,26 +305,26 @@ impl ReconcilingMember {
             ErrorCode::FENCED_MEMBER_EPOCH | ErrorCode::UNKNOWN_MEMBER_ID | ErrorCode::GROUP_ID_NOT_FOUND => {
                 self.abandon();
             }
-            ErrorCode::FENCED_INSTANCE_ID => self.start_anew(),
+            ErrorCode::FENCED_INSTANCE_ID => self.restart(),
             // The session of the previous process has not ended yet.
-            ErrorCode::UNRELEASED_INSTANCE_ID => self.coordination.pause(50 * MS, around),
-            code if code.is_retriable() => self.coordination.doubt(around),
-            code => return Err(format!("the coordinator of {GROUP} refused for good: {code}")),
+            ErrorCode::UNRELEASED_INSTANCE_ID => self.coordination.pause(50 * MS, ctx),
+            code if code.is_retriable() => self.coordination.rediscover(ctx),
+            code => return Err(format!("the coordinator of {GROUP} refused with a fatal error: {code}")),
         }
         Ok(())
     }
 
     /// Checks that the coordinator still assigns the member's partitions to it. It must not take them away before the
     /// member has released them.
-    pub(super) fn check(&self, around: &Surroundings<'_>) -> Result<(), String> {
+    pub(super) fn check(&self, ctx: &Context<'_>) -> Result<(), String> {
         // A repeated heartbeat can report outdated partitions as well.
-        if !self.is_certain || around.plan.net.repeats_per_mille > 0 {
+        if !self.is_certain || ctx.plan.net.repeats_per_mille > 0 {
             return Ok(());
         }
-        let image = around.checks.image().1;
+        let image = ctx.checks.image().1;
         for (name, index) in self.positions.keys() {
             let Some(topic) = image.topic_by_name(name) else { continue };
-            if !around.checks.groups.counts_to(GROUP, &self.id, (topic.id, *index)) {
+            if !ctx.checks.groups.is_assigned_to(GROUP, &self.id, (topic.id, *index)) {
                 return Err(format!("I15: {name}-{index} was taken from {} before it gave it up", self.id));
             }
         }

@@ -7,7 +7,7 @@ use kr_wire::message::{RequestKind, ResponseKind, StrBytes};
 use kr_wire::messages::metadata_request::MetadataRequestTopic;
 use kr_wire::messages::{MetadataRequest, TopicName};
 
-use super::Surroundings;
+use super::Context;
 use super::calls::{Body, Calls, Outcome, Reply, any_broker, broker_at};
 use crate::sim::agenda::MS;
 
@@ -41,32 +41,32 @@ impl Routes {
     }
 
     /// Marks the table as outdated, so that it is updated.
-    pub fn doubt(&mut self) {
+    pub fn mark_stale(&mut self) {
         self.is_stale = true;
     }
 
     /// Sends a Metadata request if the table is outdated.
-    pub fn run(&mut self, calls: &mut Calls, around: &mut Surroundings<'_>) {
-        if !self.is_stale || self.asked.is_some() || self.next_at > around.agenda.now() {
+    pub fn run(&mut self, calls: &mut Calls, ctx: &mut Context<'_>) {
+        if !self.is_stale || self.asked.is_some() || self.next_at > ctx.agenda.now() {
             return;
         }
         let mut request = MetadataRequest::default();
-        let names = around.plan.topics.iter().map(|topic| {
+        let names = ctx.plan.topics.iter().map(|topic| {
             let mut wanted = MetadataRequestTopic::default();
             wanted.name = Some(TopicName(StrBytes::from_static_str(topic.name)));
             wanted
         });
         request.topics = Some(names.collect());
         request.allow_auto_topic_creation = false;
-        let node = any_broker(around);
+        let node = any_broker(ctx);
         self.asked =
-            Some(calls.call(node, 12, &Body::Message(Box::new(RequestKind::Metadata(request))), around));
-        self.next_at = around.agenda.now() + PAUSE;
+            Some(calls.call(node, 12, &Body::Message(Box::new(RequestKind::Metadata(request))), ctx));
+        self.next_at = ctx.agenda.now() + PAUSE;
         self.is_stale = false;
     }
 
     /// Handles an outcome. Returns true if it belongs to a Metadata request of this table.
-    pub fn settle(&mut self, tag: u64, outcome: &Outcome) -> bool {
+    pub fn handle_outcome(&mut self, tag: u64, outcome: &Outcome) -> bool {
         if self.asked != Some(tag) {
             return false;
         }

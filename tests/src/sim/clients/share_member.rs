@@ -1,5 +1,5 @@
-//! Member of a share group (KIP-932). It acquires records from the leaders of its partitions, accepts, releases or rejects
-//! them, crashes, leaves and returns.
+//! Member of a share group (KIP-932). It acquires records from the leaders of its partitions, accepts, releases or
+//! rejects them, crashes, leaves and returns.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -12,7 +12,7 @@ use kr_wire::messages::{
     ShareGroupHeartbeatResponse, TopicName,
 };
 
-use super::Surroundings;
+use super::Context;
 use super::calls::{Body, Calls, Outcome, Reply};
 use super::coordination::Coordination;
 use super::routes::Routes;
@@ -41,7 +41,7 @@ struct Asked {
     node: i32,
     at: u64,
     connection: Option<ConnectionId>,
-    /// Fetched partitions, each with its leader if that was asked.
+    /// Fetched partitions, each with its leadership if the request went to the current leader.
     fetched: BTreeMap<Place, Option<Leadership>>,
     acknowledged: Acknowledgements,
 }
@@ -58,7 +58,7 @@ pub struct ShareMember {
     is_uncertain: bool,
     assigned: BTreeSet<Place>,
     sessions: BTreeMap<i32, ShareSession>,
-    flying: BTreeMap<u64, Asked>,
+    in_flight: BTreeMap<u64, Asked>,
     /// No request is sent to a broker before this time.
     not_before: BTreeMap<i32, u64>,
 }
@@ -75,7 +75,7 @@ impl ShareMember {
             is_uncertain: false,
             assigned: BTreeSet::new(),
             sessions: BTreeMap::new(),
-            flying: BTreeMap::new(),
+            in_flight: BTreeMap::new(),
             not_before: BTreeMap::new(),
         }
     }
@@ -84,13 +84,13 @@ impl ShareMember {
         &mut self.coordination.calls
     }
 
-    pub(super) fn run(&mut self, around: &mut Surroundings<'_>) {
+    pub(super) fn run(&mut self, ctx: &mut Context<'_>) {
         if self.id.is_empty() {
-            self.id = format!("{:x}-{:x}", around.index, around.chance.below(1 << 40));
+            self.id = format!("{:x}-{:x}", ctx.index, ctx.chance.below(1 << 40));
         }
-        self.routes.run(&mut self.coordination.calls, around);
-        if self.coordination.ready(around).is_some() {
-            self.work(around);
+        self.routes.run(&mut self.coordination.calls, ctx);
+        if self.coordination.ready(ctx).is_some() {
+            self.work(ctx);
         }
         let mut wanted: BTreeMap<i32, BTreeSet<Place>> = BTreeMap::new();
         for node in self.sessions.keys() {
@@ -99,79 +99,79 @@ impl ShareMember {
         for place in &self.assigned {
             match self.routes.leader(&place.0, place.1) {
                 Some(leader) => drop(wanted.entry(leader).or_default().insert(place.clone())),
-                None => self.routes.doubt(),
+                None => self.routes.mark_stale(),
             }
         }
         for (node, partitions) in wanted {
-            let is_early = self.not_before.get(&node).is_some_and(|at| *at > around.agenda.now());
-            if !is_early && !self.flying.values().any(|asked| asked.node == node) {
-                self.ask_leader(node, &partitions, around);
+            let is_early = self.not_before.get(&node).is_some_and(|at| *at > ctx.agenda.now());
+            if !is_early && !self.in_flight.values().any(|asked| asked.node == node) {
+                self.ask_leader(node, &partitions, ctx);
             }
         }
     }
 
     /// Chooses the next action as a member of the group.
-    fn work(&mut self, around: &mut Surroundings<'_>) {
-        let pause = around.chance.between(50, 250) * MS;
-        self.coordination.pause(pause, around);
-        let is_inside = around.is_busy && self.epoch != OUTSIDE;
-        match if is_inside { around.chance.below(100) } else { 0 } {
-            0..=89 => self.beat(self.epoch, around),
-            90..=93 => self.crash(around),
+    fn work(&mut self, ctx: &mut Context<'_>) {
+        let pause = ctx.chance.between(50, 250) * MS;
+        self.coordination.pause(pause, ctx);
+        let is_inside = ctx.is_busy && self.epoch != OUTSIDE;
+        match if is_inside { ctx.chance.below(100) } else { 0 } {
+            0..=89 => self.send_heartbeat(self.epoch, ctx),
+            90..=93 => self.crash(ctx),
             // The process is frozen, possibly for longer than its locks last.
             94..=96 => {
-                let span = around.chance.below(around.plan.record_lock * 3 / 2);
-                self.coordination.pause(span, around);
+                let span = ctx.chance.below(ctx.plan.record_lock * 3 / 2);
+                self.coordination.pause(span, ctx);
                 for node in self.sessions.keys() {
-                    self.not_before.insert(*node, around.agenda.now() + span);
+                    self.not_before.insert(*node, ctx.agenda.now() + span);
                 }
             }
-            _ => self.beat(LEAVE, around),
+            _ => self.send_heartbeat(LEAVE, ctx),
         }
     }
 
-    fn beat(&mut self, epoch: i32, around: &mut Surroundings<'_>) {
+    fn send_heartbeat(&mut self, epoch: i32, ctx: &mut Context<'_>) {
         let mut request = ShareGroupHeartbeatRequest::default()
             .with_group_id(GroupId(StrBytes::from_static_str(self.coordination.group)))
             .with_member_id(StrBytes::from_string(self.id.clone()))
             .with_member_epoch(epoch);
         // The coordinator repeats the assignment of a member that sends its subscription.
         if epoch == OUTSIDE || self.is_uncertain {
-            let topics = around.plan.topics.iter().filter(|topic| !topic.is_compacted);
+            let topics = ctx.plan.topics.iter().filter(|topic| !topic.is_compacted);
             let names = topics.map(|topic| TopicName(StrBytes::from_static_str(topic.name)));
             request.subscribed_topic_names = Some(names.collect());
         }
         let question = if epoch == LEAVE { Question::Leave } else { Question::Heartbeat };
-        self.coordination.ask(question, HEARTBEAT, RequestKind::ShareGroupHeartbeat(request), around);
+        self.coordination.ask(question, HEARTBEAT, RequestKind::ShareGroupHeartbeat(request), ctx);
     }
 
     /// Ends the process, which closes its connections, and starts a new one.
-    fn crash(&mut self, around: &mut Surroundings<'_>) {
-        for asked in std::mem::take(&mut self.flying).into_values() {
-            lose(&asked, around);
+    fn crash(&mut self, ctx: &mut Context<'_>) {
+        for asked in std::mem::take(&mut self.in_flight).into_values() {
+            lose(&asked, ctx);
         }
-        self.coordination.calls.hang_up_all(around);
+        self.coordination.calls.disconnect_all(ctx);
         *self = Self::new(self.coordination.group, self.version);
     }
 
     /// Fetches records from the leader of partitions, or acknowledges earlier ones.
-    fn ask_leader(&mut self, node: i32, wanted: &BTreeSet<Place>, around: &mut Surroundings<'_>) {
+    fn ask_leader(&mut self, node: i32, wanted: &BTreeSet<Place>, ctx: &mut Context<'_>) {
         let session = self.sessions.entry(node).or_default();
         let who = (self.coordination.group, self.id.as_str());
-        let acknowledged = session.finish_some(around);
+        let acknowledged = session.finish_some(ctx);
         if wanted.is_empty() && !session.holds_records() {
-            let request = session.acknowledge(who, &acknowledged, true, around);
+            let request = session.acknowledge(who, &acknowledged, true, ctx);
             self.sessions.remove(&node);
-            return self.send(node, request, BTreeMap::new(), acknowledged, around);
+            return self.send(node, request, BTreeMap::new(), acknowledged, ctx);
         }
-        if !acknowledged.is_empty() && around.chance.percent(40) {
-            let request = session.acknowledge(who, &acknowledged, false, around);
-            return self.send(node, request, BTreeMap::new(), acknowledged, around);
+        if !acknowledged.is_empty() && ctx.chance.percent(40) {
+            let request = session.acknowledge(who, &acknowledged, false, ctx);
+            return self.send(node, request, BTreeMap::new(), acknowledged, ctx);
         }
-        let request = session.fetch(who, wanted, &acknowledged, around);
-        let leadership = |place: &Place| around.checks.leadership(node, &place.0, place.1);
+        let request = session.fetch(who, wanted, &acknowledged, ctx);
+        let leadership = |place: &Place| ctx.checks.leadership(node, &place.0, place.1);
         let fetched = wanted.iter().map(|place| (place.clone(), leadership(place))).collect();
-        self.send(node, request, fetched, acknowledged, around);
+        self.send(node, request, fetched, acknowledged, ctx);
     }
 
     fn send(
@@ -180,47 +180,49 @@ impl ShareMember {
         request: RequestKind,
         fetched: BTreeMap<Place, Option<Leadership>>,
         acknowledged: Acknowledgements,
-        around: &mut Surroundings<'_>,
+        ctx: &mut Context<'_>,
     ) {
         let calls = &mut self.coordination.calls;
-        let tag = calls.call(node, self.version, &Body::Message(Box::new(request)), around);
-        let (id, index) = (&self.id, around.index);
-        around.trace.line(around.agenda.now(), || {
+        let tag = calls.call(node, self.version, &Body::Message(Box::new(request)), ctx);
+        let (id, index) = (&self.id, ctx.index);
+        ctx.trace.line(ctx.agenda.now(), || {
             format!("client {index}: {id} asks node {node} for {fetched:?} and acknowledges {acknowledged:?}")
         });
-        let (at, connection) = (around.agenda.now(), calls.connection(node));
+        let (at, connection) = (ctx.agenda.now(), calls.connection(node));
         let asked = Asked { node, at, connection, fetched, acknowledged };
         if calls.is_repeated {
-            lose(&asked, around);
+            lose(&asked, ctx);
         }
-        self.flying.insert(tag, asked);
-        let pause = around.chance.between(5, 80) * MS;
+        self.in_flight.insert(tag, asked);
+        let pause = ctx.chance.between(5, 80) * MS;
         self.not_before.insert(node, at + pause);
     }
 
-    pub(super) fn settle(
+    pub(super) fn handle_outcome(
         &mut self,
         tag: u64,
         outcome: Outcome,
-        around: &mut Surroundings<'_>,
+        ctx: &mut Context<'_>,
     ) -> Result<(), String> {
-        if self.routes.settle(tag, &outcome) {
+        if self.routes.handle_outcome(tag, &outcome) {
             return Ok(());
         }
-        if let Some(asked) = self.flying.remove(&tag) {
-            return self.leader_answered(asked, outcome, around);
+        if let Some(asked) = self.in_flight.remove(&tag) {
+            return self.leader_answered(asked, outcome, ctx);
         }
-        let Some((question, reply)) = self.coordination.settle(tag, outcome, around) else { return Ok(()) };
+        let Some((question, reply)) = self.coordination.handle_outcome(tag, outcome, ctx) else {
+            return Ok(());
+        };
         let response = match reply {
             Some(ResponseKind::ShareGroupHeartbeat(response)) => response,
-            Some(_) => return Err("an answer to another question".to_owned()),
+            Some(_) => return Err("the response does not match the request".to_owned()),
             None => {
                 self.is_uncertain = true;
                 return Ok(());
             }
         };
         match (question, ErrorCode(response.error_code)) {
-            (Question::Heartbeat, ErrorCode::NONE) => self.heard(&response, around),
+            (Question::Heartbeat, ErrorCode::NONE) => self.handle_heartbeat(&response, ctx),
             (Question::Leave, ErrorCode::NONE) => {
                 self.epoch = OUTSIDE;
                 self.assigned.clear();
@@ -229,22 +231,22 @@ impl ShareMember {
                 self.epoch = OUTSIDE;
                 self.assigned.clear();
             }
-            (_, code) if code.is_retriable() => self.coordination.doubt(around),
+            (_, code) if code.is_retriable() => self.coordination.rediscover(ctx),
             (_, code) => {
                 let group = self.coordination.group;
-                return Err(format!("the coordinator of {group} refused for good: {code}"));
+                return Err(format!("the coordinator of {group} refused with a fatal error: {code}"));
             }
         }
         Ok(())
     }
 
-    fn heard(&mut self, response: &ShareGroupHeartbeatResponse, around: &Surroundings<'_>) {
+    fn handle_heartbeat(&mut self, response: &ShareGroupHeartbeatResponse, ctx: &Context<'_>) {
         self.epoch = response.member_epoch;
         self.is_uncertain = false;
         let Some(assignment) = &response.assignment else { return };
         let topics = assignment.topic_partitions.iter();
         let places = topics.flat_map(|topic| {
-            topic.partitions.iter().filter_map(|index| place(topic.topic_id, *index, around.checks))
+            topic.partitions.iter().filter_map(|index| place(topic.topic_id, *index, ctx.checks))
         });
         self.assigned = places.collect();
     }
@@ -253,59 +255,61 @@ impl ShareMember {
         &mut self,
         asked: Asked,
         outcome: Outcome,
-        around: &mut Surroundings<'_>,
+        ctx: &mut Context<'_>,
     ) -> Result<(), String> {
         let reply = match outcome {
             Some(Reply::Message(reply)) => *reply,
             _ => {
-                self.end_session(&asked, around);
+                self.end_session(&asked, ctx);
                 return Ok(());
             }
         };
         let code = match &reply {
             ResponseKind::ShareFetch(response) => response.error_code,
             ResponseKind::ShareAcknowledge(response) => response.error_code,
-            _ => return Err("an answer to another question".to_owned()),
+            _ => return Err("the response does not match the request".to_owned()),
         };
         match (ErrorCode(code), reply) {
-            (ErrorCode::NONE, ResponseKind::ShareFetch(response)) => self.fetched(asked, &response, around),
+            (ErrorCode::NONE, ResponseKind::ShareFetch(response)) => self.fetched(asked, &response, ctx),
             (ErrorCode::NONE, ResponseKind::ShareAcknowledge(response)) => {
-                self.acknowledged(&asked, &response, around)
+                self.acknowledged(&asked, &response, ctx)
             }
             // The session ended with its connection, or a repeated request has changed it.
             (ErrorCode::SHARE_SESSION_NOT_FOUND | ErrorCode::INVALID_SHARE_SESSION_EPOCH, _) => {
-                self.end_session(&asked, around);
+                self.end_session(&asked, ctx);
                 Ok(())
             }
-            (code, _) => Err(format!("node {} refused a share session for good: {code}", asked.node)),
+            (code, _) => {
+                Err(format!("node {} refused a share session with a fatal error: {code}", asked.node))
+            }
         }
     }
 
     /// Begins a new session with the next request. The records of the old one are released later.
-    fn end_session(&mut self, asked: &Asked, around: &mut Surroundings<'_>) {
-        lose(asked, around);
+    fn end_session(&mut self, asked: &Asked, ctx: &mut Context<'_>) {
+        lose(asked, ctx);
         self.sessions.remove(&asked.node);
-        self.routes.doubt();
-        self.not_before.insert(asked.node, around.agenda.now() + 20 * MS);
+        self.routes.mark_stale();
+        self.not_before.insert(asked.node, ctx.agenda.now() + 20 * MS);
     }
 
     fn fetched(
         &mut self,
         asked: Asked,
         response: &ShareFetchResponse,
-        around: &mut Surroundings<'_>,
+        ctx: &mut Context<'_>,
     ) -> Result<(), String> {
         for topic in &response.responses {
             for partition in &topic.partitions {
-                let place = place(topic.topic_id, partition.partition_index, around.checks)
-                    .ok_or("a ShareFetch answer with an unknown topic")?;
+                let place = place(topic.topic_id, partition.partition_index, ctx.checks)
+                    .ok_or("a ShareFetch response with an unknown topic")?;
                 if let Some(types) = asked.acknowledged.get(&place) {
                     self.refused(&place, partition.acknowledge_error_code)?;
-                    acknowledged(&place, types, ErrorCode(partition.acknowledge_error_code), around);
+                    acknowledged(&place, types, ErrorCode(partition.acknowledge_error_code), ctx);
                 }
                 self.refused(&place, partition.error_code)?;
-                let (index, id) = (around.index, &self.id);
-                around.trace.line(around.agenda.now(), || {
+                let (index, id) = (ctx.index, &self.id);
+                ctx.trace.line(ctx.agenda.now(), || {
                     let codes = (partition.error_code, partition.acknowledge_error_code);
                     format!("client {index}: {id} got {place:?} {codes:?} {:?}", partition.acquired_records)
                 });
@@ -313,15 +317,15 @@ impl ShareMember {
                 let by = Arc::new(Acquisition {
                     member: self.id.clone(),
                     asked_at: asked.at,
-                    answered_at: around.agenda.now(),
+                    answered_at: ctx.agenda.now(),
                     // A repeated request can move the session to another connection.
-                    connection: asked.connection.filter(|_| around.plan.net.repeats_per_mille == 0),
+                    connection: asked.connection.filter(|_| ctx.plan.net.repeats_per_mille == 0),
                     asked: leadership,
-                    answered: around.checks.leadership(asked.node, &place.0, place.1),
-                    lock_duration: around.plan.record_lock,
+                    answered: ctx.checks.leadership(asked.node, &place.0, place.1),
+                    lock_duration: ctx.plan.record_lock,
                 });
                 let session = self.sessions.entry(asked.node).or_default();
-                session.receive(&place, partition, &by, around)?;
+                session.receive(&place, partition, &by, ctx)?;
             }
         }
         Ok(())
@@ -331,15 +335,15 @@ impl ShareMember {
         &mut self,
         asked: &Asked,
         response: &ShareAcknowledgeResponse,
-        around: &mut Surroundings<'_>,
+        ctx: &mut Context<'_>,
     ) -> Result<(), String> {
         for topic in &response.responses {
             for partition in &topic.partitions {
-                let place = place(topic.topic_id, partition.partition_index, around.checks);
-                let place = place.ok_or("a ShareAcknowledge answer with an unknown topic")?;
+                let place = place(topic.topic_id, partition.partition_index, ctx.checks);
+                let place = place.ok_or("a ShareAcknowledge response with an unknown topic")?;
                 self.refused(&place, partition.error_code)?;
                 if let Some(types) = asked.acknowledged.get(&place) {
-                    acknowledged(&place, types, ErrorCode(partition.error_code), around);
+                    acknowledged(&place, types, ErrorCode(partition.error_code), ctx);
                 }
             }
         }
@@ -354,12 +358,13 @@ impl ShareMember {
             // A new leader has not delivered these records yet.
             ErrorCode::INVALID_REQUEST => Ok(()),
             code if code.is_retriable() => {
-                self.routes.doubt();
+                self.routes.mark_stale();
                 Ok(())
             }
-            code => {
-                Err(format!("{}-{} refused a member of a share group for good: {code}", place.0, place.1))
-            }
+            code => Err(format!(
+                "{}-{} refused a member of a share group with a fatal error: {code}",
+                place.0, place.1
+            )),
         }
     }
 
@@ -382,9 +387,9 @@ impl ShareMember {
 }
 
 /// Notes that the outcome of a request will stay unknown.
-fn lose(asked: &Asked, around: &mut Surroundings<'_>) {
+fn lose(asked: &Asked, ctx: &mut Context<'_>) {
     for place in asked.fetched.keys() {
-        around.checks.shares.fetch_lost(place);
+        ctx.checks.shares.fetch_lost(place);
     }
 }
 

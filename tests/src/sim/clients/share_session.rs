@@ -12,7 +12,7 @@ use kr_wire::messages::share_fetch_request as fetch;
 use kr_wire::messages::share_fetch_response::PartitionData;
 use kr_wire::messages::{GroupId, ShareAcknowledgeRequest, ShareFetchRequest};
 
-use super::Surroundings;
+use super::Context;
 use crate::sim::groups::Place;
 use crate::sim::share_groups::Acquisition;
 use crate::sim::truth::values_of;
@@ -45,17 +45,17 @@ impl ShareSession {
     }
 
     /// Selects records to acknowledge, and how. Without faults, the member accepts all of them.
-    pub fn finish_some(&mut self, around: &mut Surroundings<'_>) -> Acknowledgements {
+    pub fn finish_some(&mut self, ctx: &mut Context<'_>) -> Acknowledgements {
         let mut selected = Acknowledgements::new();
         for (place, held) in &mut self.held {
             held.retain(|offset| {
-                let what = match if around.is_busy { around.chance.below(100) } else { 0 } {
+                let what = match if ctx.is_busy { ctx.chance.below(100) } else { 0 } {
                     0..=74 => ACCEPT,
                     75..=84 => RELEASE,
                     85..=89 => REJECT,
                     _ => return true,
                 };
-                around.checks.shares.acknowledge(place, Offset(*offset), what != RELEASE);
+                ctx.checks.shares.acknowledge(place, Offset(*offset), what != RELEASE);
                 selected.entry(place.clone()).or_default().insert(*offset, what);
                 false
             });
@@ -69,17 +69,17 @@ impl ShareSession {
         (group, member): (&'static str, &str),
         wanted: &BTreeSet<Place>,
         acknowledged: &Acknowledgements,
-        around: &mut Surroundings<'_>,
+        ctx: &mut Context<'_>,
     ) -> RequestKind {
         let mut request = ShareFetchRequest::default()
             .with_group_id(Some(GroupId(StrBytes::from_static_str(group))))
             .with_member_id(Some(StrBytes::from_string(member.to_owned())))
             .with_share_session_epoch(self.epoch)
-            .with_max_wait_ms(around.chance.below(300) as i32)
+            .with_max_wait_ms(ctx.chance.below(300) as i32)
             .with_min_bytes(1)
-            .with_max_records(around.chance.between(1, 60) as i32)
-            .with_batch_size(around.chance.between(1, 60) as i32)
-            .with_share_acquire_mode(around.chance.below(2) as i8);
+            .with_max_records(ctx.chance.between(1, 60) as i32)
+            .with_batch_size(ctx.chance.between(1, 60) as i32)
+            .with_share_acquire_mode(ctx.chance.below(2) as i8);
         let added = wanted.iter().filter(|place| !self.partitions.contains(*place));
         for place in added.chain(acknowledged.keys()).collect::<BTreeSet<_>>() {
             let batches = acknowledged.get(place).map(runs).unwrap_or_default().into_iter();
@@ -92,11 +92,11 @@ impl ShareSession {
             let partition = fetch::FetchPartition::default()
                 .with_partition_index(place.1)
                 .with_acknowledgement_batches(batches.collect());
-            let topic = fetch::FetchTopic::default().with_topic_id(id_of(place, around));
+            let topic = fetch::FetchTopic::default().with_topic_id(id_of(place, ctx));
             request.topics.push(topic.with_partitions(vec![partition]));
         }
         for place in self.partitions.iter().filter(|place| !wanted.contains(*place)) {
-            let topic = fetch::ForgottenTopic::default().with_topic_id(id_of(place, around));
+            let topic = fetch::ForgottenTopic::default().with_topic_id(id_of(place, ctx));
             request.forgotten_topics_data.push(topic.with_partitions(vec![place.1]));
         }
         self.partitions.clone_from(wanted);
@@ -110,7 +110,7 @@ impl ShareSession {
         (group, member): (&'static str, &str),
         acknowledged: &Acknowledgements,
         ends: bool,
-        around: &Surroundings<'_>,
+        ctx: &Context<'_>,
     ) -> RequestKind {
         let topics = acknowledged.iter().map(|(place, types)| {
             let batches = runs(types).into_iter().map(|(first, last, types)| {
@@ -122,7 +122,7 @@ impl ShareSession {
             let partition = acknowledge::AcknowledgePartition::default()
                 .with_partition_index(place.1)
                 .with_acknowledgement_batches(batches.collect());
-            let topic = acknowledge::AcknowledgeTopic::default().with_topic_id(id_of(place, around));
+            let topic = acknowledge::AcknowledgeTopic::default().with_topic_id(id_of(place, ctx));
             topic.with_partitions(vec![partition])
         });
         let request = ShareAcknowledgeRequest::default()
@@ -143,21 +143,21 @@ impl ShareSession {
         place: &Place,
         found: &PartitionData,
         by: &Arc<Acquisition>,
-        around: &mut Surroundings<'_>,
+        ctx: &mut Context<'_>,
     ) -> Result<(), String> {
         let mut values = BTreeMap::new();
         for batch in Batches::new(found.records.as_deref().unwrap_or_default()) {
-            let batch = batch.map_err(|e| format!("bad batch in a ShareFetch answer: {e}"))?;
+            let batch = batch.map_err(|e| format!("bad batch in a ShareFetch response: {e}"))?;
             values.extend(values_of(&batch)?);
         }
         for range in &found.acquired_records {
             for offset in range.first_offset..=range.last_offset {
                 let value = values.get(&offset).ok_or_else(|| {
-                    format!("I23: {place:?}: record {offset} was acquired, but is not in the answer")
+                    format!("I23: {place:?}: record {offset} was acquired, but is not in the response")
                 })?;
-                around.checks.consumed(&place.0, place.1, offset, *value)?;
-                let (shares, deliveries) = (&mut around.checks.shares, range.delivery_count);
-                shares.delivered(place, Offset(offset), deliveries, by, around.net)?;
+                ctx.checks.consumed(&place.0, place.1, offset, *value)?;
+                let (shares, deliveries) = (&mut ctx.checks.shares, range.delivery_count);
+                shares.delivered(place, Offset(offset), deliveries, by, ctx.net)?;
                 self.held.entry(place.clone()).or_default().insert(offset);
             }
         }
@@ -166,21 +166,16 @@ impl ShareSession {
 }
 
 /// Notes the outcome of the acknowledgements for a partition.
-pub fn acknowledged(
-    place: &Place,
-    types: &BTreeMap<i64, i8>,
-    code: ErrorCode,
-    around: &mut Surroundings<'_>,
-) {
-    let now = around.agenda.now();
+pub fn acknowledged(place: &Place, types: &BTreeMap<i64, i8>, code: ErrorCode, ctx: &mut Context<'_>) {
+    let now = ctx.agenda.now();
     // A repeated request may have been served before.
-    let is_only_request = around.plan.net.repeats_per_mille == 0;
+    let is_only_request = ctx.plan.net.repeats_per_mille == 0;
     for (offset, _) in types.iter().filter(|(_, what)| **what != RELEASE) {
         match code {
-            ErrorCode::NONE => around.checks.shares.finished(place, Offset(*offset), now),
+            ErrorCode::NONE => ctx.checks.shares.finished(place, Offset(*offset), now),
             // The locks have expired. After other errors, the acknowledgement may have been saved.
             ErrorCode::INVALID_RECORD_STATE if is_only_request => {
-                around.checks.shares.refused(place, Offset(*offset));
+                ctx.checks.shares.refused(place, Offset(*offset));
             }
             _ => {}
         }
@@ -202,7 +197,7 @@ fn runs(types: &BTreeMap<i64, i8>) -> Vec<(i64, i64, Vec<i8>)> {
     runs
 }
 
-fn id_of(place: &Place, around: &Surroundings<'_>) -> Uuid {
-    let topic = around.checks.image().1.topic_by_name(&place.0);
+fn id_of(place: &Place, ctx: &Context<'_>) -> Uuid {
+    let topic = ctx.checks.image().1.topic_by_name(&place.0);
     topic.map(|topic| topic.id).unwrap_or(TopicId::ZERO).0
 }

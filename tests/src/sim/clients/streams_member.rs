@@ -1,5 +1,5 @@
-//! Member of a streams group (KIP-1071). It joins with a small topology, releases tasks before other members receive them,
-//! crashes, leaves and returns.
+//! Member of a streams group (KIP-1071). It joins with a small topology, releases tasks before other members receive
+//! them, crashes, leaves and returns.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -9,7 +9,7 @@ use kr_wire::messages::streams_group_heartbeat_request::{Subtopology, TaskIds, T
 use kr_wire::messages::streams_group_heartbeat_response::TaskIds as AssignedTaskIds;
 use kr_wire::messages::{GroupId, StreamsGroupHeartbeatRequest, StreamsGroupHeartbeatResponse, TopicName};
 
-use super::Surroundings;
+use super::Context;
 use super::calls::{Calls, Outcome};
 use super::coordination::Coordination;
 use crate::sim::agenda::MS;
@@ -31,7 +31,7 @@ const REBALANCE_TIMEOUT_MS: i32 = 900;
 /// Special values of the member epoch.
 const OUTSIDE: i32 = 0;
 const LEAVE: i32 = -1;
-const LEAVE_FOR_A_WHILE: i32 = -2;
+const LEAVE_TEMPORARILY: i32 = -2;
 
 enum Question {
     Heartbeat,
@@ -71,31 +71,31 @@ impl StreamsMember {
         &mut self.coordination.calls
     }
 
-    pub(super) fn run(&mut self, around: &mut Surroundings<'_>) {
-        if self.coordination.ready(around).is_none() {
+    pub(super) fn run(&mut self, ctx: &mut Context<'_>) {
+        if self.coordination.ready(ctx).is_none() {
             return;
         }
         if self.id.is_empty() {
-            self.id = format!("{:x}-{:x}", around.index, around.chance.below(1 << 40));
+            self.id = format!("{:x}-{:x}", ctx.index, ctx.chance.below(1 << 40));
         }
-        let pause = around.chance.between(20, 150) * MS;
-        self.coordination.pause(pause, around);
-        let is_inside = around.is_busy && self.epoch != OUTSIDE;
-        match if is_inside { around.chance.below(100) } else { 0 } {
-            0..=87 => self.beat(self.epoch, around),
+        let pause = ctx.chance.between(20, 150) * MS;
+        self.coordination.pause(pause, ctx);
+        let is_inside = ctx.is_busy && self.epoch != OUTSIDE;
+        match if is_inside { ctx.chance.below(100) } else { 0 } {
+            0..=87 => self.send_heartbeat(self.epoch, ctx),
             // The process ends without leaving the group, and a new one replaces it.
-            88..=91 => self.start_anew(),
+            88..=91 => self.restart(),
             // The process is frozen, possibly for longer than the session timeout.
             92..=95 => {
-                let span = around.chance.below(around.plan.session_timeout * 3 / 2);
-                self.coordination.pause(span, around);
+                let span = ctx.chance.below(ctx.plan.session_timeout * 3 / 2);
+                self.coordination.pause(span, ctx);
             }
-            _ if self.instance.is_some() => self.beat(LEAVE_FOR_A_WHILE, around),
-            _ => self.beat(LEAVE, around),
+            _ if self.instance.is_some() => self.send_heartbeat(LEAVE_TEMPORARILY, ctx),
+            _ => self.send_heartbeat(LEAVE, ctx),
         }
     }
 
-    fn beat(&mut self, epoch: i32, around: &mut Surroundings<'_>) {
+    fn send_heartbeat(&mut self, epoch: i32, ctx: &mut Context<'_>) {
         let mut request = StreamsGroupHeartbeatRequest::default()
             .with_group_id(GroupId(StrBytes::from_static_str(GROUP)))
             .with_member_id(StrBytes::from_string(self.id.clone()))
@@ -103,7 +103,7 @@ impl StreamsMember {
             .with_instance_id(self.instance.map(StrBytes::from_static_str));
         if epoch == OUTSIDE {
             request.rebalance_timeout_ms = REBALANCE_TIMEOUT_MS;
-            request.topology = Some(topology(around.plan));
+            request.topology = Some(topology(ctx.plan));
             request.process_id = Some(StrBytes::from_string(self.id.clone()));
         }
         if self.must_report || epoch == OUTSIDE {
@@ -112,11 +112,11 @@ impl StreamsMember {
             request.warmup_tasks = Some(Vec::new());
         }
         let question = if epoch < OUTSIDE { Question::Leave } else { Question::Heartbeat };
-        self.coordination.ask(question, HEARTBEAT, RequestKind::StreamsGroupHeartbeat(request), around);
+        self.coordination.ask(question, HEARTBEAT, RequestKind::StreamsGroupHeartbeat(request), ctx);
     }
 
     /// Replaces the process by a new one.
-    fn start_anew(&mut self) {
+    fn restart(&mut self) {
         self.id.clear();
         self.is_certain = true;
         self.abandon();
@@ -130,16 +130,18 @@ impl StreamsMember {
         self.must_report = true;
     }
 
-    pub(super) fn settle(
+    pub(super) fn handle_outcome(
         &mut self,
         tag: u64,
         outcome: Outcome,
-        around: &mut Surroundings<'_>,
+        ctx: &mut Context<'_>,
     ) -> Result<(), String> {
-        let Some((question, reply)) = self.coordination.settle(tag, outcome, around) else { return Ok(()) };
+        let Some((question, reply)) = self.coordination.handle_outcome(tag, outcome, ctx) else {
+            return Ok(());
+        };
         let response = match reply {
             Some(ResponseKind::StreamsGroupHeartbeat(response)) => response,
-            Some(_) => return Err("an answer to another question".to_owned()),
+            Some(_) => return Err("the response does not match the request".to_owned()),
             None => {
                 self.is_certain = false;
                 self.must_report = true;
@@ -147,34 +149,36 @@ impl StreamsMember {
             }
         };
         match (question, ErrorCode(response.error_code)) {
-            (Question::Heartbeat, ErrorCode::NONE) => self.heard(&response, around)?,
-            (Question::Leave, ErrorCode::NONE) | (_, ErrorCode::FENCED_INSTANCE_ID) => self.start_anew(),
+            (Question::Heartbeat, ErrorCode::NONE) => self.handle_heartbeat(&response, ctx)?,
+            (Question::Leave, ErrorCode::NONE) | (_, ErrorCode::FENCED_INSTANCE_ID) => self.restart(),
             (
                 _,
                 ErrorCode::FENCED_MEMBER_EPOCH | ErrorCode::UNKNOWN_MEMBER_ID | ErrorCode::GROUP_ID_NOT_FOUND,
             ) => self.abandon(),
             // The session of the previous process has not ended yet.
-            (_, ErrorCode::UNRELEASED_INSTANCE_ID) => self.coordination.pause(50 * MS, around),
-            (_, code) if code.is_retriable() => self.coordination.doubt(around),
+            (_, ErrorCode::UNRELEASED_INSTANCE_ID) => self.coordination.pause(50 * MS, ctx),
+            (_, code) if code.is_retriable() => self.coordination.rediscover(ctx),
             (_, code) => {
                 let detail = response.error_message.as_deref().unwrap_or_default();
-                return Err(format!("the coordinator of {GROUP} refused for good: {code}: {detail}"));
+                return Err(format!(
+                    "the coordinator of {GROUP} refused with a fatal error: {code}: {detail}"
+                ));
             }
         }
         Ok(())
     }
 
     /// Handles a heartbeat response. The member immediately releases the tasks that are not in its new assignment.
-    fn heard(
+    fn handle_heartbeat(
         &mut self,
         response: &StreamsGroupHeartbeatResponse,
-        around: &Surroundings<'_>,
+        ctx: &Context<'_>,
     ) -> Result<(), String> {
         self.must_report = false;
         self.epoch = response.member_epoch;
         let Some(active) = &response.active_tasks else { return Ok(()) };
         let active = assigned(active);
-        around.checks.groups.assigned_tasks(GROUP, &self.id, self.epoch, &active)?;
+        ctx.checks.groups.assigned_tasks(GROUP, &self.id, self.epoch, &active)?;
         let standby = assigned(response.standby_tasks.as_deref().unwrap_or_default());
         self.must_report = (&active, &standby) != (&self.active, &self.standby);
         (self.active, self.standby) = (active, standby);
@@ -183,12 +187,12 @@ impl StreamsMember {
 
     /// Checks that the coordinator still assigns the member's active tasks to it. It must not take them away before the
     /// member has released them.
-    pub(super) fn check(&self, around: &Surroundings<'_>) -> Result<(), String> {
+    pub(super) fn check(&self, ctx: &Context<'_>) -> Result<(), String> {
         // A repeated heartbeat can report outdated tasks as well.
-        if !self.is_certain || around.plan.net.repeats_per_mille > 0 {
+        if !self.is_certain || ctx.plan.net.repeats_per_mille > 0 {
             return Ok(());
         }
-        let Some(group) = around.checks.groups.streams(GROUP) else { return Ok(()) };
+        let Some(group) = ctx.checks.groups.streams(GROUP) else { return Ok(()) };
         match self.active.iter().find(|task| !group.may_run(&self.id, task)) {
             Some(task) => Err(format!("I24: task {task:?} was taken from {} before it released it", self.id)),
             None => Ok(()),

@@ -20,7 +20,7 @@ use kr_wire::messages::{
 use kr_wire::produce::{ProducePartition, ProduceRequest, ProduceTopic};
 use kr_wire::topic_ref::TopicRef;
 
-use super::Surroundings;
+use super::Context;
 use super::calls::{Body, Calls, Outcome, Reply, any_broker};
 use crate::sim::agenda::MS;
 use crate::sim::checks::Checks;
@@ -73,7 +73,7 @@ pub struct Transactor {
     counter: u64,
     /// Parts of the transaction that are not acknowledged yet.
     left: Vec<Part>,
-    flying: BTreeMap<u64, Question>,
+    in_flight: BTreeMap<u64, Question>,
     not_before: u64,
     /// Outcomes that were acknowledged, but whose markers are still missing in some partitions.
     promised: BTreeMap<u64, bool>,
@@ -91,7 +91,7 @@ impl Transactor {
             stage: Stage::Outside,
             counter: 0,
             left: Vec::new(),
-            flying: BTreeMap::new(),
+            in_flight: BTreeMap::new(),
             not_before: 0,
             promised: BTreeMap::new(),
             uncommitted: BTreeSet::new(),
@@ -102,8 +102,8 @@ impl Transactor {
         value(self.id, self.counter)
     }
 
-    pub(super) fn run(&mut self, around: &mut Surroundings<'_>) -> Result<(), String> {
-        let transactions = &around.checks.transactions;
+    pub(super) fn run(&mut self, ctx: &mut Context<'_>) -> Result<(), String> {
+        let transactions = &ctx.checks.transactions;
         let mut ended = Vec::new();
         for (value, commit) in &self.promised {
             if transactions.has_ended(*value, *commit)? {
@@ -116,55 +116,55 @@ impl Transactor {
             return Err(format!("I12: transaction {value:x} is committed, which its client never asked for"));
         }
         self.uncommitted.retain(|value| transactions.outcome(*value).is_none());
-        if self.not_before > around.agenda.now() {
+        if self.not_before > ctx.agenda.now() {
             return Ok(());
         }
         match self.stage {
-            Stage::Outside if around.is_busy => self.ask(Question::Init, around),
-            Stage::Idle if around.is_busy => self.begin(around),
+            Stage::Outside if ctx.is_busy => self.ask(Question::Init, ctx),
+            Stage::Idle if ctx.is_busy => self.begin(ctx),
             Stage::Outside | Stage::Idle => {}
             Stage::Writing if self.left.is_empty() => {
-                self.stage = Stage::Ending(around.chance.percent(75));
+                self.stage = Stage::Ending(ctx.chance.percent(75));
             }
             Stage::Writing => {
                 for part in self.left.clone() {
-                    self.ask(Question::Write(part), around);
+                    self.ask(Question::Write(part), ctx);
                 }
-                self.maybe_vanish(around);
+                self.maybe_crash_or_pause(ctx);
             }
-            Stage::Ending(commit) => self.ask(Question::End(commit), around),
+            Stage::Ending(commit) => self.ask(Question::End(commit), ctx),
         }
         Ok(())
     }
 
-    fn begin(&mut self, around: &mut Surroundings<'_>) {
+    fn begin(&mut self, ctx: &mut Context<'_>) {
         self.counter += 1;
         self.left = (0..LEDGER_PARTITIONS).map(Part::Record).chain([Part::Offset]).collect();
         self.stage = Stage::Writing;
         self.uncommitted.insert(self.value());
-        self.not_before = around.agenda.now() + around.chance.below(60) * MS;
+        self.not_before = ctx.agenda.now() + ctx.chance.below(60) * MS;
     }
 
     /// Sometimes ends and restarts the process during a transaction, or freezes it for longer than the transaction
     /// timeout.
-    fn maybe_vanish(&mut self, around: &mut Surroundings<'_>) {
-        match around.chance.below(400) {
-            0 => self.forget(around),
-            1 => self.not_before = around.agenda.now() + 3 * TIMEOUT_MS as u64 * MS,
+    fn maybe_crash_or_pause(&mut self, ctx: &mut Context<'_>) {
+        match ctx.chance.below(400) {
+            0 => self.forget(ctx),
+            1 => self.not_before = ctx.agenda.now() + 3 * TIMEOUT_MS as u64 * MS,
             _ => {}
         }
     }
 
     /// Abandons the transaction. The next one needs a new producer epoch.
-    fn forget(&mut self, around: &Surroundings<'_>) {
+    fn forget(&mut self, ctx: &Context<'_>) {
         self.stage = Stage::Outside;
-        self.flying.clear();
-        self.not_before = around.agenda.now() + BACKOFF;
+        self.in_flight.clear();
+        self.not_before = ctx.agenda.now() + BACKOFF;
     }
 
     /// Sends a request unless the same one is pending.
-    fn ask(&mut self, question: Question, around: &mut Surroundings<'_>) {
-        if self.flying.values().any(|flying| *flying == question) {
+    fn ask(&mut self, question: Question, ctx: &mut Context<'_>) {
+        if self.in_flight.values().any(|in_flight| *in_flight == question) {
             return;
         }
         let group = group_of(self.id);
@@ -173,9 +173,9 @@ impl Transactor {
             _ => ("__transaction_state", 1, group.clone()),
         };
         let node = match question {
-            Question::Write(Part::Record(partition)) => around.checks.leader(LEDGER, partition),
-            _ if !around.checks.has_topic(topic) => return self.find_coordinator(key_type, key, around),
-            _ => around.checks.coordinator(topic, &key),
+            Question::Write(Part::Record(partition)) => ctx.checks.leader(LEDGER, partition),
+            _ if !ctx.checks.has_topic(topic) => return self.find_coordinator(key_type, key, ctx),
+            _ => ctx.checks.coordinator(topic, &key),
         };
         let Some(node) = node else { return };
         let (id, epoch) = self.producer;
@@ -210,21 +210,21 @@ impl Transactor {
         if question == Question::End(true) {
             self.uncommitted.remove(&self.value());
         }
-        let tag = self.calls.call(node, version, &body, around);
-        self.flying.insert(tag, question);
+        let tag = self.calls.call(node, version, &body, ctx);
+        self.in_flight.insert(tag, question);
     }
 
-    fn find_coordinator(&mut self, key_type: i8, key: String, around: &mut Surroundings<'_>) {
-        if self.flying.values().any(|flying| *flying == Question::Coordinator) {
+    fn find_coordinator(&mut self, key_type: i8, key: String, ctx: &mut Context<'_>) {
+        if self.in_flight.values().any(|in_flight| *in_flight == Question::Coordinator) {
             return;
         }
         let request = FindCoordinatorRequest::default()
             .with_key_type(key_type)
             .with_coordinator_keys(vec![StrBytes::from_string(key)]);
-        let node = any_broker(around);
-        let tag = self.calls.call(node, 4, &message(RequestKind::FindCoordinator(request)), around);
-        self.flying.insert(tag, Question::Coordinator);
-        self.not_before = around.agenda.now() + BACKOFF;
+        let node = any_broker(ctx);
+        let tag = self.calls.call(node, 4, &message(RequestKind::FindCoordinator(request)), ctx);
+        self.in_flight.insert(tag, Question::Coordinator);
+        self.not_before = ctx.agenda.now() + BACKOFF;
     }
 
     fn record(&self, partition: i32) -> ProduceRequest {
@@ -243,39 +243,41 @@ impl Transactor {
         }
     }
 
-    pub(super) fn settle(
+    pub(super) fn handle_outcome(
         &mut self,
         tag: u64,
         outcome: Outcome,
-        around: &mut Surroundings<'_>,
+        ctx: &mut Context<'_>,
     ) -> Result<(), String> {
-        let Some(question) = self.flying.remove(&tag) else { return Ok(()) };
+        let Some(question) = self.in_flight.remove(&tag) else { return Ok(()) };
         let code = match &outcome {
             None => ErrorCode::REQUEST_TIMED_OUT,
-            Some(reply) => code(reply).ok_or("an answer without its parts")?,
+            Some(reply) => code(reply).ok_or("a response without its parts")?,
         };
-        let (at, value) = (around.agenda.now(), self.value());
-        around.trace.line(at, || format!("transaction {value:x}: {question:?} is answered with {code}"));
+        let (at, value) = (ctx.agenda.now(), self.value());
+        ctx.trace.line(at, || format!("transaction {value:x}: {question:?} is answered with {code}"));
         match (code, question) {
             (_, Question::Coordinator) => {}
             (ErrorCode::NONE, Question::Init | Question::End(_)) => {
-                self.producer = producer(outcome).ok_or("an answer without its producer")?;
+                self.producer = producer(outcome).ok_or("a response without its producer")?;
                 self.stage = Stage::Idle;
-                self.not_before = around.agenda.now() + around.chance.below(40) * MS;
+                self.not_before = ctx.agenda.now() + ctx.chance.below(40) * MS;
                 if let Question::End(commit) = question {
                     self.promised.insert(value, commit);
                 }
             }
             (ErrorCode::NONE, Question::Write(part)) => self.left.retain(|left| *left != part),
             (code, Question::Init) if !code.is_retriable() && code != ErrorCode::CONCURRENT_TRANSACTIONS => {
-                return Err(format!("a transactional producer was refused for good: {code}"));
+                return Err(format!("a transactional producer was refused with a fatal error: {code}"));
             }
-            (code, _) if is_over(code) => self.forget(around),
+            (code, _) if is_over(code) => self.forget(ctx),
             (code, _) if code.is_retriable() || code == ErrorCode::CONCURRENT_TRANSACTIONS => {
-                self.not_before = around.agenda.now() + BACKOFF;
+                self.not_before = ctx.agenda.now() + BACKOFF;
             }
             (code, question) => {
-                return Err(format!("transaction {value:x}: {question:?} was refused for good: {code}"));
+                return Err(format!(
+                    "transaction {value:x}: {question:?} was refused with a fatal error: {code}"
+                ));
             }
         }
         Ok(())
