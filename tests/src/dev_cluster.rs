@@ -8,7 +8,7 @@ use kr_wire::ids::NodeId;
 use crate::traffic::faults::{FaultAction, InjectFault};
 
 /// Maximum time to wait for any condition in tests with a cluster.
-pub const PATIENCE: Duration = Duration::from_secs(60);
+pub const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Cluster for one test. Failures panic.
 pub struct DevCluster {
@@ -25,7 +25,7 @@ impl DevCluster {
             Up::Started(cluster) => cluster,
             Up::Running(_) => panic!("a cluster is already running in a new directory"),
         };
-        cluster.ready(PATIENCE).await.expect("the cluster becomes ready");
+        cluster.ready(TIMEOUT).await.expect("the cluster becomes ready");
         Self { cluster, _dir: dir }
     }
 
@@ -53,13 +53,13 @@ impl DevCluster {
     async fn act_and_wait(&self, action: Action, target: Target) {
         let reports = self.cluster.act(action, &[target]).await.expect("the target selects a node");
         assert!(reports.iter().any(|report| report.changed), "{action:?} changed nothing: {reports:?}");
-        self.cluster.ready(PATIENCE).await.expect("the cluster becomes ready again");
+        self.cluster.ready(TIMEOUT).await.expect("the cluster becomes ready again");
     }
 }
 
 impl InjectFault for DevCluster {
-    async fn act(&self, deed: FaultAction, node: NodeId) -> Result<(), String> {
-        let action = match deed {
+    async fn act(&self, fault: FaultAction, node: NodeId) -> Result<(), String> {
+        let action = match fault {
             FaultAction::Kill => Action::Kill,
             FaultAction::Start => Action::Start,
             FaultAction::Pause => Action::Pause,

@@ -10,7 +10,7 @@ use krafka::{Compression, ConsumerRecord, Kafka};
 use tokio::sync::mpsc;
 
 use crate::record::{HEADER, Read, Record};
-use crate::story::{Client, Member, PARTITIONS, REPLICATION_FACTOR};
+use crate::scenario::{Client, Member, PARTITIONS, REPLICATION_FACTOR};
 
 const POLL: Duration = Duration::from_millis(50);
 /// Minimum session timeout that the cluster accepts. When the group coordinator moves, krafka joins as a new member,

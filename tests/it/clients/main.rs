@@ -8,31 +8,32 @@
 mod krafka;
 mod rdkafka;
 mod record;
-mod story;
+mod scenario;
 
-use crate::story::Fault;
+use crate::scenario::Fault;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn rdkafka_exchanges_records_of_every_codec_in_a_group() {
-    story::run_scenario(rdkafka::Rdkafka::default(), "rdkafka", Fault::None).await;
+    scenario::run_scenario(rdkafka::Rdkafka::default(), "rdkafka", Fault::None).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn rdkafka_loses_nothing_when_leaders_are_killed() {
-    story::run_scenario(rdkafka::Rdkafka::default(), "rdkafka-fault", Fault::KillLeader).await;
+    scenario::run_scenario(rdkafka::Rdkafka::default(), "rdkafka-fault", Fault::KillLeader).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn idempotent_rdkafka_duplicates_nothing_when_leaders_are_killed() {
-    story::run_scenario(rdkafka::Rdkafka { idempotent: true }, "rdkafka-idempotent", Fault::KillLeader).await;
+    scenario::run_scenario(rdkafka::Rdkafka { idempotent: true }, "rdkafka-idempotent", Fault::KillLeader)
+        .await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn krafka_exchanges_records_of_every_codec_in_a_group() {
-    story::run_scenario(krafka::Krafka, "krafka", Fault::None).await;
+    scenario::run_scenario(krafka::Krafka, "krafka", Fault::None).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn krafka_loses_and_duplicates_nothing_when_leaders_are_killed() {
-    story::run_scenario(krafka::Krafka, "krafka-fault", Fault::KillLeader).await;
+    scenario::run_scenario(krafka::Krafka, "krafka-fault", Fault::KillLeader).await;
 }

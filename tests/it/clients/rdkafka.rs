@@ -13,10 +13,10 @@ use rdkafka::producer::{FutureProducer, FutureRecord};
 use tokio::sync::mpsc;
 
 use crate::record::{HEADER, Read, Record};
-use crate::story::{Client, Member, PARTITIONS, REPLICATION_FACTOR};
+use crate::scenario::{Client, Member, PARTITIONS, REPLICATION_FACTOR};
 
 /// Interval between checks of the assignment.
-const LOOK: Duration = Duration::from_millis(50);
+const POLL: Duration = Duration::from_millis(50);
 
 /// Client with the default settings of librdkafka, optionally with `enable.idempotence`.
 #[derive(Default)]
@@ -77,7 +77,7 @@ impl Client for Rdkafka {
         let consumer: StreamConsumer = config.create().expect("a consumer");
         consumer.subscribe(&[topic]).expect("a subscription");
         loop {
-            match tokio::time::timeout(LOOK, consumer.recv()).await {
+            match tokio::time::timeout(POLL, consumer.recv()).await {
                 Ok(Ok(message)) => member.read.lock().expect("no reader panicked").push(read(&message)),
                 // If a broker is down, librdkafka returns an error and continues by itself.
                 Ok(Err(error)) => eprintln!("consumer of {topic}: {error}"),

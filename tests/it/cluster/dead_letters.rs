@@ -1,4 +1,4 @@
-//! Dead letters of a share group that leaders of other brokers write: each broker copies the records that it leads.
+//! Dead-letter topic of a share group, led by another broker. Each broker copies the records of its own partitions.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -9,7 +9,7 @@ use kr_client::{
     AcknowledgeType, Client, Consumer, ConsumerOptions, NewRecord, Producer, ProducerOptions, ShareConsumer,
     ShareEvent, ShareOptions, StartAt,
 };
-use kr_tests::dev_cluster::{DevCluster, PATIENCE};
+use kr_tests::dev_cluster::{DevCluster, TIMEOUT};
 use kr_wire::fetch::IsolationLevel;
 use kr_wire::ids::{NodeId, PartitionId};
 
@@ -105,6 +105,6 @@ async fn rejected_records_reach_a_dead_letter_topic_of_another_broker() {
             tokio::time::sleep(Duration::from_millis(50)).await;
         }
     };
-    tokio::time::timeout(PATIENCE, copied).await.expect("all records are copied once");
+    tokio::time::timeout(TIMEOUT, copied).await.expect("all records are copied once");
     cluster.down().await;
 }

@@ -7,14 +7,14 @@
 use std::time::Duration;
 
 use kr_client::{Client, Options};
-use kr_tests::dev_cluster::{DevCluster, PATIENCE};
+use kr_tests::dev_cluster::{DevCluster, TIMEOUT};
 use kr_tests::traffic::faults::{self, Pace};
 use kr_tests::traffic::{self, Shape, Traffic, readback};
 
 /// Connects with short pauses between retries.
 pub async fn connect(bootstrap: &str) -> Client {
     let mut options = Options {
-        timeout: PATIENCE,
+        timeout: TIMEOUT,
         request_timeout: Duration::from_millis(500),
         retry_backoff: Duration::from_millis(10),
         retry_backoff_max: Duration::from_millis(100),
@@ -32,12 +32,12 @@ async fn acknowledged_records_survive_kills_and_pauses_of_controller_and_leaders
     let client = connect(&cluster.bootstrap()).await;
     let topic = "orders".to_owned();
     let shape = Shape { topic, partitions: 3, producers: 2, window: 20, value_bytes: 100 };
-    traffic::create_topic(&client, &shape.topic, shape.partitions, PATIENCE).await.expect("a topic");
+    traffic::create_topic(&client, &shape.topic, shape.partitions, TIMEOUT).await.expect("a topic");
 
     let traffic = Traffic::start(&client, shape.clone());
     let pace =
-        Pace { hold: Duration::from_millis(500), settle: Duration::from_millis(200), patience: PATIENCE };
-    traffic.caught_up(PATIENCE).await.expect("records are acknowledged");
+        Pace { hold: Duration::from_millis(500), settle: Duration::from_millis(200), patience: TIMEOUT };
+    traffic.caught_up(TIMEOUT).await.expect("records are acknowledged");
     for fault in faults::all_faults(shape.partitions) {
         let round =
             faults::round(&cluster, &client, &traffic, fault, pace).await.expect("the cluster recovers");

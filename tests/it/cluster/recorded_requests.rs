@@ -6,7 +6,7 @@
 use std::path::Path;
 
 use bytes::Bytes;
-use kr_tests::dev_cluster::{DevCluster, PATIENCE};
+use kr_tests::dev_cluster::{DevCluster, TIMEOUT};
 use kr_wire::header::{self, RequestHeader};
 use kr_wire::message::{self, ResponseKind};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
@@ -61,7 +61,7 @@ async fn ask(address: &str, frame: &[u8]) -> Result<ResponseKind, String> {
         connection.read_exact(&mut response).await?;
         Ok::<_, std::io::Error>(response)
     };
-    let response = timeout(PATIENCE, exchange)
+    let response = timeout(TIMEOUT, exchange)
         .await
         .map_err(|_| "no response".to_owned())?
         .map_err(|error| error.to_string())?;

@@ -38,16 +38,16 @@ pub(crate) const ALL: &[Attack] = &[
     Attack { name: "impossible lengths", run: impossible_lengths },
     Attack { name: "half frames and drips", run: half_frames_and_drips },
     Attack { name: "noise", run: noise },
-    Attack { name: "noise behind true headers", run: noise_behind_headers },
+    Attack { name: "noise after valid headers", run: noise_after_headers },
     Attack { name: "keys and versions that are not served", run: unserved },
-    Attack { name: "counts of two thousand million", run: lying_counts },
+    Attack { name: "counts of two billion", run: huge_counts },
     Attack { name: "nested and repeated tags", run: tags },
     Attack { name: "recorded requests, damaged", run: damaged_recordings },
     Attack { name: "garbage in envelopes", run: envelopes },
-    Attack { name: "partitions beyond number", run: partitions_beyond_number },
+    Attack { name: "huge partition counts", run: huge_partition_counts },
     Attack { name: "noise in record batches", run: noise_in_batches },
     Attack { name: "decompression bombs", run: bombs },
-    Attack { name: "large frames that are true", run: large_frames },
+    Attack { name: "large valid frames", run: large_frames },
 ];
 
 fn impossible_lengths(victim: &Victim, _: &mut ChaCha8Rng) -> usize {
@@ -84,7 +84,7 @@ fn noise(victim: &Victim, rng: &mut ChaCha8Rng) -> usize {
     on_all(victim, || (0..100).map(|_| frames::framed(&bytes(rng, 2000))).collect())
 }
 
-fn noise_behind_headers(victim: &Victim, rng: &mut ChaCha8Rng) -> usize {
+fn noise_after_headers(victim: &Victim, rng: &mut ChaCha8Rng) -> usize {
     on_all(victim, || {
         let rows = api::rows().iter().filter(|row| !is_administration(row.key));
         let versions = rows.flat_map(|row| (row.min..=row.max).map(move |version| (row, version)));
@@ -104,7 +104,7 @@ fn unserved(victim: &Victim, rng: &mut ChaCha8Rng) -> usize {
 }
 
 /// Writes the largest possible count at every position near the start of every body, in both encodings.
-fn lying_counts(victim: &Victim, _: &mut ChaCha8Rng) -> usize {
+fn huge_counts(victim: &Victim, _: &mut ChaCha8Rng) -> usize {
     const PLACES: usize = 20;
     const PLAIN: &[u8] = &[0x7f, 0xff, 0xff, 0xff];
     const COMPACT: &[u8] = &[0xff, 0xff, 0xff, 0xff, 0x07];
@@ -204,7 +204,7 @@ fn envelopes(victim: &Victim, rng: &mut ChaCha8Rng) -> usize {
 }
 
 /// Sends short requests for topics with very many partitions.
-fn partitions_beyond_number(victim: &Victim, _: &mut ChaCha8Rng) -> usize {
+fn huge_partition_counts(victim: &Victim, _: &mut ChaCha8Rng) -> usize {
     let topic = |name: &'static str| TopicName(StrBytes::from_static_str(name));
     let create = |partitions: i32, replicas: i16| {
         let topic = CreatableTopic::default()

@@ -90,7 +90,7 @@ pub(crate) fn batch(codec: Codec, records: &[u8]) -> Bytes {
     let length = i32::try_from(batch.len() - LENGTH_AT - 4).expect("batches of this test are short");
     batch[LENGTH_AT..][..4].copy_from_slice(&length.to_be_bytes());
     batch[ATTRIBUTES_AT..][..2].copy_from_slice(&i16::from(codec.number()).to_be_bytes());
-    batch::set_max_timestamp(&mut batch, TimestampType::CreateTime, 0).expect("the header is whole");
+    batch::set_max_timestamp(&mut batch, TimestampType::CreateTime, 0).expect("the header is complete");
     batch.into()
 }
 
@@ -123,13 +123,13 @@ impl Recorded {
 /// Reads the recorded requests in `wire/tests/data`.
 pub(crate) fn recorded() -> Vec<Recorded> {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../wire/tests/data/wire-4.1.2.jsonl.gz");
-    let file = GzDecoder::new(File::open(path).expect("the recording is there"));
+    let file = GzDecoder::new(File::open(path).expect("the recording exists"));
     let lines = BufReader::new(file).lines();
-    lines.map(|line| read_recorded(&line.expect("the recording is whole"))).collect()
+    lines.map(|line| read_recorded(&line.expect("the recording is complete"))).collect()
 }
 
 fn read_recorded(line: &str) -> Recorded {
-    let line: serde_json::Value = serde_json::from_str(line).expect("an object a line");
+    let line: serde_json::Value = serde_json::from_str(line).expect("one object per line");
     let number = |name: &str| line[name].as_i64().and_then(|n| i16::try_from(n).ok()).expect("a number");
     let hex = line["request"].as_str().expect("text").as_bytes();
     let byte = |pair: &[u8]| {

@@ -22,7 +22,7 @@ pub(crate) struct Meter {
 
 impl Meter {
     pub(crate) fn new() -> Self {
-        Self { reserved: kernel_says("VmPeak").unwrap_or(0), before: Cell::new(0) }
+        Self { reserved: process_status("VmPeak").unwrap_or(0), before: Cell::new(0) }
     }
 
     /// Stores the current memory usage before an attack.
@@ -30,12 +30,12 @@ impl Meter {
         // Writing 5 resets the peak value. Without permission, the peak of the whole run is compared, which is
         // stricter.
         let _ = fs::write("/proc/self/clear_refs", "5");
-        self.before.set(kernel_says("VmRSS").unwrap_or(0));
+        self.before.set(process_status("VmRSS").unwrap_or(0));
     }
 
     /// Checks that the growth since [`Meter::begin`] is acceptable for the size of the largest frame.
     pub(crate) fn check(&self, name: &str, largest: usize) {
-        let Some(peak) = kernel_says("VmHWM") else { return };
+        let Some(peak) = process_status("VmHWM") else { return };
         let grown = peak.saturating_sub(self.before.get());
         let allowed = ALLOWANCE_BYTES + NODES * TIMES * largest as u64;
         assert!(grown <= allowed, "{name}: took {grown} bytes more for frames of at most {largest} bytes");
@@ -43,14 +43,14 @@ impl Meter {
 
     /// Checks that no memory was allocated based on a claimed length, in the whole run.
     pub(crate) fn check_reserved(&self) {
-        let Some(reserved) = kernel_says("VmPeak") else { return };
+        let Some(reserved) = process_status("VmPeak") else { return };
         let grown = reserved.saturating_sub(self.reserved);
         assert!(grown <= RESERVED_MAX_BYTES, "{grown} bytes of address space were added");
     }
 }
 
 /// Returns a value of the process status in bytes.
-fn kernel_says(field: &str) -> Option<u64> {
+fn process_status(field: &str) -> Option<u64> {
     let status = fs::read_to_string("/proc/self/status").ok()?;
     let line = status.lines().find_map(|line| line.strip_prefix(field)?.strip_prefix(':'))?;
     let kib: u64 = line.trim().trim_end_matches(" kB").parse().ok()?;

@@ -22,7 +22,7 @@ use crate::frames;
 pub(crate) const TOPIC: &str = "hostile";
 const PARTITIONS: i32 = 3;
 /// Maximum time to wait for any response.
-const PATIENCE: Duration = Duration::from_secs(30);
+const TIMEOUT: Duration = Duration::from_secs(30);
 /// Number of open connections after which the test checks that the node still responds.
 const WAVE: usize = 64;
 
@@ -90,7 +90,7 @@ impl Victim {
 
     /// Checks that the cluster becomes ready again.
     pub(crate) fn check_ready(&self) {
-        self.runtime.block_on(self.cluster.ready(PATIENCE)).expect("the cluster is ready");
+        self.runtime.block_on(self.cluster.ready(TIMEOUT)).expect("the cluster is ready");
     }
 
     /// Writes a record to each partition and reads it back.
@@ -137,16 +137,16 @@ async fn started(root: &Path) -> Cluster {
     let Up::Started(cluster) = up(root, &spec).await.expect("the cluster starts") else {
         panic!("the cluster is already running in a new directory");
     };
-    cluster.ready(PATIENCE).await.expect("the cluster becomes ready");
-    cluster.create_topics(&topics, PATIENCE).await.expect("the topic can be created");
+    cluster.ready(TIMEOUT).await.expect("the cluster becomes ready");
+    cluster.create_topics(&topics, TIMEOUT).await.expect("the topic can be created");
     cluster
 }
 
 /// Opens a connection and sends the data. The node may close the connection at any time.
 pub(crate) fn send(address: SocketAddr, bytes: &[u8]) -> TcpStream {
     let mut stream = TcpStream::connect(address).expect("the node listens");
-    stream.set_read_timeout(Some(PATIENCE)).expect("a timeout that is not zero");
-    stream.set_write_timeout(Some(PATIENCE)).expect("a timeout that is not zero");
+    stream.set_read_timeout(Some(TIMEOUT)).expect("a timeout that is not zero");
+    stream.set_write_timeout(Some(TIMEOUT)).expect("a timeout that is not zero");
     // The node closes the connection as soon as it detects invalid data, possibly before it has read everything.
     let _ = stream.write_all(bytes);
     stream
@@ -155,7 +155,7 @@ pub(crate) fn send(address: SocketAddr, bytes: &[u8]) -> TcpStream {
 /// Sends an ApiVersions request, which every listener must answer.
 pub(crate) fn answers(address: SocketAddr) -> std::io::Result<()> {
     let mut stream = TcpStream::connect(address)?;
-    stream.set_read_timeout(Some(PATIENCE))?;
+    stream.set_read_timeout(Some(TIMEOUT))?;
     stream.write_all(&frames::api_versions())?;
     let mut answer = [0; 8];
     stream.read_exact(&mut answer)?;

@@ -37,11 +37,11 @@ struct Header {
 
 #[test]
 fn protocol_page_is_up_to_date() {
-    hold_page(PAGE, &page(&headers()));
+    check_page(PAGE, &page(&headers()));
 }
 
 /// Compares a page with its generated content, or rewrites it if `UPDATE` is set.
-pub(crate) fn hold_page(path: &str, page: &str) {
+pub(crate) fn check_page(path: &str, page: &str) {
     if env::var_os("UPDATE").is_some() {
         fs::write(tree::root().join(path), page).expect("the page can be written");
     }

@@ -82,7 +82,7 @@ fn crates_use_only_crates_above_them_in_the_table() {
     let mut below = BTreeSet::new();
     for (package, uses) in documented() {
         let upwards: Vec<_> = uses.difference(&below).collect();
-        assert!(upwards.is_empty(), "{package} stands below {upwards:?} in the table and uses them");
+        assert!(upwards.is_empty(), "{package} uses {upwards:?}, which the table does not list above it");
         below.insert(package);
     }
 }

@@ -6,7 +6,7 @@ use std::fmt::Write as _;
 
 use kr_metadata::configs::{GROUP_KEYS, Key, TOPIC_KEYS, broker_keys};
 
-use crate::generated::hold_page;
+use crate::generated::check_page;
 use crate::tree::files;
 
 const PAGE: &str = "docs/settings.md";
@@ -25,7 +25,7 @@ fn settings_page_is_up_to_date() {
     section(&mut page, "Topics", TOPIC_KEYS.iter().collect());
     section(&mut page, "Groups", GROUP_KEYS.iter().collect());
     section(&mut page, "Brokers", broker_keys().collect());
-    hold_page(PAGE, &page);
+    check_page(PAGE, &page);
 }
 
 fn section(page: &mut String, title: &str, mut keys: Vec<&Key>) {
@@ -61,4 +61,4 @@ fn keys_marked_as_without_effect_are_not_read() {
     assert!(read.is_empty(), "these keys have an effect: {}", read.join(", "));
 }
 
-const WRITES: &str = "a string takes everything";
+const WRITES: &str = "writing to a string cannot fail";

@@ -10,16 +10,16 @@ const DIRECT: [&str; 2] = ["read_to_string(", "read_line("];
 
 /// Files that may use these functions, with the reason.
 const ALLOWED: [(&str, &str); 10] = [
-    ("cli/src/commands/dev/detach.rs", "words of a supervisor"),
+    ("cli/src/commands/dev/detach.rs", "messages from a supervisor"),
     ("cli/src/commands/migrate/evidence.rs", "/proc/mounts"),
     ("cli/src/complete/names.rs", "a cache"),
     ("cli/src/config/project.rs", "the register of trusted files"),
     ("cli/src/signals.rs", "/proc/self/status"),
-    ("devcluster/cluster/src/control.rs", "words of a supervisor"),
+    ("devcluster/cluster/src/control.rs", "messages from a supervisor"),
     ("devcluster/cluster/src/holder.rs", "/proc"),
     ("tests/", "tests"),
     ("text/src/", "the reader itself"),
-    ("tui/benches/", "/proc, and words of a server"),
+    ("tui/benches/", "/proc, and output of a server"),
 ];
 
 #[test]

@@ -16,7 +16,7 @@ const TABLE: &str = "wire/src/message.rs";
 /// Macros that mark unfinished code. Their names are split so that this file passes the check.
 const UNFINISHED: [&str; 3] = [concat!("todo", "!("), concat!("unimplemented", "!("), concat!("dbg", "!(")];
 /// Paths that exist only on a developer's machine.
-const ELSEWHERE: [&str; 4] =
+const LOCAL_PATHS: [&str; 4] =
     [concat!("/wo", "rk/"), concat!("../sha", "red"), concat!("/ho", "me/"), concat!("/ro", "ot/")];
 
 /// Endings of hand-written files.
@@ -46,7 +46,7 @@ fn functions_are_not_too_long() {
         let long = functions.into_iter().filter(|(_, length)| *length > FUNCTION_MAX_LINES);
         long.map(|(line, length)| format!("{}:{line} ({length} lines)", file.path)).collect::<Vec<_>>()
     });
-    report("is too long a function", long);
+    report("has a function that is too long", long);
 }
 
 #[test]
@@ -54,7 +54,7 @@ fn there_are_no_tabs_and_no_trailing_whitespace() {
     report("has a tab", lines(&tree::files("", &[".rs", ".toml"]), |line| line.contains('\t')));
     // Go code is indented with tabs, even in the examples of the documentation.
     let written = tree::files("", &[".rs", ".md", ".toml"]);
-    report("ends with a blank", lines(&written, |line| line.ends_with([' ', '\t', '\r'])));
+    report("has trailing whitespace", lines(&written, |line| line.ends_with([' ', '\t', '\r'])));
 }
 
 #[test]
@@ -65,7 +65,7 @@ fn there_is_no_unfinished_code() {
 
 #[test]
 fn there_are_no_paths_of_a_single_machine() {
-    let lines = lines(&tree::files("", &WRITTEN), |line| ELSEWHERE.iter().any(|word| line.contains(word)));
+    let lines = lines(&tree::files("", &WRITTEN), |line| LOCAL_PATHS.iter().any(|word| line.contains(word)));
     report("names a path of one machine", lines);
 }
 
@@ -126,7 +126,7 @@ fn functions(text: &str) -> Vec<(usize, usize)> {
 
 /// Returns the possible paths of the modules that a file declares with `mod name;`.
 fn declared(file: &File) -> Vec<String> {
-    let (directory, own) = file.path.rsplit_once('/').expect("test files lie in a directory");
+    let (directory, own) = file.path.rsplit_once('/').expect("test files are in a directory");
     let own = own.trim_end_matches(".rs");
     let names = file.text.lines().filter_map(|line| {
         let line = line.trim_start_matches("pub(crate) ").trim_start_matches("pub ");

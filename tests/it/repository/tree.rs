@@ -6,12 +6,12 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 /// Directories with build results or downloads.
-const NOT_OURS: [&str; 4] = ["target", ".git", "node_modules", "__pycache__"];
+const SKIPPED: [&str; 4] = ["target", ".git", "node_modules", "__pycache__"];
 
 /// Returns the root directory of the repository.
 pub(crate) fn root() -> PathBuf {
     let tests = Path::new(env!("CARGO_MANIFEST_DIR"));
-    tests.parent().expect("the package lies in the repository").to_owned()
+    tests.parent().expect("the package is in the repository").to_owned()
 }
 
 /// File of the repository.
@@ -40,14 +40,14 @@ fn visit(directory: &Path, endings: &[&str], found: &mut Vec<File>) {
     for entry in entries {
         let entry = entry.expect("the directory can be read");
         let name = entry.file_name().to_string_lossy().into_owned();
-        let kind = entry.file_type().expect("the file system knows it");
-        if kind.is_dir() && !NOT_OURS.contains(&name.as_str()) {
+        let kind = entry.file_type().expect("the file type can be read");
+        if kind.is_dir() && !SKIPPED.contains(&name.as_str()) {
             visit(&entry.path(), endings, found);
         } else if kind.is_file() && endings.iter().any(|ending| name.ends_with(ending)) {
             let text = fs::read_to_string(entry.path());
             let text = text.unwrap_or_else(|error| panic!("{}: {error}", entry.path().display()));
             let path = entry.path();
-            let path = path.strip_prefix(root()).expect("the walk began there").to_string_lossy();
+            let path = path.strip_prefix(root()).expect("the path is below the root").to_string_lossy();
             found.push(File { path: path.replace('\\', "/"), text });
         }
     }

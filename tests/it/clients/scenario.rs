@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 use tokio::sync::mpsc;
 
 use crate::record::{Read, Record};
-use kr_tests::dev_cluster::{DevCluster, PATIENCE};
+use kr_tests::dev_cluster::{DevCluster, TIMEOUT};
 
 /// Number of partitions of the topic.
 pub const PARTITIONS: i32 = 6;
@@ -182,9 +182,9 @@ fn check(members: &[Arc<Member>; 2], fault: Fault, is_idempotent: bool) {
 
 /// Waits until `met`, and fails with the description `state` when that takes too long.
 async fn until(what: &str, mut met: impl FnMut() -> bool, state: impl Fn() -> String) {
-    let deadline = Instant::now() + PATIENCE;
+    let deadline = Instant::now() + TIMEOUT;
     while !met() {
-        assert!(Instant::now() < deadline, "waited {PATIENCE:?} until {what}: {}", state());
+        assert!(Instant::now() < deadline, "waited {TIMEOUT:?} until {what}: {}", state());
         tokio::time::sleep(POLL).await;
     }
 }
