@@ -58,8 +58,8 @@ pub struct Plan<'a> {
 /// Added to errors that leave open whether the cluster made the change.
 const UNKNOWN_OUTCOME: &str = "the cluster may have made the change anyway: check before you repeat it";
 
-/// Makes a change and prints the report. If there is nothing to change, because the plan has no targets or the report no
-/// items, it only prints the report.
+/// Makes a change and prints the report. If there is nothing to change, because the plan has no targets or the report
+/// no items, it only prints the report.
 ///
 /// The arguments and errors are those of [`carry_out`].
 pub async fn make<T: Item>(
@@ -76,8 +76,8 @@ pub async fn make<T: Item>(
     context.show(&report)
 }
 
-/// Like [`make`], for requests that the cluster can validate without a change. In a dry run, it calls `send` with true to
-/// do only that.
+/// Like [`make`], for requests that the cluster can validate without a change. In a dry run, it calls `send` with true
+/// to do only that.
 pub async fn make_or_validate<T: Item>(
     context: &mut Context,
     plan: &Plan<'_>,
@@ -281,9 +281,9 @@ fn ask_if_required(
     let risk = if is_protected { Risk::Lossy } else { plan.risk };
     match risk {
         Risk::Routine => Ok(()),
-        Risk::Careful if !context.io.has_person() => Ok(()),
+        Risk::Careful if !context.io.is_interactive() => Ok(()),
         // The name of a protected target must be typed, and `--yes` in a script does not replace that.
-        _ if is_protected && !context.io.has_person() => {
+        _ if is_protected && !context.io.is_interactive() => {
             let message = format!(
                 "did not {}: the context protects this operation, and --yes does not override that",
                 plan.action
@@ -342,7 +342,7 @@ impl JournalEntry {
         });
         match (noted, restores) {
             (Err(error), _) => cannot_write(context, &journal, &error),
-            (Ok(()), Some(restores)) if context.io.has_person() => {
+            (Ok(()), Some(restores)) if context.io.is_interactive() => {
                 context.note(&format!("{restores} with `kr undo apply {id}`"));
             }
             (Ok(()), _) => {}

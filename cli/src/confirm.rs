@@ -58,7 +58,7 @@ pub fn confirm(context: &mut Context, question: &Question<'_>, yes: bool) -> Res
         return Ok(());
     }
     let refused = |why: &str| CliError::new(Kind::Refused, format!("did not {}: {why}", question.action));
-    if !context.io.has_person() {
+    if !context.io.is_interactive() {
         return Err(refused("confirmation required, but there is no terminal").hint(question.without_person));
     }
     question.show(context);

@@ -68,7 +68,7 @@ impl Io {
     }
 
     /// Returns true if a user can be asked: both stdin and stderr are terminals.
-    pub fn has_person(&self) -> bool {
+    pub fn is_interactive(&self) -> bool {
         self.stdin_is_terminal && self.stderr_is_terminal
     }
 

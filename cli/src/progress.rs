@@ -34,7 +34,7 @@ pub struct Progress {
 enum ProgressOutput {
     Silent,
     Bar(ProgressBar),
-    Lines { began: Instant, said: Instant, at_begin: Option<u64>, is_due: bool },
+    Lines { began: Instant, last_printed: Instant, at_begin: Option<u64>, is_due: bool },
 }
 
 impl Progress {
@@ -47,7 +47,7 @@ impl Progress {
             ProgressOutput::Bar(bar(total, &label))
         } else {
             let now = Instant::now();
-            ProgressOutput::Lines { began: now, said: now, at_begin: None, is_due: false }
+            ProgressOutput::Lines { began: now, last_printed: now, at_begin: None, is_due: false }
         };
         Self { label, total, why: String::new(), form }
     }
@@ -76,10 +76,10 @@ impl Progress {
         match &mut self.form {
             ProgressOutput::Silent => {}
             ProgressOutput::Bar(bar) => bar.set_position(done.min(self.total)),
-            ProgressOutput::Lines { began, said, at_begin, is_due } => {
+            ProgressOutput::Lines { began, last_printed, at_begin, is_due } => {
                 let at_begin = *at_begin.get_or_insert(done);
-                if *is_due || said.elapsed() >= LINE_EVERY {
-                    (*said, *is_due) = (Instant::now(), false);
+                if *is_due || last_printed.elapsed() >= LINE_EVERY {
+                    (*last_printed, *is_due) = (Instant::now(), false);
                     let moved = ProgressLine { label: &self.label, done, total: self.total, why: &self.why };
                     io.say(&moved.line(done.saturating_sub(at_begin), began.elapsed()));
                 }

@@ -16,7 +16,7 @@ use signal_hook::low_level::siginfo::Cause;
 use tokio::signal::unix::{Signal, SignalKind, signal};
 use tokio::sync::mpsc;
 
-pub(crate) use ending::{LEAVING, end_wanted, leave, leave_alone};
+pub(crate) use ending::{LEAVING, end_wanted, leave, stop_handling};
 
 /// Receives the signals that arrive after its creation.
 pub(crate) struct Signals {

@@ -15,7 +15,7 @@ use crate::output::Failure;
 /// Maximum time to look for a suggestion.
 const BUDGET: Duration = Duration::from_secs(1);
 /// Minimum similarity of a suggestion, from 0 (nothing in common) to 1 (equal).
-const LEAST_LIKENESS: f64 = 0.6;
+const MIN_SIMILARITY: f64 = 0.6;
 /// Maximum number of suggestions for a failed command.
 const PROPOSALS_MAX: usize = 3;
 
@@ -127,7 +127,7 @@ pub(crate) fn nearest<'a>(name: &str, known: impl Iterator<Item = &'a str>) -> O
     };
     let scored = known.filter(|known| *known != name).map(|known| (likeness(known), known));
     let best = scored.max_by(|(a, a_name), (b, b_name)| a.total_cmp(b).then_with(|| b_name.cmp(a_name)))?;
-    (best.0 >= LEAST_LIKENESS).then_some(best.1)
+    (best.0 >= MIN_SIMILARITY).then_some(best.1)
 }
 
 #[cfg(test)]

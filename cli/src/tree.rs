@@ -261,14 +261,14 @@ mod tests {
                     .filter(|w| !w.is_empty())
                     .map(Into::into)
                     .collect();
-                let said =
+                let message =
                     |tree: Command| tree.try_get_matches_from(&words).map_err(|error| error.to_string());
                 assert_eq!(
-                    said(of_names(mentioned_commands(&words))).err(),
-                    said(root.clone()).err(),
+                    message(of_names(mentioned_commands(&words))).err(),
+                    message(root.clone()).err(),
                     "{words:?}"
                 );
-                assert_eq!(parse(&words).err().map(|error| error.to_string()), said(root.clone()).err());
+                assert_eq!(parse(&words).err().map(|error| error.to_string()), message(root.clone()).err());
             }
         }
     }

@@ -30,7 +30,7 @@ pub enum ConnectionUse {
 }
 
 /// Time for which a failed broker is asked only after all others.
-const REMEMBERED: Duration = Duration::from_secs(10);
+const FAILURE_PENALTY: Duration = Duration::from_secs(10);
 
 type Slot = Arc<OnceCell<Arc<Connection>>>;
 
@@ -89,7 +89,8 @@ impl Pool {
             let slot = slots.get(&(address.clone(), lane));
             slot.and_then(|slot| slot.get()).is_some_and(|connection| connection.is_open())
         };
-        let failed = |address: &Address| failed.get(address).copied().filter(|at| at.elapsed() < REMEMBERED);
+        let failed =
+            |address: &Address| failed.get(address).copied().filter(|at| at.elapsed() < FAILURE_PENALTY);
         addresses.sort_by_cached_key(|address| (failed(address), Some(address) == last, !is_open(address)));
         addresses
     }
@@ -99,7 +100,7 @@ impl Pool {
     fn slot(&self, address: &Address, lane: ConnectionUse) -> Slot {
         let mut slots = locked(&self.slots);
         let slot = slots.entry((address.clone(), lane)).or_default();
-        if slot.get().is_some_and(|connection| !connection.is_open() && !connection.is_shunned()) {
+        if slot.get().is_some_and(|connection| !connection.is_open() && !connection.was_too_slow()) {
             *slot = Slot::default();
         }
         Arc::clone(slot)

@@ -38,7 +38,7 @@ pub fn after(error: &Error, attempt: u32) -> RetryDecision {
     match error {
         Error::Broker { code, .. } => after_code(*code, attempt),
         // A retry would use the same credentials and receive the same certificate.
-        Error::NoBroker { source: Some(source), .. } if is_lasting(source) => RetryDecision::GiveUp,
+        Error::NoBroker { source: Some(source), .. } if is_permanent(source) => RetryDecision::GiveUp,
         Error::Connect { .. }
         | Error::Disconnected { .. }
         | Error::NoAnswer { .. }
@@ -48,7 +48,7 @@ pub fn after(error: &Error, attempt: u32) -> RetryDecision {
 }
 
 /// Returns true if the reason for a failed connection is permanent.
-fn is_lasting(error: &Error) -> bool {
+fn is_permanent(error: &Error) -> bool {
     matches!(
         error,
         Error::Security { .. } | Error::Options(_) | Error::NotABroker { .. } | Error::TooSlow { .. }

@@ -394,7 +394,7 @@ impl Client {
             asked.replace(address).into_iter().for_each(|asked| self.note_failure(asked));
             ask(address.clone())
         });
-        let answered = silence::first_success(asks, silence::response_patience(self.options())).await;
+        let answered = silence::first_success(asks, silence::response_wait(self.options())).await;
         answered.map_err(|source| Error::NoBroker {
             addresses: comma_separated(&addresses),
             source: source.map(Box::new),

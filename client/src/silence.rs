@@ -22,7 +22,7 @@ const SILENCE: Duration = Duration::from_secs(1);
 const AT_ONCE: usize = 3;
 
 /// Returns this time, or less if the request timeout is short.
-pub(crate) fn response_patience(options: &Options) -> Duration {
+pub(crate) fn response_wait(options: &Options) -> Duration {
     SILENCE.min(options.request_timeout / 4)
 }
 
@@ -30,7 +30,7 @@ pub(crate) fn response_patience(options: &Options) -> Duration {
 /// `response_patience`. Returns the first success, or else the last error, which is `None` if there were no futures.
 pub(crate) async fn first_success<T, E, F: Future<Output = Result<T, E>>>(
     mut asks: impl Iterator<Item = F>,
-    patience: Duration,
+    wait: Duration,
 ) -> Result<T, Option<E>> {
     let mut asked = Vec::new();
     let mut last = None;
@@ -41,7 +41,7 @@ pub(crate) async fn first_success<T, E, F: Future<Output = Result<T, E>>>(
         if asked.is_empty() {
             return Err(last);
         }
-        match timeout(patience, poll_fn(|context| poll_any(&mut asked, context))).await {
+        match timeout(wait, poll_fn(|context| poll_any(&mut asked, context))).await {
             Ok(Ok(answer)) => return Ok(answer),
             Ok(Err(error)) => last = Some(error),
             Err(_) => {}
@@ -78,7 +78,7 @@ impl Client {
                 return answer.await;
             }
             loop {
-                if let Ok(answered) = timeout(response_patience(self.options()), &mut answer).await {
+                if let Ok(answered) = timeout(response_wait(self.options()), &mut answer).await {
                     return answered;
                 }
                 self.note_failure(address);
@@ -100,7 +100,7 @@ impl Client {
 mod tests {
     use super::*;
 
-    const PATIENCE: Duration = Duration::from_millis(5);
+    const WAIT: Duration = Duration::from_millis(5);
 
     /// Responds immediately or never.
     async fn ask(answer: Option<Result<u8, &'static str>>) -> Result<u8, &'static str> {
@@ -113,13 +113,13 @@ mod tests {
     #[tokio::test]
     async fn the_first_success_is_returned_despite_failures_and_silence() {
         let asked = [None, Some(Err("x")), Some(Ok(3)), Some(Ok(4))].into_iter().map(ask);
-        assert_eq!(first_success(asked, PATIENCE).await, Ok(3));
+        assert_eq!(first_success(asked, WAIT).await, Ok(3));
     }
 
     #[tokio::test]
     async fn the_last_error_is_returned_if_all_fail() {
         let asked = [Some(Err("x")), Some(Err("y"))].into_iter().map(ask);
-        assert_eq!(first_success(asked, PATIENCE).await, Err(Some("y")));
-        assert_eq!(first_success(std::iter::empty().map(ask), PATIENCE).await, Err(None));
+        assert_eq!(first_success(asked, WAIT).await, Err(Some("y")));
+        assert_eq!(first_success(std::iter::empty().map(ask), WAIT).await, Err(None));
     }
 }

@@ -46,7 +46,7 @@ impl Tap {
         Self(Arc::new(listener))
     }
 
-    pub(crate) fn tell(&self, exchange: Exchange) {
+    pub(crate) fn notify(&self, exchange: Exchange) {
         (self.0)(exchange);
     }
 }

@@ -195,7 +195,7 @@ struct In {
     _broker: de::IgnoredAny,
     key: Option<DataIn>,
     /// A missing field differs from null. Otherwise, a line without a value would be a tombstone and delete data.
-    #[serde(default, alias = "payload", deserialize_with = "there")]
+    #[serde(default, alias = "payload", deserialize_with = "present")]
     value: Option<Option<DataIn>>,
     #[serde(default)]
     headers: HeadersIn,
@@ -258,7 +258,7 @@ impl<'de> Visitor<'de> for HeaderPartVisitor {
     }
 }
 
-fn there<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Option<DataIn>>, D::Error> {
+fn present<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Option<DataIn>>, D::Error> {
     Option::deserialize(deserializer).map(Some)
 }
 

@@ -190,21 +190,21 @@ pub async fn run(command: Command, context: &mut Context) -> Result<Exit, CliErr
                 _ => false,
             };
             let is_watched = context.watched.is_some() || context.known_options.is_some();
-            let patience = context.global.timeout.filter(|_| !waits && !is_watched);
-            context.deadline = patience.map(Deadline::after).unwrap_or_default();
-            ended(command, context).await
+            let time_limit = context.global.timeout.filter(|_| !waits && !is_watched);
+            context.deadline = time_limit.map(Deadline::after).unwrap_or_default();
+            run_until_interrupted(command, context).await
         }
     }
 }
 
 /// Runs a command until it ends or is interrupted.
-async fn ended(command: Command, context: &mut Context) -> Result<Exit, CliError> {
-    let (deadline, patience) = (context.deadline.clone(), context.global.timeout.unwrap_or_default());
+async fn run_until_interrupted(command: Command, context: &mut Context) -> Result<Exit, CliError> {
+    let (deadline, time_limit) = (context.deadline.clone(), context.global.timeout.unwrap_or_default());
     let broken_off = tokio::select! {
         outcome = run_to_the_end(command, context) => return outcome,
         () = crate::signals::end_wanted() => CliError::new(Kind::Interrupted, "interrupted"),
         () = wait_past_deadline(&deadline) => {
-            let message = format!("the command did not end within {patience:?}");
+            let message = format!("the command did not end within {time_limit:?}");
             CliError::new(Kind::Unreachable, message).hint("allow more time with --timeout")
         }
     };

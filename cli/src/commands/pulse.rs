@@ -32,7 +32,7 @@ pub const EXAMPLES: &str = "Examples:
 /// Time to wait for the metadata log and missing configs after everything else has arrived.
 const GRACE: Duration = Duration::from_millis(500);
 /// Maximum number of listed partitions and events.
-const TOLD: usize = 20;
+const LISTED_MAX: usize = 20;
 
 /// The cluster at a glance.
 #[derive(Debug, Serialize, JsonSchema)]
@@ -119,25 +119,25 @@ const SECOND_TRY: Duration = Duration::from_secs(3);
 pub async fn run(context: &mut Context) -> Result<Exit, CliError> {
     // This returns an error if the cluster is unavailable. The poller would retry forever.
     let client = context.client().await?;
-    let patience = client.options().timeout;
-    let world = poll_until_complete(PollOptions::new(context.client_options()?), patience).await?;
+    let time_limit = client.options().timeout;
+    let world = poll_until_complete(PollOptions::new(context.client_options()?), time_limit).await?;
     context.show(&Report::of(vec![Pulse::of(&world)]))
 }
 
 /// Polls until all data of the first page is available.
-async fn poll_until_complete(options: PollOptions, patience: Duration) -> Result<ClusterState, CliError> {
-    let (tell, mut told) = mpsc::channel(256);
+async fn poll_until_complete(options: PollOptions, time_limit: Duration) -> Result<ClusterState, CliError> {
+    let (sender, mut messages) = mpsc::channel(256);
     let (wants, intents) = mpsc::unbounded_channel();
     // Sending cannot fail, because the poller runs until this function ends.
     let _ = wants.send(PollerCommand::Focus(DisplayedContent { moves: true, ..DisplayedContent::default() }));
-    let poller = tokio::spawn(poller::run(options, intents, tell));
+    let poller = tokio::spawn(poller::run(options, intents, sender));
     let mut world = ClusterState::default();
     let (mut has_log, mut failure, mut quorum_failure) = (false, None, None);
-    let end = Instant::now() + patience;
+    let end = Instant::now() + time_limit;
     let mut grace: Option<Instant> = None;
-    while !(is_whole(&world) && has_log && world.counts.unknown_min == 0) {
+    while !(is_complete(&world) && has_log && world.counts.unknown_min == 0) {
         let until = grace.map_or(end, |grace| grace.min(end));
-        match tokio::time::timeout_at(until, told.recv()).await {
+        match tokio::time::timeout_at(until, messages.recv()).await {
             Ok(Some(Msg::Observed(seen))) => {
                 has_log |= matches!(&seen, Observation::Topics(seen) if seen.source == Source::MetadataLog);
                 world.observe(seen);
@@ -155,7 +155,7 @@ async fn poll_until_complete(options: PollOptions, patience: Duration) -> Result
             Ok(Some(_)) => {}
             Ok(None) | Err(_) => break,
         }
-        if is_whole(&world) {
+        if is_complete(&world) {
             let last = Instant::now() + GRACE;
             grace = Some(grace.map_or(last, |grace| grace.min(last)));
         }
@@ -164,7 +164,7 @@ async fn poll_until_complete(options: PollOptions, patience: Duration) -> Result
     // Set the current time, on which alarms depend.
     world.tick(Time(jiff::Timestamp::now().as_millisecond()));
     // If the controller or a broker does not respond, show the other data.
-    if is_seen(&world) {
+    if has_metadata(&world) {
         if world.quorum.is_none() {
             let why = quorum_failure.unwrap_or_else(|| "no answer; see `kr doctor`".to_owned());
             let gap = UnknownReason::Failed(why.into());
@@ -172,17 +172,17 @@ async fn poll_until_complete(options: PollOptions, patience: Duration) -> Result
         }
         return Ok(world);
     }
-    let why = failure.unwrap_or_else(|| format!("no answer within {} s", patience.as_secs_f32()));
+    let why = failure.unwrap_or_else(|| format!("no answer within {} s", time_limit.as_secs_f32()));
     Err(CliError::new(Kind::Unreachable, format!("cannot read the state of the cluster: {why}")))
 }
 
-fn is_whole(world: &ClusterState) -> bool {
+fn is_complete(world: &ClusterState) -> bool {
     let has_pulses =
         world.brokers().iter().all(|broker| broker.is_fenced || world.pulses.contains_key(&broker.id));
-    is_seen(world) && world.quorum.is_some() && world.moving.is_some() && has_pulses
+    has_metadata(world) && world.quorum.is_some() && world.moving.is_some() && has_pulses
 }
 
-fn is_seen(world: &ClusterState) -> bool {
+fn has_metadata(world: &ClusterState) -> bool {
     world.cluster.is_some() && world.topics_as_of.is_some()
 }
 
@@ -272,28 +272,28 @@ fn worst_partitions(world: &ClusterState) -> Vec<UnhealthyPartition> {
             },
         })
     };
-    ill.into_iter().take(TOLD).filter_map(row).collect()
+    ill.into_iter().take(LISTED_MAX).filter_map(row).collect()
 }
 
 /// Returns the newest events first. Similar ones in a batch are combined.
 fn events(world: &ClusterState) -> Vec<EventLine> {
     let exact = world.events.iter().filter(|event| event.source == Source::MetadataLog);
     let exact: Vec<_> = exact.map(|event| (**event).clone()).collect();
-    let told = line::fold(&exact);
+    let lines = line::fold(&exact);
     let time = |at: Time| {
         jiff::Timestamp::from_millisecond(at.0).map_or_else(|_| at.0.to_string(), |at| format!("{at:.3}"))
     };
-    let row = |told: &line::EventLine<'_>| {
+    let row = |folded: &line::EventLine<'_>| {
         let alike =
-            if told.alike > 0 { format!(" and {} more like this", told.alike) } else { String::new() };
+            if folded.alike > 0 { format!(" and {} more like this", folded.alike) } else { String::new() };
         let text = format!(
             "{}  {}{alike}",
-            told.event.change.kind().word(),
-            line::describe_change(&told.event.change)
+            folded.event.change.kind().word(),
+            line::describe_change(&folded.event.change)
         );
-        EventLine { time: time(told.event.when.latest()), text }
+        EventLine { time: time(folded.event.when.latest()), text }
     };
-    told.iter().rev().take(TOLD).map(row).collect()
+    lines.iter().rev().take(LISTED_MAX).map(row).collect()
 }
 
 impl Item for Pulse {

@@ -176,7 +176,7 @@ where
     P: FnOnce(mpsc::UnboundedReceiver<PollerCommand>, mpsc::Sender<Msg>) -> F + Send + 'static,
     F: Future<Output = ()>,
 {
-    crate::signals::leave_alone();
+    crate::signals::stop_handling();
     app::run(options, poll)
         .await
         .map_err(|error| CliError::usage(format!("cannot use the terminal: {error}")))?;

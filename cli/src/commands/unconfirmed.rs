@@ -66,10 +66,13 @@ async fn without_controller(client: &Client) -> Option<Failure> {
         }
         _ => {}
     }
-    Some(doubt("quorum", "no controller answers: leaders and in-sync replicas may be outdated".to_owned()))
+    Some(unconfirmed_failure(
+        "quorum",
+        "no controller answers: leaders and in-sync replicas may be outdated".to_owned(),
+    ))
 }
 
-fn doubt(target: impl Into<String>, message: String) -> Failure {
+fn unconfirmed_failure(target: impl Into<String>, message: String) -> Failure {
     Failure::new("STALE", target, message).hint("see `kr doctor`")
 }
 
@@ -114,7 +117,7 @@ pub(super) async fn find_unconfirmed_state(client: &Client) -> UnconfirmedState 
                 (behind > BEHIND).then(|| format!("is {behind} metadata records behind the others"))?
             }
         };
-        Some(doubt(format!("broker {id}"), format!("broker {id} {why}")))
+        Some(unconfirmed_failure(format!("broker {id}"), format!("broker {id} {why}")))
     };
     let doubts = answers.into_iter().filter_map(of_broker).chain(without_controller).collect();
     UnconfirmedState { brokers: silent, doubts }

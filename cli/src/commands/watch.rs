@@ -35,7 +35,7 @@ const HELP: &str = "Examples:
 const WAITING: usize = 1024;
 
 /// Time after the first event of a batch until the batch is printed, because its end is not marked.
-const BREATH: Duration = Duration::from_millis(100);
+const DEBOUNCE: Duration = Duration::from_millis(100);
 
 /// Arguments of `kr watch`.
 #[derive(Debug, Args)]
@@ -166,17 +166,17 @@ struct EventRow {
 pub async fn run(args: &WatchArgs, context: &mut Context) -> Result<Exit, CliError> {
     let mut options = PollOptions::new(context.client_options()?);
     options.follow_log = !args.poll;
-    let (tell, mut told) = mpsc::channel(WAITING);
+    let (sender, mut messages) = mpsc::channel(WAITING);
     let (wants, intents) = mpsc::unbounded_channel();
     // The list of groups is requested only if events of groups are wanted.
     let wants_groups = args.kinds.is_empty() || args.kinds.contains(&KindArg::Group);
     let focus = DisplayedContent { group_list: wants_groups, ..DisplayedContent::default() };
     // Sending cannot fail, because the poller runs until this function ends.
     let _ = wants.send(PollerCommand::Focus(focus));
-    let poller = tokio::spawn(poller::run(options, intents, tell));
+    let poller = tokio::spawn(poller::run(options, intents, sender));
     let began = Timestamp::now().as_millisecond();
-    let mut watch = Watch { args, began, waiting: PendingEvents::default(), printed: 0, said: None };
-    let ended = watch.listen(&mut told, context).await;
+    let mut watch = Watch { args, began, waiting: PendingEvents::default(), printed: 0, last_problem: None };
+    let ended = watch.listen(&mut messages, context).await;
     poller.abort();
     ended
 }
@@ -194,7 +194,7 @@ impl PendingEvents {
     fn add(&mut self, events: impl IntoIterator<Item = Event>, now: Instant) {
         self.events.extend(events);
         if !self.events.is_empty() {
-            self.due.get_or_insert(now + BREATH);
+            self.due.get_or_insert(now + DEBOUNCE);
         }
     }
 }
@@ -205,20 +205,20 @@ struct Watch<'a> {
     waiting: PendingEvents,
     printed: u64,
     /// Last failure that was printed.
-    said: Option<String>,
+    last_problem: Option<String>,
 }
 
 impl Watch<'_> {
     async fn listen(
         &mut self,
-        told: &mut mpsc::Receiver<Msg>,
+        messages: &mut mpsc::Receiver<Msg>,
         context: &mut Context,
     ) -> Result<Exit, CliError> {
         let end = self.args.span.map(|span| Instant::now() + span);
         loop {
             tokio::select! {
-                msg = told.recv() => match msg {
-                    Some(msg) => self.hear(msg, context)?,
+                msg = messages.recv() => match msg {
+                    Some(msg) => self.handle_message(msg, context)?,
                     None => return Err(CliError::internal("the poller ended")),
                 },
                 () = wait_until(self.waiting.due) => self.print(context)?,
@@ -233,7 +233,7 @@ impl Watch<'_> {
         }
     }
 
-    fn hear(&mut self, msg: Msg, context: &mut Context) -> Result<(), CliError> {
+    fn handle_message(&mut self, msg: Msg, context: &mut Context) -> Result<(), CliError> {
         match msg {
             Msg::Events(events) => {
                 let wanted = |event: &Event| self.wants(event);
@@ -246,12 +246,14 @@ impl Watch<'_> {
             }
             Msg::Failed(failure) if failure.is_total => {
                 let text = failure.error.to_string();
-                if self.said.as_ref() != Some(&text) {
+                if self.last_problem.as_ref() != Some(&text) {
                     context.note(&format!("no answer from the cluster: {}", escape(&text)));
-                    self.said = Some(text);
+                    self.last_problem = Some(text);
                 }
             }
-            Msg::Observed(_) if self.said.take().is_some() => context.note("the cluster answers again"),
+            Msg::Observed(_) if self.last_problem.take().is_some() => {
+                context.note("the cluster answers again")
+            }
             _ => {}
         }
         Ok(())
@@ -280,20 +282,20 @@ impl Watch<'_> {
     fn print(&mut self, context: &mut Context) -> Result<(), CliError> {
         let events = std::mem::take(&mut self.waiting).events;
         let folds = self.args.form == Form::Lines && !self.args.all;
-        let told = if folds {
+        let lines = if folds {
             line::fold(&events)
         } else {
             events.iter().map(|event| EventLine { event, alike: 0 }).collect()
         };
-        for told in told {
+        for folded in lines {
             if self.args.count.is_some_and(|count| self.printed >= count) {
                 break;
             }
             self.printed += 1;
             match self.args.form {
-                Form::Lines => context.io.print(describe_line(told))?,
+                Form::Lines => context.io.print(describe_line(folded))?,
                 Form::Jsonl => {
-                    let line = json::line(&row(told.event));
+                    let line = json::line(&row(folded.event));
                     context.io.print(line.map_err(CliError::json)?)?;
                 }
             }
@@ -309,16 +311,16 @@ async fn wait_until(end: Option<Instant>) {
     }
 }
 
-fn describe_line(told: EventLine<'_>) -> String {
-    let event = told.event;
+fn describe_line(folded: EventLine<'_>) -> String {
+    let event = folded.event;
     let mut text = format!(
         "{}  {:<8}  {}",
         show_exact_time(event.when.latest().0),
         event.change.kind().word(),
         line::describe_change(&event.change)
     );
-    if told.alike > 0 {
-        text.push_str(&format!("  and {} more like this", told.alike));
+    if folded.alike > 0 {
+        text.push_str(&format!("  and {} more like this", folded.alike));
     }
     let within = line::within(event.when);
     if !within.is_empty() {
@@ -422,8 +424,8 @@ mod tests {
         waiting.add([], began);
         assert_eq!(waiting.due, None);
         for step in 0..20 {
-            waiting.add([event()], began + step * BREATH / 2);
+            waiting.add([event()], began + step * DEBOUNCE / 2);
         }
-        assert_eq!((waiting.events.len(), waiting.due), (20, Some(began + BREATH)));
+        assert_eq!((waiting.events.len(), waiting.due), (20, Some(began + DEBOUNCE)));
     }
 }

@@ -122,7 +122,7 @@ impl SecretResolver<'_> {
     /// Asks for a password in the terminal. Returns `None` if there is none.
     pub fn ask(&mut self, question: &str) -> Result<Option<String>, CliError> {
         match &mut self.io {
-            Some(io) if io.has_person() => {
+            Some(io) if io.is_interactive() => {
                 let answer = io.ask.secret(question);
                 answer.map(Some).map_err(crate::confirm::unanswered)
             }

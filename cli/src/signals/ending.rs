@@ -15,14 +15,14 @@ use tokio::sync::watch;
 use tokio::time::timeout;
 
 /// Time in which a command must react to the first signal.
-const REACTION: Duration = Duration::from_secs(1);
+const REACTION_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// Time that an interrupted command has to finish after it has reacted. A command that still runs is stuck, for example
 /// on a pipe that no one reads.
-const MOST: Duration = Duration::from_secs(10);
+const FINISH_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Signals that arrive within this time count as one request, because `timeout` and some shells send them twice.
-const ONE_REQUEST: Duration = Duration::from_millis(200);
+const DUPLICATE_WINDOW: Duration = Duration::from_millis(200);
 
 /// Time that an interrupted command has for its cleanup, such as leaving its group or ending its transaction.
 pub(crate) const LEAVING: Duration = Duration::from_secs(3);
@@ -55,14 +55,14 @@ fn listen(mut signals: signal_hook::iterator::Signals) {
                 first = Some(Instant::now());
                 ENDING.is_wanted.send_replace(true);
                 thread::spawn(move || {
-                    thread::sleep(REACTION);
+                    thread::sleep(REACTION_TIMEOUT);
                     if ENDING.has_reacted.load(Ordering::Relaxed) {
-                        thread::sleep(MOST);
+                        thread::sleep(FINISH_TIMEOUT);
                     }
                     end_process(signal);
                 });
             }
-            Some(first) if first.elapsed() >= ONE_REQUEST => end_process(signal),
+            Some(first) if first.elapsed() >= DUPLICATE_WINDOW => end_process(signal),
             Some(_) => {}
         }
     }
@@ -93,6 +93,6 @@ pub(crate) async fn leave<T>(doing: impl Future<Output = T>) -> Option<T> {
 }
 
 /// Stops handling signals. `kr tui` uses this because it runs commands in its own process and handles signals itself.
-pub(crate) fn leave_alone() {
+pub(crate) fn stop_handling() {
     ENDING.is_left_alone.store(true, Ordering::Relaxed);
 }

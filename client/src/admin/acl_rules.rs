@@ -5,7 +5,7 @@
 use super::acls::{Acl, AclOperation, CLUSTER_NAME, PatternType, Permission, ResourceType};
 
 /// Principal that matches all users.
-const EVERYBODY: &str = "User:*";
+const WILDCARD_PRINCIPAL: &str = "User:*";
 
 /// Resource name or host that matches all.
 const ALL: &str = "*";
@@ -84,7 +84,7 @@ impl Acl {
 
     /// Returns true if the ACL applies to an operation. If it allows READ, WRITE, DELETE or ALTER, it also allows
     /// DESCRIBE, and ALTER_CONFIGS also allows DESCRIBE_CONFIGS. A denied operation implies no other.
-    pub fn speaks_of(&self, operation: AclOperation) -> bool {
+    pub fn applies_to_operation(&self, operation: AclOperation) -> bool {
         use AclOperation::{All, Alter, AlterConfigs, Delete, Describe, DescribeConfigs, Read, Write};
         if self.operation == All || self.operation == operation {
             return true;
@@ -98,9 +98,9 @@ impl Acl {
     }
 
     fn decides(&self, question: &AclQuestion<'_>) -> bool {
-        (self.principal == question.principal || self.principal == EVERYBODY)
+        (self.principal == question.principal || self.principal == WILDCARD_PRINCIPAL)
             && (self.host == ALL || self.host == question.host)
-            && self.speaks_of(question.operation)
+            && self.applies_to_operation(question.operation)
     }
 
     /// Returns true if the ACL makes another one with the same permission redundant.
@@ -118,9 +118,9 @@ impl Acl {
         };
         self.resource_type == other.resource_type
             && covers_name
-            && (self.principal == other.principal || self.principal == EVERYBODY)
+            && (self.principal == other.principal || self.principal == WILDCARD_PRINCIPAL)
             && (self.host == other.host || self.host == ALL)
-            && self.speaks_of(other.operation)
+            && self.applies_to_operation(other.operation)
     }
 }
 
@@ -145,7 +145,7 @@ pub fn decide<'a>(acls: &'a [Acl], question: &AclQuestion<'_>) -> AclVerdict<'a>
 
 /// Returns the access that a broker checks first, if there is one: whoever may create topics in the cluster may create
 /// any topic (`KafkaApis`, `ControllerApis`).
-pub fn asked_before<'a>(question: &AclQuestion<'a>) -> Option<AclQuestion<'a>> {
+pub fn preceding_check<'a>(question: &AclQuestion<'a>) -> Option<AclQuestion<'a>> {
     let is_topic_creation =
         question.resource_type == ResourceType::Topic && question.operation == AclOperation::Create;
     is_topic_creation.then_some(AclQuestion {
@@ -263,8 +263,8 @@ mod tests {
             resource_type: ResourceType::Topic,
             resource_name: "t",
         };
-        assert_eq!(asked_before(&question).map(|q| q.resource_name), Some(CLUSTER_NAME));
+        assert_eq!(preceding_check(&question).map(|q| q.resource_name), Some(CLUSTER_NAME));
         question.operation = AclOperation::Write;
-        assert_eq!(asked_before(&question), None);
+        assert_eq!(preceding_check(&question), None);
     }
 }

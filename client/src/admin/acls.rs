@@ -8,7 +8,7 @@ use kr_wire::messages::delete_acls_request::DeleteAclsFilter;
 use kr_wire::messages::{CreateAclsRequest, DeleteAclsRequest, DescribeAclsRequest};
 
 use super::wire_enum::wire_enum;
-use super::{check_code, fail_if_temporary, left_out, wire_text};
+use super::{check_code, fail_if_temporary, missing_in_response, wire_text};
 use crate::Client;
 use crate::error::Error;
 use crate::routing::Route;
@@ -293,7 +293,7 @@ fn in_order<'a>(
         let what = format!("{what}: {acl}");
         let outcome = match results.next() {
             Some((code, message)) => check_code(what, code, message),
-            None => Err(left_out(what)),
+            None => Err(missing_in_response(what)),
         };
         (acl.clone(), outcome)
     };

@@ -7,7 +7,7 @@ use kr_wire::messages::IncrementalAlterConfigsRequest;
 use kr_wire::messages::incremental_alter_configs_request::{AlterConfigsResource, AlterableConfig};
 
 use super::configs::ConfigTarget;
-use super::{all_results, check_code, left_out, wire_text};
+use super::{all_results, check_code, missing_in_response, wire_text};
 use crate::Client;
 use crate::error::Error;
 use crate::routing::Route;
@@ -174,7 +174,7 @@ impl Client {
                     let response = responses.swap_remove(place);
                     check_code(what, response.error_code, response.error_message.as_ref())
                 }
-                None => Err(left_out(what)),
+                None => Err(missing_in_response(what)),
             };
             (target.clone(), result)
         };

@@ -143,7 +143,7 @@ impl Client {
     pub async fn describe_configs(&self, target: &ConfigTarget) -> Result<Vec<ConfigEntry>, Error> {
         let mut described =
             self.describe_all_configs(std::slice::from_ref(target), ConfigDetail::default()).await?;
-        described.pop().map_or_else(|| Err(left_out(target)), |(_, result)| result)
+        described.pop().map_or_else(|| Err(missing_in_response(target)), |(_, result)| result)
     }
 
     /// Returns the configs of several resources in the given order, each ascending by name.
@@ -188,7 +188,7 @@ impl Client {
             }
         }
         let result = |target: &ConfigTarget| {
-            (target.clone(), described.remove(target).unwrap_or_else(|| Err(left_out(target))))
+            (target.clone(), described.remove(target).unwrap_or_else(|| Err(missing_in_response(target))))
         };
         Ok(targets.iter().map(result).collect())
     }
@@ -207,7 +207,7 @@ fn by_route(targets: &[ConfigTarget]) -> Vec<(Route<'static>, Vec<&ConfigTarget>
     routes
 }
 
-fn left_out(target: &ConfigTarget) -> Error {
+fn missing_in_response(target: &ConfigTarget) -> Error {
     Error::Records { what: "read the response".to_owned(), reason: format!("it does not contain {target}") }
 }
 

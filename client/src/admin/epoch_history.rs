@@ -16,7 +16,7 @@ use crate::error::Error;
 use crate::routing::Route;
 
 /// `OffsetsForLeaderEpochRequest.DEBUGGING_REPLICA_ID`: neither a consumer nor a follower.
-const DEBUGGER: i32 = -2;
+const DEBUGGING_REPLICA_ID: i32 = -2;
 
 /// End of an epoch in a log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -149,7 +149,7 @@ fn request(place: &TopicPartition, epoch: LeaderEpoch, version: i16) -> OffsetFo
         .with_topic(TopicName(wire_text(&place.topic)))
         .with_partitions(vec![partition]);
     let request = OffsetForLeaderEpochRequest::default().with_topics(vec![topic]);
-    if version >= 3 { request.with_replica_id(BrokerId(DEBUGGER)) } else { request }
+    if version >= 3 { request.with_replica_id(BrokerId(DEBUGGING_REPLICA_ID)) } else { request }
 }
 
 fn end_of(end: &EpochEndOffset) -> Option<EpochEnd> {

@@ -22,7 +22,7 @@ impl Client {
         mut tries: RetryLoop<'_>,
         mut left: BTreeMap<TopicPartition, V>,
         what: fn(&TopicPartition) -> String,
-        may_help: impl Fn(&Error, u32) -> bool,
+        is_retriable: impl Fn(&Error, u32) -> bool,
         ask: impl Fn(BTreeMap<TopicPartition, V>, Duration) -> F,
     ) -> PartitionResult<T> {
         let mut done = PartitionResult::new();
@@ -30,7 +30,7 @@ impl Client {
             let mut last = None;
             for (place, result) in ask(left.clone(), tries.wait()).await {
                 match result {
-                    Err(error) if may_help(&error, attempt) => last = Some(error),
+                    Err(error) if is_retriable(&error, attempt) => last = Some(error),
                     result => {
                         left.remove(&place);
                         done.insert(place, result);

@@ -37,7 +37,7 @@ mod users;
 mod voters;
 mod wire_enum;
 
-pub use acl_rules::{AclQuestion, AclVerdict, asked_before, decide};
+pub use acl_rules::{AclQuestion, AclVerdict, decide, preceding_check};
 pub use acls::{
     Acl, AclFilter, AclOperation, AclResults, CLUSTER_NAME, PatternFilter, PatternType, Permission,
     ResourceType,
@@ -138,7 +138,7 @@ async fn all_results<T: 'static>(mut requests: JoinSet<T>) -> Vec<T> {
 }
 
 /// Returns the error for an item that is missing in a response.
-fn left_out(what: String) -> Error {
+fn missing_in_response(what: String) -> Error {
     Error::Records { what, reason: "the response does not contain it".to_owned() }
 }
 

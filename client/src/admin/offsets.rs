@@ -151,9 +151,9 @@ impl Client {
         let places: BTreeMap<TopicPartition, OffsetSpec> = places.iter().cloned().collect();
         let tries = RetryLoop::new(self, "look up offsets");
         self.learn_topics(places.keys()).await;
-        let may_help = |error: &Error, attempt| may_help(error, attempt, limit);
+        let is_retriable = |error: &Error, attempt| is_retriable(error, attempt, limit);
         let ask = |places, wait| self.ask_leaders(places, isolation, wait);
-        self.ask_until_done(tries, places, what, may_help, ask).await
+        self.ask_until_done(tries, places, error_subject, is_retriable, ask).await
     }
 
     /// Requests the metadata of unknown topics. `places` must be in ascending order.
@@ -229,7 +229,7 @@ impl Client {
                 let code = error.code().unwrap_or(ErrorCode::NETWORK_EXCEPTION);
                 let reason = error.to_string();
                 for (place, _) in places {
-                    let what = what(&place);
+                    let what = error_subject(&place);
                     let refusal = match stays {
                         true => Error::Records { what, reason: reason.clone() },
                         false => Error::broker(what, code, Some(&reason)),
@@ -265,7 +265,7 @@ impl Client {
     }
 }
 
-pub(super) fn may_help(error: &Error, attempt: u32, limit: RetryLimit) -> bool {
+pub(super) fn is_retriable(error: &Error, attempt: u32, limit: RetryLimit) -> bool {
     let is_retriable = matches!(retry::after(error, attempt), RetryDecision::Again(_));
     match limit {
         RetryLimit::Deadline => is_retriable,
@@ -275,12 +275,12 @@ pub(super) fn may_help(error: &Error, attempt: u32, limit: RetryLimit) -> bool {
     }
 }
 
-fn what(place: &TopicPartition) -> String {
+fn error_subject(place: &TopicPartition) -> String {
     format!("look up an offset of {place}")
 }
 
 fn refused(place: &TopicPartition, code: ErrorCode) -> Error {
-    Error::broker(what(place), code, None)
+    Error::broker(error_subject(place), code, None)
 }
 
 fn request(places: &[(TopicPartition, OffsetSpec)], asker: LookupRole) -> ListOffsetsRequest {

@@ -10,8 +10,8 @@ use kr_wire::messages::elect_leaders_response::PartitionResult as PartitionElect
 use kr_wire::messages::{DeleteRecordsRequest, ElectLeadersRequest};
 
 use super::groups::TopicPartition;
-use super::offsets::{RetryLimit, may_help};
-use super::{by_partition, check_code, left_out, topics_of};
+use super::offsets::{RetryLimit, is_retriable};
+use super::{by_partition, check_code, missing_in_response, topics_of};
 use crate::Client;
 use crate::error::Error;
 use crate::routing::{RetryLoop, Route};
@@ -76,11 +76,11 @@ impl Client {
         before: &BTreeMap<TopicPartition, Option<Offset>>,
     ) -> PartitionResult<Offset> {
         let tries = RetryLoop::new(self, "delete records");
-        let may_help = |error: &Error, attempt| may_help(error, attempt, RetryLimit::Deadline);
+        let is_retriable = |error: &Error, attempt| is_retriable(error, attempt, RetryLimit::Deadline);
         let no_leader =
             |place: &TopicPartition| Error::broker(deletion(place), ErrorCode::LEADER_NOT_AVAILABLE, None);
         let ask = |before, _| self.ask_each_leader(before, no_leader, Self::ask_leader_to_delete);
-        self.ask_until_done(tries, before.clone(), deletion, may_help, ask).await
+        self.ask_until_done(tries, before.clone(), deletion, is_retriable, ask).await
     }
 
     async fn ask_leader_to_delete(
@@ -111,7 +111,7 @@ impl Client {
                 }));
                 for (place, _) in before {
                     let what = deletion(&place);
-                    results.entry(place).or_insert_with(|| Err(left_out(what)));
+                    results.entry(place).or_insert_with(|| Err(missing_in_response(what)));
                 }
             }
             Err(error) => {

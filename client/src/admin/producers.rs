@@ -44,8 +44,9 @@ impl Client {
         if let Some(broker) = broker.filter(|_| !partitions.is_empty()) {
             return self.clone().producers_on(broker, places.collect()).await;
         }
-        let no_leader =
-            |place: &TopicPartition| Error::broker(what(place), ErrorCode::LEADER_NOT_AVAILABLE, None);
+        let no_leader = |place: &TopicPartition| {
+            Error::broker(error_subject(place), ErrorCode::LEADER_NOT_AVAILABLE, None)
+        };
         self.ask_each_leader(places, no_leader, Self::producers_on).await
     }
 
@@ -67,7 +68,8 @@ impl Client {
                 let topics = answer.response.topics;
                 let found = by_partition(topics, |t| (t.name, t.partitions), |p| p.partition_index);
                 results.extend(found.map(|(place, found)| {
-                    let checked = check_code(what(&place), found.error_code, found.error_message.as_ref());
+                    let checked =
+                        check_code(error_subject(&place), found.error_code, found.error_message.as_ref());
                     let mut producers: Vec<_> = found.active_producers.iter().map(producer).collect();
                     producers.sort_by_key(|producer| producer.id);
                     (place, checked.map(|()| producers))
@@ -77,14 +79,14 @@ impl Client {
             Err(error) => error.to_string(),
         };
         for (place, ()) in places {
-            let refusal = Error::Records { what: what(&place), reason: reason.clone() };
+            let refusal = Error::Records { what: error_subject(&place), reason: reason.clone() };
             results.entry(place).or_insert(Err(refusal));
         }
         results
     }
 }
 
-fn what(place: &TopicPartition) -> String {
+fn error_subject(place: &TopicPartition) -> String {
     format!("list the producers of {place}")
 }
 

@@ -100,7 +100,7 @@ impl Client {
         };
         let answer =
             self.request_on(ConnectionUse::Forwarded, Route::Controller, what, build, |_| Ok(())).await?;
-        Ok(under_way(answer.response))
+        Ok(ongoing_reassignments(answer.response))
     }
 
     /// Like [`Client::list_reassignments`] for all partitions, but without retries, on a connection without other
@@ -112,11 +112,13 @@ impl Client {
             |_| ListPartitionReassignmentsRequest::default().with_timeout_ms(timeout_ms).with_topics(None);
         let response = self.once(Route::Controller, ConnectionUse::Forwarded, wait, build).await?.response;
         check_code("list reassignments", response.error_code, response.error_message.as_ref())?;
-        Ok(under_way(response))
+        Ok(ongoing_reassignments(response))
     }
 }
 
-fn under_way(response: ListPartitionReassignmentsResponse) -> BTreeMap<TopicPartition, Reassignment> {
+fn ongoing_reassignments(
+    response: ListPartitionReassignmentsResponse,
+) -> BTreeMap<TopicPartition, Reassignment> {
     let nodes = |ids: Vec<BrokerId>| ids.into_iter().map(|id| NodeId(id.0)).collect();
     let found = by_partition(response.topics, |t| (t.name, t.partitions), |p| p.partition_index);
     let found = found.map(|(name, partition)| {

@@ -125,14 +125,17 @@ impl Client {
             };
             async move {
                 let fetched = fetch::fetch(&client, leader, &wanted, &options).await;
-                take_in(wanted, fetched)
+                record_response(wanted, fetched)
             }
         });
         all_results(asked.collect()).await.into_iter().flatten().collect()
     }
 }
 
-fn take_in(wanted: Vec<FetchRange>, fetched: Result<FetchResult, Error>) -> Vec<(TopicPartition, Step)> {
+fn record_response(
+    wanted: Vec<FetchRange>,
+    fetched: Result<FetchResult, Error>,
+) -> Vec<(TopicPartition, Step)> {
     let fetched = match fetched {
         Ok(fetched) => fetched,
         Err(error) => {

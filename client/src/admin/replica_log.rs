@@ -22,7 +22,7 @@ use crate::pool::ConnectionUse;
 use crate::routing::Route;
 
 /// `FetchRequest.DEBUGGING_CONSUMER_ID`, which is neither a consumer nor a follower.
-const DEBUGGER: NodeId = NodeId(-2);
+const DEBUGGING_REPLICA_ID: NodeId = NodeId(-2);
 
 /// Last version that identifies topics by name, so that no ids are needed.
 const BY_NAME: i16 = 12;
@@ -70,7 +70,7 @@ impl Client {
             (place, FetchPartition { index, fetch_offset, max_bytes, ..FetchPartition::default() })
         });
         let request = FetchRequest {
-            replica: Some(FetchReplica { id: DEBUGGER, epoch: None }),
+            replica: Some(FetchReplica { id: DEBUGGING_REPLICA_ID, epoch: None }),
             min_bytes: 1,
             max_bytes: wanted.iter().map(|wanted| wanted.max_bytes).fold(0, i32::saturating_add),
             session_epoch: NO_SESSION_EPOCH,
@@ -88,7 +88,7 @@ impl Client {
             let malformed =
                 |source| Error::Malformed { address: connection.address().clone(), api: "Fetch", source };
             let response = FetchResponse::decode(version, &body).map_err(malformed)?;
-            let Some(pause) = held_back(&response) else { break response };
+            let Some(pause) = throttle_time(&response) else { break response };
             if tries.next().is_none() {
                 let reason = "a quota of the client holds it back; see `kr quota list`".to_owned();
                 return Err(Error::Records { what, reason });
@@ -110,7 +110,7 @@ impl Client {
 }
 
 /// Returns the throttle time; `None` if the response contains the requested data.
-fn held_back(response: &FetchResponse) -> Option<Duration> {
+fn throttle_time(response: &FetchResponse) -> Option<Duration> {
     let ms = u64::try_from(response.throttle_time_ms).ok().filter(|ms| *ms > 0)?;
     response.topics.is_empty().then(|| Duration::from_millis(ms))
 }
@@ -137,7 +137,7 @@ mod tests {
     #[test]
     fn a_throttled_response_is_not_an_empty_log() {
         let throttled = FetchResponse { throttle_time_ms: 40, ..FetchResponse::default() };
-        assert_eq!(held_back(&throttled), Some(Duration::from_millis(40)));
-        assert_eq!(held_back(&FetchResponse::default()), None);
+        assert_eq!(throttle_time(&throttled), Some(Duration::from_millis(40)));
+        assert_eq!(throttle_time(&FetchResponse::default()), None);
     }
 }

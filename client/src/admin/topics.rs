@@ -254,8 +254,10 @@ impl Client {
                 Ok(results) => {
                     for (name, result) in results.into_iter().filter(|(name, _)| left.contains(name)) {
                         match result {
-                            Err(error) if is_moment(&error, attempt) => moment = Some(error),
-                            Err(error) if attempt > 0 => drop(done.insert(name, Err(after_a_try(error)))),
+                            Err(error) if is_temporary(&error, attempt) => moment = Some(error),
+                            Err(error) if attempt > 0 => {
+                                drop(done.insert(name, Err(interpret_after_retry(error))))
+                            }
                             result => drop(done.insert(name, result)),
                         }
                     }
@@ -263,7 +265,7 @@ impl Client {
                     // If the response omits a topic, requesting it again would never end.
                     if moment.is_none() {
                         for name in left.drain(..) {
-                            done.insert(name.clone(), Err(left_out(what, &name)));
+                            done.insert(name.clone(), Err(missing_in_response(what, &name)));
                         }
                     }
                 }
@@ -288,7 +290,7 @@ impl Client {
 }
 
 /// Returns true for temporary errors. An unknown topic is a permanent error here.
-fn is_moment(error: &Error, attempt: u32) -> bool {
+fn is_temporary(error: &Error, attempt: u32) -> bool {
     error.code() != Some(ErrorCode::UNKNOWN_TOPIC_OR_PARTITION)
         && matches!(
             retry::after(error, attempt),
@@ -298,7 +300,7 @@ fn is_moment(error: &Error, attempt: u32) -> bool {
 
 /// Interprets the error of a repeated change. If the controller has changed during the first attempt, the new one may
 /// report that the change was already made.
-fn after_a_try(error: Error) -> Error {
+fn interpret_after_retry(error: Error) -> Error {
     match error {
         Error::Broker { what, code, message }
             if [
@@ -318,7 +320,7 @@ fn after_a_try(error: Error) -> Error {
     }
 }
 
-fn left_out(what: &str, name: &str) -> Error {
+fn missing_in_response(what: &str, name: &str) -> Error {
     Error::Records { what: what.to_owned(), reason: format!("the response does not contain \"{name}\"") }
 }
 

@@ -12,7 +12,7 @@ use kr_wire::messages::{
 
 use super::groups::TopicPartition;
 use super::producers::ActiveProducer;
-use super::{all_results, check_code, left_out, wire_text};
+use super::{all_results, check_code, missing_in_response, wire_text};
 use crate::Client;
 use crate::error::Error;
 use crate::routing::Route;
@@ -143,7 +143,7 @@ impl Client {
             .await?;
         let address = answer.address;
         let state = answer.response.transaction_states.into_iter().next();
-        let state = state.ok_or_else(|| left_out(what))?;
+        let state = state.ok_or_else(|| missing_in_response(what))?;
         let coordinator =
             self.view().brokers().find(|broker| broker.address == address).map(|broker| broker.id);
         let partitions = state.topics.iter().flat_map(|topic| {

@@ -99,12 +99,12 @@ pub enum SecurityError {
     #[error("the broker closed the connection at the first request that requires authentication")]
     WantsSasl,
     /// The broker rejected the credentials.
-    #[error("SASL {mechanism}: authentication failed: {said}")]
+    #[error("SASL {mechanism}: authentication failed: {reason}")]
     Denied {
         /// SASL mechanism.
         mechanism: &'static str,
         /// Message from the broker.
-        said: String,
+        reason: String,
     },
     /// The broker's messages are invalid, or it could not prove its identity.
     #[error("SASL {mechanism}: {reason}")]

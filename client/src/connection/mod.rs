@@ -194,7 +194,7 @@ impl Connection {
 
     /// Returns true if the connection ended because the broker responded too slowly. A retry would probably be just as
     /// slow, so this broker should be avoided.
-    pub fn is_shunned(&self) -> bool {
+    pub fn was_too_slow(&self) -> bool {
         matches!(self.shared.lock().failure, Some(Failure::TooSlow { .. }))
     }
 
@@ -296,7 +296,7 @@ impl Connection {
         let began = Instant::now();
         let sent_bytes = frame.iter().map(Bytes::len).sum();
         let answered = self.send_and_wait(&header, frame, wait).await;
-        tap.tell(Exchange {
+        tap.notify(Exchange {
             address: self.address().clone(),
             api: key,
             name: name_of(key),

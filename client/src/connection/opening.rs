@@ -155,7 +155,7 @@ impl Handshake<'_> {
         mut exchange: Authentication,
     ) -> Result<AuthenticationResult, Error> {
         let versions = self.versions().await?;
-        self.agree_on(mechanism.name()).await?;
+        self.negotiate_mechanism(mechanism.name()).await?;
         let ours = our_versions(SaslAuthenticateRequest::KEY);
         let version = versions.choose(SaslAuthenticateRequest::KEY, ours).unwrap_or(0);
         let mut received = Bytes::new();
@@ -172,8 +172,8 @@ impl Handshake<'_> {
                     return Ok(AuthenticationResult { versions, expires, frames: self.frames });
                 }
                 ClientMessage::Send(bytes) => {
-                    let response = self.prove(version, bytes).await?;
-                    self.judge(mechanism.name(), &response, refused)?;
+                    let response = self.send_authenticate(version, bytes).await?;
+                    self.check_authentication(mechanism.name(), &response, refused)?;
                     lifetime_ms = response.session_lifetime_ms;
                     received = response.auth_bytes;
                 }
@@ -201,7 +201,7 @@ impl Handshake<'_> {
     }
 
     /// Negotiates the mechanism.
-    async fn agree_on(&mut self, mechanism: &'static str) -> Result<(), Error> {
+    async fn negotiate_mechanism(&mut self, mechanism: &'static str) -> Result<(), Error> {
         let request = SaslHandshakeRequest::default().with_mechanism(StrBytes::from_static_str(mechanism));
         let body = self.ask::<SaslHandshakeRequest>(SASL_HANDSHAKE, request).await?;
         let response = decode::<SaslHandshakeRequest>(self.address, SASL_HANDSHAKE, body)?;
@@ -216,14 +216,18 @@ impl Handshake<'_> {
         }
     }
 
-    async fn prove(&mut self, version: i16, bytes: Vec<u8>) -> Result<SaslAuthenticateResponse, Error> {
+    async fn send_authenticate(
+        &mut self,
+        version: i16,
+        bytes: Vec<u8>,
+    ) -> Result<SaslAuthenticateResponse, Error> {
         let request = SaslAuthenticateRequest::default().with_auth_bytes(bytes.into());
         let body = self.ask::<SaslAuthenticateRequest>(version, request).await?;
         decode::<SaslAuthenticateRequest>(self.address, version, body)
     }
 
     /// Converts a failed authentication to an error. `before` is the error about the token from the previous response.
-    fn judge(
+    fn check_authentication(
         &self,
         mechanism: &'static str,
         response: &SaslAuthenticateResponse,
@@ -235,13 +239,13 @@ impl Handshake<'_> {
         }
         let message =
             response.error_message.as_ref().map(|text| text.as_str()).filter(|text| !text.is_empty());
-        let said = match (message, before) {
+        let reason = match (message, before) {
             (Some(message), Some(before)) if !message.contains(&before) => format!("{message} ({before})"),
             (Some(message), _) => message.to_owned(),
             (None, Some(before)) => before,
             (None, None) => code.message().to_owned(),
         };
-        Err(self.failed(SecurityError::Denied { mechanism, said }))
+        Err(self.failed(SecurityError::Denied { mechanism, reason }))
     }
 
     /// Sends a request and waits for the body of its response.

@@ -74,12 +74,12 @@ impl ProbeResult {
         step: Step,
         began: Instant,
         outcome: Result<T, Error>,
-        say: impl FnOnce(&T) -> String,
+        describe: impl FnOnce(&T) -> String,
     ) -> Option<T> {
         let took = began.elapsed();
         match outcome {
             Ok(value) => {
-                self.steps.push(StepResult { step, took, outcome: Ok(say(&value)) });
+                self.steps.push(StepResult { step, took, outcome: Ok(describe(&value)) });
                 Some(value)
             }
             Err(error) => {

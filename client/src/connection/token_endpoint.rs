@@ -184,12 +184,12 @@ fn refusal(status: hyper::StatusCode, body: &[u8]) -> String {
         error: String,
         error_description: Option<String>,
     }
-    let said: Option<Refusal> = serde_json::from_slice(body).ok();
-    let said = said.map(|said| match said.error_description {
-        Some(description) => format!(": {} ({description})", said.error),
-        None => format!(": {}", said.error),
+    let reason: Option<Refusal> = serde_json::from_slice(body).ok();
+    let reason = reason.map(|reason| match reason.error_description {
+        Some(description) => format!(": {} ({description})", reason.error),
+        None => format!(": {}", reason.error),
     });
-    format!("the response is {status}{}", said.unwrap_or_default())
+    format!("the response is {status}{}", reason.unwrap_or_default())
 }
 
 #[cfg(test)]

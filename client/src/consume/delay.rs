@@ -9,7 +9,7 @@ use crate::options::Options;
 use crate::retry;
 
 /// Time after which the caller is informed. Leader elections are usually faster.
-const TOLD_AFTER: Duration = Duration::from_secs(2);
+const REPORT_AFTER: Duration = Duration::from_secs(2);
 
 /// Consecutive failures of a partition.
 #[derive(Debug, Default)]
@@ -19,7 +19,7 @@ pub(super) struct RetryDelay {
     /// Number of failed attempts.
     pub attempt: u32,
     since: Option<Instant>,
-    is_told: bool,
+    is_reported: bool,
 }
 
 /// Result of a failure for the caller.
@@ -47,7 +47,7 @@ impl RetryDelay {
         let lasts = now - since;
         match most.filter(|most| lasts >= *most) {
             Some(most) => FailureOutcome::Over(most),
-            None if lasts >= TOLD_AFTER && !std::mem::replace(&mut self.is_told, true) => {
+            None if lasts >= REPORT_AFTER && !std::mem::replace(&mut self.is_reported, true) => {
                 FailureOutcome::Delayed
             }
             None => FailureOutcome::Again,
@@ -60,30 +60,30 @@ mod tests {
     use super::*;
 
     /// Returns the results of a thousand consecutive failures.
-    fn told(most: Option<Duration>) -> Vec<FailureOutcome> {
+    fn outcomes(most: Option<Duration>) -> Vec<FailureOutcome> {
         let (options, mut delay, mut now) = (Options::default(), RetryDelay::default(), Instant::now());
-        let mut told = Vec::new();
+        let mut outcomes = Vec::new();
         for _ in 0..1000 {
             match delay.failed(&options, most, now) {
                 FailureOutcome::Again => {}
-                outcome => told.push(outcome),
+                outcome => outcomes.push(outcome),
             }
-            if matches!(told.last(), Some(FailureOutcome::Over(_))) {
+            if matches!(outcomes.last(), Some(FailureOutcome::Over(_))) {
                 break;
             }
             now = delay.retry_at.unwrap();
         }
-        told
+        outcomes
     }
 
     #[test]
     fn delay_is_reported_once_and_then_the_time_limit() {
         let most = Duration::from_secs(10);
-        assert_eq!(told(Some(most)), [FailureOutcome::Delayed, FailureOutcome::Over(most)]);
+        assert_eq!(outcomes(Some(most)), [FailureOutcome::Delayed, FailureOutcome::Over(most)]);
     }
 
     #[test]
     fn without_a_limit_retries_never_end() {
-        assert_eq!(told(None), [FailureOutcome::Delayed]);
+        assert_eq!(outcomes(None), [FailureOutcome::Delayed]);
     }
 }

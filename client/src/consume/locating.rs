@@ -80,7 +80,7 @@ impl Consumer {
             let outcome =
                 locating.delay.failed(options, locating.plan.has_end().then_some(most), Instant::now());
             self.stale_at = Some(Instant::now());
-            if self.tell(&place, outcome, error) {
+            if self.report_failure(&place, outcome, error) {
                 self.locating.insert(place, locating);
             }
         }

@@ -202,7 +202,7 @@ impl Consumer {
     /// Returns the next event, or `None` when all partitions have been read to their end or are lost. Cancel safe.
     pub async fn next_event(&mut self) -> Result<Option<ReadEvent>, Error> {
         loop {
-            let wake_at = self.launch();
+            let wake_at = self.send_fetches();
             if let Some(trouble) = self.troubles.pop_front() {
                 return Ok(Some(trouble));
             }
@@ -235,7 +235,7 @@ impl Consumer {
     }
 
     /// Stores an event for the caller. Returns false if the partition is lost.
-    fn tell(&mut self, place: &TopicPartition, outcome: FailureOutcome, error: Error) -> bool {
+    fn report_failure(&mut self, place: &TopicPartition, outcome: FailureOutcome, error: Error) -> bool {
         let (what, place) = (format!("read {place}"), place.clone());
         match outcome {
             FailureOutcome::Again => true,
@@ -252,7 +252,7 @@ impl Consumer {
     }
 
     /// Sends a fetch to each leader without a pending one. Returns the time of the next attempt, if there is one.
-    fn launch(&mut self) -> Option<Instant> {
+    fn send_fetches(&mut self) -> Option<Instant> {
         let now = Instant::now();
         let mut wake_at = self.locate(now);
         if self.ready_bytes >= usize::try_from(self.options.max_bytes).unwrap_or(0) {
@@ -452,7 +452,7 @@ impl Consumer {
         // The leader may have changed, so the metadata is updated before the next attempt.
         let before = reading.delay.retry_at.map(|at| at - options.retry_backoff / 2);
         self.stale_at = self.stale_at.into_iter().chain(before).min();
-        if !self.tell(place, outcome, error) {
+        if !self.report_failure(place, outcome, error) {
             self.readings.remove(place);
         }
     }

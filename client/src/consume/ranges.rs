@@ -67,7 +67,7 @@ pub struct OffsetRange {
 }
 
 /// Positions to look up, in this order.
-const QUESTIONS: [fn(&ReadPlan) -> Option<OffsetSpec>; 4] = [
+const LOOKUPS: [fn(&ReadPlan) -> Option<OffsetSpec>; 4] = [
     |_| Some(OffsetSpec::Latest),
     |_| Some(OffsetSpec::Earliest),
     |plan| match plan.start {
@@ -118,7 +118,7 @@ impl Client {
     ) -> BTreeMap<TopicPartition, Result<OffsetRange, Error>> {
         let mut failed = BTreeMap::new();
         let mut answers: [BTreeMap<TopicPartition, Offset>; 4] = Default::default();
-        for (question, answers) in QUESTIONS.iter().zip(&mut answers) {
+        for (question, answers) in LOOKUPS.iter().zip(&mut answers) {
             let left = plans.iter().filter(|plan| !failed.contains_key(&plan.place));
             let places: Vec<(TopicPartition, OffsetSpec)> =
                 left.filter_map(|plan| Some((plan.place.clone(), question(plan)?))).collect();
@@ -147,7 +147,7 @@ impl Client {
     }
 }
 
-/// Combines the results of [`QUESTIONS`].
+/// Combines the results of [`LOOKUPS`].
 fn span(plan: &ReadPlan, [end, begin, at_start, at_stop]: [Option<Offset>; 4]) -> OffsetRange {
     let (end, begin) = (end.unwrap_or(Offset::ZERO), begin.unwrap_or(Offset::ZERO));
     let from = match plan.start {

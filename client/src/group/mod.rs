@@ -229,8 +229,11 @@ impl GroupConsumer {
             }
             self.member_id = joined.member_id.as_str().to_owned();
             let generation = joined.generation_id;
-            let shares =
-                if joined.leader == joined.member_id { self.share_out(&joined).await? } else { Vec::new() };
+            let shares = if joined.leader == joined.member_id {
+                self.compute_assignment(&joined).await?
+            } else {
+                Vec::new()
+            };
             match self.sync(generation, shares).await? {
                 Ok(partitions) => {
                     let heartbeat_at = Instant::now() + self.heartbeat_interval();
@@ -279,12 +282,15 @@ impl GroupConsumer {
         };
         // The coordinator responds when all members have joined, or after the rebalance timeout.
         let what = format!("join group \"{}\"", self.options.group);
-        let patience = self.options.join_timeout;
-        Ok(self.ask_patiently(&what, patience, build, |response| response.error_code).await?.1)
+        let extra_time = self.options.join_timeout;
+        Ok(self.ask_with_extra_time(&what, extra_time, build, |response| response.error_code).await?.1)
     }
 
     /// Computes the assignment of all members, as the leader of the group.
-    async fn share_out(&self, joined: &JoinGroupResponse) -> Result<Vec<SyncGroupRequestAssignment>, Error> {
+    async fn compute_assignment(
+        &self,
+        joined: &JoinGroupResponse,
+    ) -> Result<Vec<SyncGroupRequestAssignment>, Error> {
         let mut members = BTreeMap::new();
         for member in &joined.members {
             let topics = protocol::decode_subscription(&member.metadata).map_err(|error| Error::Records {
@@ -333,9 +339,9 @@ impl GroupConsumer {
             }
         };
         let what = format!("join group \"{}\"", self.options.group);
-        let patience = self.options.join_timeout;
+        let extra_time = self.options.join_timeout;
         let (code, response) =
-            self.ask_patiently(&what, patience, build, |response| response.error_code).await?;
+            self.ask_with_extra_time(&what, extra_time, build, |response| response.error_code).await?;
         match code {
             ErrorCode::NONE => {}
             ErrorCode::REBALANCE_IN_PROGRESS
@@ -432,15 +438,15 @@ impl GroupConsumer {
         build: impl Fn(i16) -> R + Sync,
         code: impl Fn(&R::Response) -> i16,
     ) -> Result<(ErrorCode, R::Response), Error> {
-        self.ask_patiently(what, Duration::ZERO, build, code).await
+        self.ask_with_extra_time(what, Duration::ZERO, build, code).await
     }
 
-    /// Sends a request to the current coordinator and waits `patience` longer than usual for the response. Error codes
-    /// about the membership are returned to the caller.
-    async fn ask_patiently<R: crate::calls::Call>(
+    /// Sends a request to the current coordinator and waits `extra_time` longer than usual for the response. Error
+    /// codes about the membership are returned to the caller.
+    async fn ask_with_extra_time<R: crate::calls::Call>(
         &mut self,
         what: &str,
-        patience: Duration,
+        extra_time: Duration,
         build: impl Fn(i16) -> R + Sync,
         code: impl Fn(&R::Response) -> i16,
     ) -> Result<(ErrorCode, R::Response), Error> {
@@ -448,7 +454,7 @@ impl GroupConsumer {
         let route = Route::Coordinator(&group);
         let mut tries = RetryLoop::new(&self.client, what);
         loop {
-            let wait = tries.wait() + patience;
+            let wait = tries.wait() + extra_time;
             let error = match self.client.once(route, ConnectionUse::Group, wait, &build).await {
                 Ok(answer) => {
                     let code = ErrorCode(code(&answer.response));

@@ -9,7 +9,7 @@ use kr_wire::ids::NodeId;
 const SILENT_AFTER: Duration = Duration::from_secs(2);
 
 /// Number of records that a healthy replica may lack at any moment.
-const NOISE: i64 = 5;
+const TOLERATED_LAG: i64 = 5;
 
 /// Facts that the leader reports about a replica. Ages are measured by the leader's clock.
 #[derive(Clone, Copy, Debug, Default)]
@@ -43,7 +43,7 @@ impl ReplicaProgress {
         let is_recent = |age: Option<Duration>| age.is_some_and(|age| age <= SILENT_AFTER);
         match (self.fetch_age, self.lag) {
             (Some(age), _) if age > SILENT_AFTER => ReplicaState::Silent,
-            (_, Some(lag)) if lag <= NOISE || is_recent(self.caught_up_age) => ReplicaState::Current,
+            (_, Some(lag)) if lag <= TOLERATED_LAG || is_recent(self.caught_up_age) => ReplicaState::Current,
             (_, Some(_)) => ReplicaState::Behind,
             (_, None) if self.is_leader_new => ReplicaState::Unknown,
             (_, None) => ReplicaState::Silent,

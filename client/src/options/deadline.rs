@@ -4,7 +4,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 /// Minimum time for a response. Without any time, even a response that has already arrived would be ignored.
-const LEAST: Duration = Duration::from_millis(1);
+const MIN_WAIT: Duration = Duration::from_millis(1);
 
 /// Deadline for all calls together, shared by all clones. Without it, each call has only its own timeout.
 #[derive(Clone, Debug, Default)]
@@ -24,7 +24,7 @@ impl Deadline {
 
     /// Limits a duration to the remaining time.
     pub fn limit(&self, wait: Duration) -> Duration {
-        self.left().map_or(wait, |left| wait.min(left.max(LEAST)))
+        self.left().map_or(wait, |left| wait.min(left.max(MIN_WAIT)))
     }
 
     /// Postpones the deadline by time that was not spent waiting for the cluster.
@@ -43,7 +43,7 @@ mod tests {
         let (none, passed) = (Deadline::default(), Deadline::after(Duration::ZERO));
         let minute = Duration::from_secs(60);
         assert_eq!((none.limit(minute), none.left()), (minute, None));
-        assert_eq!((passed.limit(minute), passed.left()), (LEAST, Some(Duration::ZERO)));
+        assert_eq!((passed.limit(minute), passed.left()), (MIN_WAIT, Some(Duration::ZERO)));
         passed.clone().extend(minute * 2);
         assert_eq!(passed.limit(minute), minute);
     }

@@ -430,24 +430,24 @@ mod tests {
 
     #[test]
     fn errors_contain_invalid_values_unless_they_are_secret() {
-        let said = |key, value| Options::default().set_property(key, value).unwrap_err().to_string();
+        let message = |key, value| Options::default().set_property(key, value).unwrap_err().to_string();
         assert_eq!(
-            said("security.protocol", "TLS"),
+            message("security.protocol", "TLS"),
             "security.protocol=TLS is invalid: expected PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL"
         );
         assert_eq!(
-            said("request.timeout.ms", "0"),
+            message("request.timeout.ms", "0"),
             "request.timeout.ms=0 is invalid: expected a positive number of milliseconds"
         );
         assert_eq!(
-            said("ssl.crl.location", "/x"),
+            message("ssl.crl.location", "/x"),
             "ssl.crl.location=/x is not supported: certificate revocation lists are not supported"
         );
         assert_eq!(
-            said("sasl.jaas.config", "X required password=\"geheim"),
+            message("sasl.jaas.config", "X required password=\"geheim"),
             "sasl.jaas.config=(hidden) is not supported: closing quote is missing"
         );
-        assert_eq!(said("nope", "x"), "unknown client property \"nope\"");
+        assert_eq!(message("nope", "x"), "unknown client property \"nope\"");
     }
 
     /// Properties that `AdminClientConfig`, `ProducerConfig` and `ConsumerConfig` of Kafka 4.4.0 have in common.

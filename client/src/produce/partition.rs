@@ -232,8 +232,8 @@ impl PartitionQueue {
     /// Fails the invalid records of a rejected batch, given by their position, and sends the others again without them
     /// (KIP-467). Returns false if the batch contains none of these positions.
     pub fn fail_invalid_records(&mut self, mut blamed: BTreeMap<usize, Arc<Error>>, now: Instant) -> bool {
-        let is_there = |batch: &mut Batch| blamed.keys().any(|at| *at < batch.tickets.len());
-        let Some(batch) = self.head.take_if(is_there) else { return false };
+        let has_invalid_record = |batch: &mut Batch| blamed.keys().any(|at| *at < batch.tickets.len());
+        let Some(batch) = self.head.take_if(has_invalid_record) else { return false };
         let mut others = Vec::new();
         for (at, pending) in self.take_apart(batch).into_iter().enumerate() {
             match blamed.remove(&at) {

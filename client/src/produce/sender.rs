@@ -29,17 +29,24 @@ use crate::retry::{self, RetryDecision, StaleCache};
 use crate::routing::{METADATA_MAX_AGE, Topics};
 
 /// Maximum number of records to take from the queue at once.
-const INTAKE: usize = 4096;
+const DEQUEUE_MAX: usize = 4096;
 
 /// Minimum time for a request, even if its records expire earlier.
 const FLIGHT_MIN: Duration = Duration::from_millis(500);
 
 /// Result of a task.
 enum RequestResult {
-    Produced { way: LeaderConnection, keys: Vec<TopicPartition>, outcome: Result<ProduceResults, Error> },
+    Produced {
+        connection: LeaderConnection,
+        keys: Vec<TopicPartition>,
+        outcome: Result<ProduceResults, Error>,
+    },
     Identified(Result<Identity, Error>),
     Added(Result<(), Error>),
-    Refreshed { topics: Vec<Arc<str>>, failed: Result<Vec<(String, ErrorCode)>, Error> },
+    Refreshed {
+        topics: Vec<Arc<str>>,
+        failed: Result<Vec<(String, ErrorCode)>, Error>,
+    },
 }
 
 /// State of a topic.
@@ -103,7 +110,7 @@ pub(super) async fn run(
         in_flight: BTreeMap::new(),
         flushers: Vec::new(),
     };
-    let mut intake = Vec::with_capacity(INTAKE);
+    let mut intake = Vec::with_capacity(DEQUEUE_MAX);
     loop {
         let wake_at = sender.dispatch();
         let sleep = async {
@@ -113,14 +120,14 @@ pub(super) async fn run(
             }
         };
         tokio::select! {
-            count = queue.recv_many(&mut intake, INTAKE) => {
+            count = queue.recv_many(&mut intake, DEQUEUE_MAX) => {
                 if count == 0 {
                     return;
                 }
-                intake.drain(..).for_each(|command| sender.take_in(command));
+                intake.drain(..).for_each(|command| sender.handle_command(command));
             }
             Some(landed) = sender.flights.join_next() => match landed {
-                Ok(landing) => sender.land(landing),
+                Ok(completed) => sender.handle_result(completed),
                 // Tasks for requests do not panic and are not cancelled while the sender exists.
                 Err(error) => tracing::error!(%error, "a request of the producer was lost"),
             },
@@ -130,12 +137,12 @@ pub(super) async fn run(
 }
 
 impl Sender {
-    fn take_in(&mut self, command: Command) {
+    fn handle_command(&mut self, command: Command) {
         match command {
             Command::Send(pending) => self.place(pending),
             Command::Flush(done) => self.flushers.push(done),
             Command::Abandon(done) => {
-                self.break_off(&Arc::new(Error::Closed("the producer")));
+                self.fail_permanently(&Arc::new(Error::Closed("the producer")));
                 self.flushers.push(done);
             }
         }
@@ -195,7 +202,7 @@ impl Sender {
         }
         self.add_to_transaction();
         let linger = if self.flushers.is_empty() { self.options.linger } else { Duration::ZERO };
-        let mut by_way: BTreeMap<LeaderConnection, Vec<TopicPartition>> = BTreeMap::new();
+        let mut by_connection: BTreeMap<LeaderConnection, Vec<TopicPartition>> = BTreeMap::new();
         let mut is_leaderless = false;
         for (key, queue) in &self.partitions {
             let Some(ready_at) = queue.ready_at(linger, self.options.batch_max_bytes) else { continue };
@@ -211,7 +218,7 @@ impl Sender {
                     // A batch that is being retried must not delay other partitions.
                     let lane =
                         if queue.head().is_some() { ConnectionUse::Repeated } else { ConnectionUse::Produce };
-                    by_way.entry((leader, lane)).or_default().push(key.clone());
+                    by_connection.entry((leader, lane)).or_default().push(key.clone());
                 }
                 None => {
                     self.stale.insert(Arc::clone(&key.topic));
@@ -219,8 +226,8 @@ impl Sender {
                 }
             }
         }
-        for (way, keys) in by_way {
-            self.launch(way, keys, now);
+        for (connection, keys) in by_connection {
+            self.send_requests(connection, keys, now);
         }
         if is_leaderless {
             self.refresh_at = earlier(self.refresh_at, now + self.client.options().retry_backoff);
@@ -232,7 +239,7 @@ impl Sender {
     }
 
     /// Sends requests to a leader, up to the maximum number of pending ones.
-    fn launch(&mut self, way: LeaderConnection, keys: Vec<TopicPartition>, now: Instant) {
+    fn send_requests(&mut self, connection: LeaderConnection, keys: Vec<TopicPartition>, now: Instant) {
         let wall_ms = SystemTime::UNIX_EPOCH.elapsed().map_or(0, |since| since.as_millis());
         let rules = BatchRules {
             codec: self.options.codec,
@@ -244,7 +251,7 @@ impl Sender {
         };
         let mut keys = keys.into_iter().peekable();
         while keys.peek().is_some() {
-            if self.in_flight.get(&way).copied().unwrap_or(0) >= self.options.in_flight_max {
+            if self.in_flight.get(&connection).copied().unwrap_or(0) >= self.options.in_flight_max {
                 for key in keys {
                     if let Some(queue) = self.partitions.get_mut(&key) {
                         queue.await_turn(now);
@@ -265,22 +272,22 @@ impl Sender {
             if batches.is_empty() {
                 return;
             }
-            *self.in_flight.entry(way).or_default() += 1;
+            *self.in_flight.entry(connection).or_default() += 1;
             let (client, acks, scope) = (self.client.clone(), self.options.acks, self.scope.clone());
             self.flights.spawn(async move {
                 let keys = batches.iter().map(|(key, _)| key.clone()).collect();
                 let id = scope.as_ref().map(|scope| &*scope.id);
-                let outcome = timeout_at(until, produce(&client, way, &batches, acks, id)).await;
+                let outcome = timeout_at(until, produce(&client, connection, &batches, acks, id)).await;
                 let over = |_| Err(Error::broker("write records", ErrorCode::REQUEST_TIMED_OUT, None));
-                RequestResult::Produced { way, keys, outcome: outcome.unwrap_or_else(over) }
+                RequestResult::Produced { connection, keys, outcome: outcome.unwrap_or_else(over) }
             });
         }
     }
 
-    fn land(&mut self, landing: RequestResult) {
-        match landing {
-            RequestResult::Produced { way, keys, outcome } => {
-                if let Some(count) = self.in_flight.get_mut(&way) {
+    fn handle_result(&mut self, completed: RequestResult) {
+        match completed {
+            RequestResult::Produced { connection, keys, outcome } => {
+                if let Some(count) = self.in_flight.get_mut(&connection) {
                     *count = count.saturating_sub(1);
                 }
                 self.finish(&keys, outcome);
@@ -296,7 +303,7 @@ impl Sender {
             RequestResult::Added(added) => {
                 self.is_adding = false;
                 if let Err(error) = added {
-                    self.break_off(&Arc::new(error));
+                    self.fail_permanently(&Arc::new(error));
                 }
             }
             RequestResult::Refreshed { topics, failed } => self.refreshed(&topics, failed),
@@ -373,7 +380,7 @@ impl Sender {
         let is_done = queue.is_some_and(|queue| queue.fail_invalid_records(blamed, Instant::now()));
         if is_done && self.scope.is_some() {
             // In a transaction, the other records must not be written without them.
-            self.break_off(&Arc::new(Error::Closed("the producer")));
+            self.fail_permanently(&Arc::new(Error::Closed("the producer")));
         }
         is_done
     }
@@ -414,7 +421,7 @@ impl Sender {
             queue.fail(error);
             if self.scope.is_some() {
                 // Lost records cannot be replaced, so the transaction can only be aborted.
-                self.break_off(error);
+                self.fail_permanently(error);
             } else if is_sequence_lost {
                 self.identity = None;
             }
@@ -436,7 +443,7 @@ impl Sender {
     }
 
     /// Fails all records that are not in a pending request, and all later ones.
-    fn break_off(&mut self, error: &Arc<Error>) {
+    fn fail_permanently(&mut self, error: &Arc<Error>) {
         self.broken.get_or_insert_with(|| Arc::clone(error));
         self.fail_all(error, None);
         for queue in self.partitions.values_mut() {

@@ -7,7 +7,7 @@
 use kr_wire::ids::PartitionId;
 
 /// Number of records that are distributed one by one.
-const DEALT: u32 = 256;
+const ROUND_ROBIN_RECORDS: u32 = 256;
 
 /// Number of bytes that a partition receives before the next one; the default of Java's `batch.size`.
 const TURN_BYTES: usize = 16 * 1024;
@@ -34,7 +34,7 @@ impl KeylessPartitioner {
         has_leader: impl Fn(PartitionId) -> bool,
     ) -> PartitionId {
         let count = count.max(1).unsigned_abs();
-        let is_over = self.dealt < DEALT || self.bytes >= TURN_BYTES;
+        let is_over = self.dealt < ROUND_ROBIN_RECORDS || self.bytes >= TURN_BYTES;
         if is_over {
             let next = |step: u32| self.at.wrapping_add(step) % count;
             let led = (1..=count).map(next).find(|at| has_leader(index(*at)));
@@ -74,7 +74,7 @@ mod tests {
     #[test]
     fn many_records_are_distributed_evenly_in_large_batches() {
         let mut spread = KeylessPartitioner::beginning_at(0);
-        placed(&mut spread, DEALT as usize, 100, 4);
+        placed(&mut spread, ROUND_ROBIN_RECORDS as usize, 100, 4);
         let first = spread.place(100, 4, |_| true);
         let turn = TURN_BYTES.div_ceil(100);
         let stays = (1..).take_while(|_| spread.place(100, 4, |_| true) == first).count() + 1;
@@ -100,7 +100,7 @@ mod tests {
     #[test]
     fn partition_stays_valid_when_the_number_of_partitions_changes() {
         let mut spread = KeylessPartitioner::beginning_at(90);
-        placed(&mut spread, DEALT as usize, 1, 100);
+        placed(&mut spread, ROUND_ROBIN_RECORDS as usize, 1, 100);
         for count in [100, 3, 1] {
             assert!((0..count).contains(&spread.place(1, count, |_| true).0));
         }

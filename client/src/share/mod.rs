@@ -34,9 +34,9 @@ use crate::routing::{Route, Topics};
 use session::{RequestResult, Session};
 
 /// Member epoch of a heartbeat that joins the group.
-const JOINS: i32 = 0;
+const JOIN_EPOCH: i32 = 0;
 /// Member epoch of a heartbeat that leaves the group.
-const LEAVES: i32 = -1;
+const LEAVE_EPOCH: i32 = -1;
 /// Interval between heartbeats until partitions are assigned, because the coordinator first creates the state of a new
 /// group.
 const UNTIL_ASSIGNED: Duration = Duration::from_millis(250);
@@ -149,7 +149,7 @@ impl ShareConsumer {
             client: client.clone(),
             options,
             member_id: StrBytes::from_string(uuid_text(Uuid::new_v4())),
-            epoch: JOINS,
+            epoch: JOIN_EPOCH,
             heartbeat_at: now,
             joined_at: now,
             assigned: BTreeSet::new(),
@@ -172,11 +172,11 @@ impl ShareConsumer {
             if let Some(event) = self.ready.pop_front() {
                 return Ok(event);
             }
-            let wake_at = self.launch();
+            let wake_at = self.send_fetches();
             tokio::select! {
-                Some(landed) = self.flights.join_next() => {
-                    if let Ok(landing) = landed {
-                        self.land(landing)?;
+                Some(joined) = self.flights.join_next() => {
+                    if let Ok(completed) = joined {
+                        self.handle_result(completed)?;
                     }
                     if let (Some(since), true) = (self.quiet_since, self.ready.is_empty()) {
                         return Ok(ShareEvent::Quiet(since.elapsed()));
@@ -216,8 +216,8 @@ impl ShareConsumer {
         // A pending fetch may contain acknowledgements, and may acquire records that the end of the session releases.
         // Waiting for it takes no extra time, because the leader answers requests in order.
         let mut outcome = Ok(());
-        while let Some(landed) = self.flights.join_next().await {
-            outcome = outcome.and(landed.map_or(Ok(()), |landing| self.land(landing)));
+        while let Some(joined) = self.flights.join_next().await {
+            outcome = outcome.and(joined.map_or(Ok(()), |completed| self.handle_result(completed)));
         }
         for event in std::mem::take(&mut self.ready) {
             if let ShareEvent::Lost(error) = event {
@@ -227,35 +227,35 @@ impl ShareConsumer {
         for (leader, session) in std::mem::take(&mut self.sessions) {
             outcome = outcome.and(session.close(&self.client, leader, &self.options, &self.member_id).await);
         }
-        if self.epoch != JOINS {
-            outcome = outcome.and(self.beat(LEAVES).await.map(|_| ()));
+        if self.epoch != JOIN_EPOCH {
+            outcome = outcome.and(self.send_heartbeat(LEAVE_EPOCH).await.map(|_| ()));
         }
         outcome
     }
 
     /// Sends a heartbeat with this member epoch. Error codes about the membership are returned to the caller.
-    async fn beat(&self, epoch: i32) -> Result<ShareGroupHeartbeatResponse, Error> {
+    async fn send_heartbeat(&self, epoch: i32) -> Result<ShareGroupHeartbeatResponse, Error> {
         let group = &self.options.group;
         let verb = match epoch {
-            JOINS => "join",
-            LEAVES => "leave",
+            JOIN_EPOCH => "join",
+            LEAVE_EPOCH => "leave",
             _ => "stay in",
         };
         let what = format!("{verb} share group \"{group}\"");
         let text = |text: &str| StrBytes::from_string(text.to_owned());
         let rack = self.options.rack.as_ref().or(self.client.options().rack.as_ref());
         let topics = self.options.topics.iter().map(|name| TopicName(text(name))).collect();
-        // The coordinator repeats the assignment of a member that sends its subscription. Without it, a member would keep
-        // outdated partitions after a lost response.
+        // The coordinator repeats the assignment of a member that sends its subscription. Without it, a member would
+        // keep outdated partitions after a lost response.
         let request = ShareGroupHeartbeatRequest::default()
             .with_group_id(GroupId(text(group)))
             .with_member_id(self.member_id.clone())
             .with_member_epoch(epoch)
-            .with_rack_id(rack.filter(|_| epoch == JOINS).map(|rack| text(rack)))
-            .with_subscribed_topic_names((epoch != LEAVES).then_some(topics));
+            .with_rack_id(rack.filter(|_| epoch == JOIN_EPOCH).map(|rack| text(rack)))
+            .with_subscribed_topic_names((epoch != LEAVE_EPOCH).then_some(topics));
         let check = |response: &ShareGroupHeartbeatResponse| match ErrorCode(response.error_code) {
             ErrorCode::NONE => Ok(()),
-            code if epoch != JOINS && is_fenced(code) => Ok(()),
+            code if epoch != JOIN_EPOCH && is_fenced(code) => Ok(()),
             code => {
                 Err(Error::broker(&what, code, response.error_message.as_ref().map(|text| text.as_str())))
             }
@@ -267,11 +267,11 @@ impl ShareConsumer {
 
     /// Joins the group or sends a heartbeat. Returns the partitions if the assignment has changed.
     async fn heartbeat(&mut self) -> Result<Option<Vec<TopicPartition>>, Error> {
-        let answer = self.beat(self.epoch).await?;
+        let answer = self.send_heartbeat(self.epoch).await?;
         let now = Instant::now();
         if is_fenced(ErrorCode(answer.error_code)) {
             // The records of this member are now available to others.
-            self.epoch = JOINS;
+            self.epoch = JOIN_EPOCH;
             self.assigned.clear();
             self.sessions.clear();
             self.quiet_since = None;
@@ -280,7 +280,7 @@ impl ShareConsumer {
             self.heartbeat_at = now + self.client.options().retry_backoff;
             return Ok(None);
         }
-        if self.epoch == JOINS {
+        if self.epoch == JOIN_EPOCH {
             self.joined_at = now;
         }
         self.epoch = answer.member_epoch;
@@ -336,7 +336,7 @@ impl ShareConsumer {
     }
 
     /// Sends a fetch to each leader without a pending one. Returns the time of the next attempt.
-    fn launch(&mut self) -> Instant {
+    fn send_fetches(&mut self) -> Instant {
         let now = Instant::now();
         let mut by_leader: BTreeMap<NodeId, BTreeSet<TopicPartition>> = BTreeMap::new();
         for place in &self.assigned {
@@ -357,7 +357,7 @@ impl ShareConsumer {
         let mut wake_at = self.heartbeat_at;
         for (leader, session) in &mut self.sessions {
             let wanted = by_leader.remove(leader).unwrap_or_default();
-            if let Some(at) = session.rests_until(now) {
+            if let Some(at) = session.backoff_until(now) {
                 wake_at = wake_at.min(at);
             } else if let Some(request) = session.begin(&wanted, &ids, &self.options, &self.member_id) {
                 let (client, leader, max_wait) = (self.client.clone(), *leader, self.options.max_wait);
@@ -382,8 +382,8 @@ impl ShareConsumer {
     }
 
     /// Processes the response to a fetch.
-    fn land(&mut self, landing: RequestResult) -> Result<(), Error> {
-        let RequestResult { leader, outcome } = landing;
+    fn handle_result(&mut self, completed: RequestResult) -> Result<(), Error> {
+        let RequestResult { leader, outcome } = completed;
         let Some(session) = self.sessions.get_mut(&leader) else { return Ok(()) };
         let answer = match outcome {
             Ok(answer) => answer,

@@ -32,7 +32,7 @@ use crate::routing::Route;
 use crate::{Client, retry};
 
 /// Epoch of the request that ends a session.
-const ENDS: i32 = -1;
+const FINAL_EPOCH: i32 = -1;
 
 /// Range of offsets with its acknowledgement.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -105,7 +105,7 @@ impl Session {
     }
 
     /// Returns the end of the pause before the next fetch, or `None` if there is no pause.
-    pub fn rests_until(&self, now: Instant) -> Option<Instant> {
+    pub fn backoff_until(&self, now: Instant) -> Option<Instant> {
         self.retry_at.filter(|at| *at > now)
     }
 
@@ -241,7 +241,7 @@ impl Session {
         let request = ShareAcknowledgeRequest::default()
             .with_group_id(Some(GroupId(StrBytes::from_string(options.group.clone()))))
             .with_member_id(Some(member_id.clone()))
-            .with_share_session_epoch(ENDS)
+            .with_share_session_epoch(FINAL_EPOCH)
             .with_topics(topics.into_iter().map(topic).collect());
         // A pending fetch on the same connection is answered first.
         let wait = client.options().request_timeout + options.max_wait;

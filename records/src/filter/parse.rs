@@ -101,7 +101,7 @@ pub fn parse(text: &str, now: Timestamp) -> Result<Expr, SyntaxError> {
     let expr = parser.any()?;
     match parser.peek() {
         Lexeme::End => Ok(expr),
-        other => Err(parser.wrong(format!("unexpected {other}"))),
+        other => Err(parser.syntax_error(format!("unexpected {other}"))),
     }
 }
 
@@ -127,7 +127,7 @@ impl Parser {
         lexeme
     }
 
-    fn wrong(&self, reason: impl Into<String>) -> SyntaxError {
+    fn syntax_error(&self, reason: impl Into<String>) -> SyntaxError {
         SyntaxError::at(self.lexemes[self.at].0, reason)
     }
 
@@ -148,7 +148,7 @@ impl Parser {
             return Ok(());
         }
         let found = self.peek().clone();
-        Err(self.wrong(format!("expected `{sign}`, found {found}")))
+        Err(self.syntax_error(format!("expected `{sign}`, found {found}")))
     }
 
     fn any(&mut self) -> Result<Expr, SyntaxError> {
@@ -170,7 +170,7 @@ impl Parser {
     fn not(&mut self) -> Result<Expr, SyntaxError> {
         self.depth += 1;
         if self.depth > DEPTH {
-            return Err(self.wrong("too many nested brackets"));
+            return Err(self.syntax_error("too many nested brackets"));
         }
         let expr = if self.take_if("!", "not") {
             Expr::Not(Box::new(self.not()?))
@@ -302,7 +302,9 @@ impl Parser {
         };
         let name = match self.peek().clone() {
             Lexeme::Text(name) => name,
-            other => return Err(self.wrong(format!("expected a header name in quotes, found {other}"))),
+            other => {
+                return Err(self.syntax_error(format!("expected a header name in quotes, found {other}")));
+            }
         };
         self.take();
         self.expect(close)?;
@@ -316,7 +318,7 @@ impl Parser {
                 self.take();
                 Ok(name)
             }
-            other => Err(self.wrong(format!("expected the name {of_what}, found {other}"))),
+            other => Err(self.syntax_error(format!("expected the name {of_what}, found {other}"))),
         }
     }
 
@@ -332,9 +334,8 @@ impl Parser {
                         Step::Element(number as usize)
                     }
                     other => {
-                        return Err(
-                            self.wrong(format!("expected an index or a name in quotes, found {other}"))
-                        );
+                        return Err(self
+                            .syntax_error(format!("expected an index or a name in quotes, found {other}")));
                     }
                 };
                 self.take();
@@ -366,7 +367,7 @@ mod tests {
 
     use super::*;
 
-    fn wrong(text: &str) -> String {
+    fn syntax_error(text: &str) -> String {
         parse(text, Timestamp::UNIX_EPOCH).unwrap_err().to_string()
     }
 
@@ -386,10 +387,10 @@ mod tests {
             ("timestamp > 'soon'", "column 13: `soon` is not a time: use a date"),
             ("headers. == 1", "column 10: expected the name of a header, found `==`"),
         ] {
-            let message = wrong(text);
+            let message = syntax_error(text);
             assert!(message.starts_with(start), "{text}: {message}");
         }
-        assert!(wrong(&"(".repeat(5000)).ends_with("too many nested brackets"));
+        assert!(syntax_error(&"(".repeat(5000)).ends_with("too many nested brackets"));
     }
 
     #[test]

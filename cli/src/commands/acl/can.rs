@@ -1,7 +1,7 @@
 //! `kr acl can`: shows whether a principal may perform an operation, and which ACL decides it. Exits with 3 if access
 //! is denied or unknown.
 
-use kr_client::admin::{Acl, AclFilter, AclOperation, AclQuestion, AclVerdict, asked_before, decide};
+use kr_client::admin::{Acl, AclFilter, AclOperation, AclQuestion, AclVerdict, decide, preceding_check};
 
 use super::authorizer::{Authorizer, Resource};
 use super::row::AclRow;
@@ -119,7 +119,7 @@ pub fn verdict<'a>(
     question: &AclQuestion<'_>,
     allow_everyone: Option<bool>,
 ) -> AclVerdict<'a> {
-    let before = asked_before(question).map(|question| decide(acls, &question));
+    let before = preceding_check(question).map(|question| decide(acls, &question));
     let allowed = before.filter(|verdict| verdict.is_allowed(allow_everyone) == Some(true));
     allowed.unwrap_or_else(|| decide(acls, question))
 }

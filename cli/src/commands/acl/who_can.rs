@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use kr_client::admin::{Acl, AclFilter, AclOperation, AclQuestion, AclVerdict, asked_before};
+use kr_client::admin::{Acl, AclFilter, AclOperation, AclQuestion, AclVerdict, preceding_check};
 
 use super::authorizer::{Authorizer, Resource};
 use super::can::{ANY_HOST, verdict};
@@ -85,10 +85,11 @@ fn rows(acls: &[Acl], operation: AclOperation, resource: &Resource) -> Vec<Princ
         resource_type: resource.kind,
         resource_name: &resource.name,
     };
-    let before = asked_before(&question("", ""));
+    let before = preceding_check(&question("", ""));
     let asks = |acl: &&Acl| {
         let is_asked = |q: &AclQuestion<'_>| acl.is_about(q.resource_type, q.resource_name);
-        (is_asked(&question("", "")) || before.as_ref().is_some_and(is_asked)) && acl.speaks_of(operation)
+        (is_asked(&question("", "")) || before.as_ref().is_some_and(is_asked))
+            && acl.applies_to_operation(operation)
     };
     let mut principals: BTreeSet<&str> = acls.iter().filter(asks).map(|acl| acl.principal.as_str()).collect();
     let mut hosts: BTreeSet<&str> = acls.iter().filter(asks).map(|acl| acl.host.as_str()).collect();
@@ -110,13 +111,13 @@ fn rows(acls: &[Acl], operation: AclOperation, resource: &Resource) -> Vec<Princ
                 allowed,
                 acl: AclRow::of(acl).name(),
             };
-            let says_nothing_new = |wider: &PrincipalRow| {
+            let is_covered_by = |wider: &PrincipalRow| {
                 wider.allowed == row.allowed
                     && wider.acl == row.acl
                     && (wider.principal == row.principal || wider.principal == "User:*")
                     && (wider.host == row.host || wider.host == "*")
             };
-            if !rows.iter().any(says_nothing_new) {
+            if !rows.iter().any(is_covered_by) {
                 rows.push(row);
             }
         }

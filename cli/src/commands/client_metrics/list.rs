@@ -52,12 +52,12 @@ pub async fn describe_subscriptions(
     client: &Client,
     names: &[String],
 ) -> Result<(Vec<String>, Vec<Failure>), CliError> {
-    let there = match client.list_client_metrics().await {
+    let existing = match client.list_client_metrics().await {
         Err(Error::Unsupported { .. }) => return Ok((names.to_vec(), Vec::new())),
         listed => listed?,
     };
     let (found, missing): (Vec<String>, Vec<String>) =
-        names.iter().cloned().partition(|name| there.contains(name));
+        names.iter().cloned().partition(|name| existing.contains(name));
     let code = ErrorCode::RESOURCE_NOT_FOUND;
     let failure = |name: String| Failure {
         code: Some(code.0),

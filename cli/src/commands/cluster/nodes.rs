@@ -121,7 +121,7 @@ published!(ClusterNodeRow, "cluster nodes");
 /// Runs `kr cluster nodes`.
 pub async fn run(args: &NodesArgs, context: &mut Context) -> Result<Exit, CliError> {
     let nodes = context.client().await?.describe_nodes(true).await?;
-    note_what_is_unknown(&nodes, context);
+    note_unknown_registrations(&nodes, context);
     let ghosts: Vec<String> = nodes.nodes.iter().filter(|n| n.is_ghost()).map(|n| n.id.to_string()).collect();
     if !ghosts.is_empty() {
         context.note(&format!(
@@ -140,7 +140,7 @@ pub async fn run(args: &NodesArgs, context: &mut Context) -> Result<Exit, CliErr
 }
 
 /// Prints a note if the registrations of controllers could not be read.
-pub fn note_what_is_unknown(nodes: &Nodes, context: &mut Context) {
+pub fn note_unknown_registrations(nodes: &Nodes, context: &mut Context) {
     if nodes.quorum.is_some() && !nodes.knows_controllers {
         context.note("note: cannot reach the controllers, so lost controllers are not shown");
     }

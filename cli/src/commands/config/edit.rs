@@ -27,7 +27,7 @@ const WITH_SYNONYMS: ConfigDetail = ConfigDetail { synonyms: true, documentation
 const SHOWN_WITHIN: Duration = Duration::from_secs(5);
 
 /// Pause between two checks.
-const LOOK_EVERY: Duration = Duration::from_millis(50);
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 /// Output row of a command that changes configs.
 pub trait ConfigChangeRow: Item {
@@ -314,7 +314,7 @@ async fn read_back(client: &Client, report: &mut Report<KeyChange>, context: &mu
             ));
             return;
         }
-        tokio::time::sleep(LOOK_EVERY).await;
+        tokio::time::sleep(POLL_INTERVAL).await;
     }
 }
 

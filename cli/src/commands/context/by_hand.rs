@@ -9,7 +9,7 @@ use crate::context::Context;
 use crate::error::{CliError, with_causes};
 
 /// Prefix of error lines in the editor; they are removed before parsing.
-const COMPLAINT: &str = "# wrong: ";
+const ERROR_PREFIX: &str = "# wrong: ";
 
 /// Maximum number of times to open the editor, in case it is a script.
 const TRIES: u32 = 20;
@@ -36,7 +36,7 @@ pub fn edit(
                 .hint("set $VISUAL or $EDITOR to another editor")
         })?;
         let lines = edited.unwrap_or_default();
-        let lines = lines.lines().filter(|line| !line.starts_with(COMPLAINT));
+        let lines = lines.lines().filter(|line| !line.starts_with(ERROR_PREFIX));
         let edited: String = lines.flat_map(|line| [line, "\n"]).collect();
         if edited.trim().is_empty() || edited == before {
             return Ok(None);
@@ -46,7 +46,7 @@ pub fn edit(
             Err(error) if refused.as_ref() == Some(&edited) || tries >= TRIES => return Err(error),
             Err(error) => {
                 let complaint = with_causes(&error).replace('\n', " ");
-                text = format!("{COMPLAINT}{complaint}\n{edited}");
+                text = format!("{ERROR_PREFIX}{complaint}\n{edited}");
                 refused = Some(edited);
             }
         }

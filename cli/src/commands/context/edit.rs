@@ -127,7 +127,7 @@ pub fn edit(args: &EditArgs, context: &mut Context) -> Result<Exit, CliError> {
         }
     }
     let is_unchanged = toml_edit::ser::to_string(&flat(table)).unwrap_or_default() == before;
-    if is_unchanged && context.io.has_person() {
+    if is_unchanged && context.io.is_interactive() {
         let Some(edited) = by_hand::edit(&args.name, &mut store, &file, context)? else {
             context.note(&format!("context \"{}\" is unchanged", args.name));
             return Ok(Exit::DONE);
@@ -252,7 +252,7 @@ fn password(
     let secret = if context.global.sasl_password_stdin {
         context.io.secret_line()?
     } else if args.ask_password {
-        if !context.io.has_person() {
+        if !context.io.is_interactive() {
             return Err(CliError::new(Kind::Refused, "cannot ask for a password: there is no terminal")
                 .hint("use --sasl-password-stdin"));
         }

@@ -25,7 +25,7 @@ pub fn run(args: &RemoveArgs, context: &mut Context) -> Result<Exit, CliError> {
         }
     }
     let names = args.names.join(", ");
-    if context.io.has_person() && !args.confirm.yes {
+    if context.io.is_interactive() && !args.confirm.yes {
         let question = format!("remove {names} from {}?", file.display());
         let agreed = context.io.ask.agree(&question);
         if !agreed.map_err(crate::confirm::unanswered)? {

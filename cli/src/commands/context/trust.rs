@@ -28,7 +28,7 @@ pub fn run(args: &TrustArgs, context: &mut Context) -> Result<Exit, CliError> {
         return Ok(Exit::DONE);
     }
     if !args.confirm.yes {
-        if !context.io.has_person() {
+        if !context.io.is_interactive() {
             let message = format!("did not accept {file}: there is no terminal to ask on");
             return Err(CliError::new(Kind::Refused, message).hint("read it, then repeat with --yes"));
         }

@@ -2,7 +2,7 @@
 
 use kr_client::admin::Node;
 
-use crate::commands::cluster::nodes::{FeatureRange, note_what_is_unknown, ranges};
+use crate::commands::cluster::nodes::{FeatureRange, note_unknown_registrations, ranges};
 use crate::commands::prelude::*;
 
 #[derive(Debug, Serialize, JsonSchema)]
@@ -56,7 +56,7 @@ published!(ControllerRow, "controller list");
 /// Runs `kr controller list`.
 pub async fn run(context: &mut Context) -> Result<Exit, CliError> {
     let nodes = context.client().await?.describe_nodes(true).await?;
-    note_what_is_unknown(&nodes, context);
+    note_unknown_registrations(&nodes, context);
     let rows = nodes.nodes.iter().filter(|node| node.is_controller()).map(ControllerRow::of).collect();
     context.show(&Report::of(rows))
 }

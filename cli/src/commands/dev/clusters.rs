@@ -25,7 +25,7 @@ impl NameArgs {
     }
 
     /// Uses the name in the environment unless one was given.
-    pub(super) fn settle(&mut self, context: &Context) {
+    pub(super) fn apply_environment(&mut self, context: &Context) {
         self.name = self.name.take().or_else(|| context.environment.var(NAME_VARIABLE).map(str::to_owned));
     }
 }

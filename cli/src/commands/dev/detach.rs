@@ -21,7 +21,7 @@ use crate::error::{CliError, Exit, Kind};
 use crate::output::json;
 
 /// Maximum size of the supervisor's message.
-const WORD_MAX_BYTES: u64 = 1 << 20;
+const MESSAGE_MAX_BYTES: u64 = 1 << 20;
 
 /// Message from the supervisor to the process that started it.
 #[derive(Debug, Serialize, Deserialize)]
@@ -89,7 +89,7 @@ fn spawn(args: &UpArgs, place: &ClusterDir, log: File, context: &Context) -> io:
 async fn listen(child: &mut Child) -> io::Result<SupervisorMessage> {
     let stdout = child.stdout.take().ok_or(io::ErrorKind::BrokenPipe)?;
     let mut line = String::new();
-    BufReader::new(stdout.take(WORD_MAX_BYTES)).read_line(&mut line).await?;
+    BufReader::new(stdout.take(MESSAGE_MAX_BYTES)).read_line(&mut line).await?;
     if line.is_empty() {
         return Err(io::Error::other(match child.wait().await {
             Ok(status) => status.to_string(),

@@ -11,7 +11,7 @@ use crate::config::forget_dev_context;
 use crate::confirm::{Question, confirm};
 
 /// Maximum time for the cluster process to exit after its final message.
-const GONE_PATIENCE: Duration = Duration::from_secs(10);
+const EXIT_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Arguments of `kr dev down`.
 #[derive(Debug, Args)]
@@ -112,7 +112,7 @@ async fn down(place: &ClusterDir, delete: bool, context: &Context) -> Result<Sto
 async fn wait_until_gone(place: &ClusterDir, name: &str) -> Result<(), CliError> {
     let began = Instant::now();
     while place.is_running() {
-        if began.elapsed() > GONE_PATIENCE {
+        if began.elapsed() > EXIT_TIMEOUT {
             let message = format!("the process of cluster \"{name}\" does not exit");
             return Err(CliError::new(Kind::Unreachable, message));
         }

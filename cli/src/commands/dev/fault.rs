@@ -33,9 +33,9 @@ pub(super) struct WaitArgs {
 
 impl WaitArgs {
     /// Waits until the cluster is ready, if requested.
-    pub(super) async fn hold(&self, remote: &Remote) -> Result<(), CliError> {
-        let Some(patience) = self.wait else { return Ok(()) };
-        let ready = remote.ready(patience.unwrap_or(READY_PATIENCE)).await;
+    pub(super) async fn wait_if_requested(&self, remote: &Remote) -> Result<(), CliError> {
+        let Some(ready_timeout) = self.wait else { return Ok(()) };
+        let ready = remote.ready(ready_timeout.unwrap_or(READY_PATIENCE)).await;
         ready.map_err(|error| CliError { kind: Kind::Condition, ..remote_error(error) })
     }
 }
@@ -66,7 +66,7 @@ pub async fn run(action: Action, args: FaultArgs, context: &mut Context) -> Resu
     let remote = running(context, &args.name.name(context)?)?;
     let reports = remote.act(action, targets).await.map_err(remote_error)?;
     let report = outcomes(reports, |node, state, changed| Outcome { action, node, state, changed });
-    args.wait.hold(&remote).await?;
+    args.wait.wait_if_requested(&remote).await?;
     context.show(&report)
 }
 

@@ -18,7 +18,7 @@ use crate::output::escape::escape;
 use crate::signals::Signals;
 
 /// Interval between updates.
-const LOOK: Duration = Duration::from_millis(500);
+const UPDATE_INTERVAL: Duration = Duration::from_millis(500);
 
 /// Printed if a cluster stops because its data was deleted.
 pub(super) const DIRECTORY_DELETED: &str =
@@ -66,7 +66,7 @@ pub(super) async fn wait_until_stopped(
 }
 
 async fn read_status(cluster: &Cluster) -> ClusterStatus {
-    tokio::time::sleep(LOOK).await;
+    tokio::time::sleep(UPDATE_INTERVAL).await;
     cluster.status().await
 }
 

@@ -96,7 +96,7 @@ pub async fn up_seeded(seeded: ClusterFromMetadata, context: &mut Context) -> Re
 pub async fn run(command: DevCommand, context: &mut Context) -> Result<Exit, CliError> {
     match command {
         DevCommand::Up(mut args) => {
-            args.name.settle(context);
+            args.name.apply_environment(context);
             up::run(args, context).await
         }
         DevCommand::Down(args) => down::run(args, context).await,

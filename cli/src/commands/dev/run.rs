@@ -103,7 +103,7 @@ async fn with_cluster(
         .spawn();
     match child {
         Ok(child) => wait_for_command(child, cluster, signals, context).await,
-        Err(error) => Ok(not_run(program, error, context)),
+        Err(error) => Ok(report_spawn_failure(program, error, context)),
     }
 }
 
@@ -121,7 +121,7 @@ async fn wait_for_command(
                 let failed = |error| CliError::internal("cannot wait for the command").caused_by(error);
                 return Ok(exit_of(status.map_err(failed)?));
             }
-            received = signals.next() => pass_on(received, &child),
+            received = signals.next() => forward_signal(received, &child),
             end = cluster.ended(), if has_cluster => {
                 has_cluster = false;
                 if end == End::DirectoryDeleted {
@@ -132,7 +132,7 @@ async fn wait_for_command(
     }
 }
 
-fn pass_on(received: Received, child: &Child) {
+fn forward_signal(received: Received, child: &Child) {
     if received.is_from_terminal {
         return;
     }
@@ -143,7 +143,7 @@ fn pass_on(received: Received, child: &Child) {
     }
 }
 
-fn not_run(program: &OsStr, error: io::Error, context: &mut Context) -> Exit {
+fn report_spawn_failure(program: &OsStr, error: io::Error, context: &mut Context) -> Exit {
     let exit = if error.kind() == io::ErrorKind::NotFound { NOT_FOUND } else { NOT_EXECUTABLE };
     let error = CliError::failed(format!("cannot run {}", program.to_string_lossy())).caused_by(error);
     report(error, &mut context.io);

@@ -253,12 +253,12 @@ impl UpArgs {
         args.extend(self.metadata.as_ref().map(|path| format!("--metadata={}", absolute(path).display())));
         args.extend(self.ephemeral.then(|| "--ephemeral".to_owned()));
         args.extend(self.fresh.then(|| "--fresh".to_owned()));
-        args.push(format!("--wait={}ms", self.patience().as_millis()));
+        args.push(format!("--wait={}ms", self.ready_timeout().as_millis()));
         args
     }
 
     /// Returns the time to wait for readiness.
-    pub fn patience(&self) -> Duration {
+    pub fn ready_timeout(&self) -> Duration {
         self.wait.flatten().unwrap_or(READY_PATIENCE)
     }
 }
@@ -378,12 +378,12 @@ pub(super) fn take_signals() -> Result<Signals, CliError> {
 pub(super) async fn wait_until_ready(
     cluster: &Cluster,
     topics: &[TopicSpec],
-    patience: Duration,
+    ready_timeout: Duration,
     interruption: impl Future,
 ) -> Result<(), CliError> {
     let ready = async {
-        cluster.ready(patience).await?;
-        cluster.create_topics(topics, patience).await
+        cluster.ready(ready_timeout).await?;
+        cluster.create_topics(topics, ready_timeout).await
     };
     tokio::select! {
         outcome = ready => outcome.map_err(up_error),
@@ -398,7 +398,7 @@ async fn wait_for_new_cluster(
     signals: &mut Signals,
     began: Instant,
 ) -> Result<ReadyCluster, CliError> {
-    let outcome = wait_until_ready(cluster, &args.spec().topics, args.patience(), signals.next()).await;
+    let outcome = wait_until_ready(cluster, &args.spec().topics, args.ready_timeout(), signals.next()).await;
     if let Err(error) = outcome {
         cluster.crash().await;
         return Err(error);
@@ -424,10 +424,10 @@ async fn describe_running_cluster(
     args: &UpArgs,
     began: Instant,
 ) -> Result<ReadyCluster, CliError> {
-    remote.ready(args.patience()).await.map_err(remote_error)?;
+    remote.ready(args.ready_timeout()).await.map_err(remote_error)?;
     let topics: Vec<String> = args.shape.topics.iter().map(|topic| topic.text.clone()).collect();
     if !topics.is_empty() {
-        remote.create_topics(topics, args.patience()).await.map_err(remote_error)?;
+        remote.create_topics(topics, args.ready_timeout()).await.map_err(remote_error)?;
     }
     let status = remote.status().await.map_err(remote_error)?;
     Ok(ReadyCluster {
@@ -527,16 +527,16 @@ mod tests {
         let again = args.to_args();
         let again = parse(&again.iter().map(String::as_str).collect::<Vec<_>>());
         assert_eq!(format!("{:?}", args.spec()), format!("{:?}", again.spec()));
-        assert_eq!(args.patience(), again.patience());
-        assert_eq!(args.patience(), Duration::from_secs(90));
+        assert_eq!(args.ready_timeout(), again.ready_timeout());
+        assert_eq!(args.ready_timeout(), Duration::from_secs(90));
         assert!(!again.detach);
     }
 
     #[test]
     fn wait_has_an_optional_duration() {
-        assert_eq!(parse(&["--wait", "-d"]).patience(), READY_PATIENCE);
-        assert_eq!(parse(&[]).patience(), READY_PATIENCE);
-        assert_eq!(parse(&["--wait", "5"]).patience(), Duration::from_secs(5));
+        assert_eq!(parse(&["--wait", "-d"]).ready_timeout(), READY_PATIENCE);
+        assert_eq!(parse(&[]).ready_timeout(), READY_PATIENCE);
+        assert_eq!(parse(&["--wait", "5"]).ready_timeout(), Duration::from_secs(5));
     }
 
     #[test]

@@ -38,7 +38,7 @@ pub struct ComparedCluster {
 }
 
 /// Returns true if the cluster does not support the request.
-pub fn is_unserved(error: &Error) -> bool {
+pub fn is_unsupported(error: &Error) -> bool {
     matches!(error, Error::Unsupported { .. }) || error.code() == Some(ErrorCode::UNSUPPORTED_VERSION)
 }
 
@@ -47,7 +47,7 @@ impl ComparedCluster {
     pub async fn read(client: &Client, sections: &[Section], include_internal: bool) -> Self {
         let mut read = Vec::new();
         for section in sections {
-            let things = match section {
+            let objects = match section {
                 Section::Topics => topics(client, include_internal).await,
                 Section::Configs => configs(client, include_internal).await,
                 Section::Acls => acls(client).await,
@@ -56,7 +56,7 @@ impl ComparedCluster {
                 Section::Groups => groups(client).await,
                 Section::Features => features(client).await,
             };
-            read.push((*section, things));
+            read.push((*section, objects));
         }
         Self { sections: read }
     }
@@ -65,7 +65,7 @@ impl ComparedCluster {
 async fn topics(client: &Client, include_internal: bool) -> Result<Objects, Error> {
     let topics = client.list_topics().await?.into_iter();
     let wanted = topics.filter(|topic| include_internal || !topic.is_internal);
-    let thing = |topic: kr_client::cluster_view::Topic| {
+    let object = |topic: kr_client::cluster_view::Topic| {
         let replicas = topic.partitions.iter().map(|partition| partition.replicas.len()).max().unwrap_or(0);
         let facts = [
             ("partitions".to_owned(), ObjectValue::set(topic.partitions.len())),
@@ -73,7 +73,7 @@ async fn topics(client: &Client, include_internal: bool) -> Result<Objects, Erro
         ];
         (topic.name, ObjectValues::from(facts))
     };
-    Ok(wanted.map(thing).collect())
+    Ok(wanted.map(object).collect())
 }
 
 async fn configs(client: &Client, include_internal: bool) -> Result<Objects, Error> {
@@ -81,19 +81,19 @@ async fn configs(client: &Client, include_internal: bool) -> Result<Objects, Err
     let wanted = topics.filter(|topic| include_internal || !topic.is_internal);
     let mut targets: Vec<ConfigTarget> = wanted.map(|topic| ConfigTarget::Topic(topic.name)).collect();
     targets.push(ConfigTarget::BrokerDefault);
-    let mut things = Objects::new();
+    let mut objects = Objects::new();
     for (target, configs) in client.describe_all_configs(&targets, ConfigDetail::default()).await? {
         let own = own_source(&target);
-        let is_told = |config: &ConfigEntry| {
+        let is_compared = |config: &ConfigEntry| {
             // Brokers may have different values in their properties files. Only cluster-wide defaults are compared.
             !matches!(target, ConfigTarget::BrokerDefault) || config.source == ConfigSource::BrokerDefault
         };
         let fact = |config: ConfigEntry| {
             (config.name, ObjectValue { value: config.value, is_set: config.source == own })
         };
-        things.insert(name_of(&target), configs?.into_iter().filter(is_told).map(fact).collect());
+        objects.insert(name_of(&target), configs?.into_iter().filter(is_compared).map(fact).collect());
     }
-    Ok(things)
+    Ok(objects)
 }
 
 /// Returns ACLs by their description. Without an authorizer, an entry for the authorizer is missing.
@@ -102,29 +102,29 @@ async fn acls(client: &Client) -> Result<Objects, Error> {
         Err(error) if error.code() == Some(ErrorCode::SECURITY_DISABLED) => return Ok(Objects::new()),
         acls => acls?,
     };
-    let mut things = Objects::from([("authorizer".to_owned(), ObjectValues::new())]);
-    things.extend(acls.iter().map(|acl| (acl.to_string(), ObjectValues::new())));
-    Ok(things)
+    let mut objects = Objects::from([("authorizer".to_owned(), ObjectValues::new())]);
+    objects.extend(acls.iter().map(|acl| (acl.to_string(), ObjectValues::new())));
+    Ok(objects)
 }
 
 async fn quotas(client: &Client) -> Result<Objects, Error> {
     let quotas = client.list_quotas().await?;
-    let thing = |(entity, values): (kr_client::admin::QuotaEntity, BTreeMap<String, f64>)| {
+    let object = |(entity, values): (kr_client::admin::QuotaEntity, BTreeMap<String, f64>)| {
         (entity.to_string(), values.into_iter().map(|(key, value)| (key, ObjectValue::set(value))).collect())
     };
-    Ok(quotas.into_iter().map(thing).collect())
+    Ok(quotas.into_iter().map(object).collect())
 }
 
 async fn users(client: &Client) -> Result<Objects, Error> {
-    let mut things = Objects::new();
+    let mut objects = Objects::new();
     for (name, credentials) in client.describe_users(None).await? {
         let credentials = credentials?.into_iter();
         let fact = credentials.map(|credential| {
             (credential.mechanism.name().to_owned(), ObjectValue::set(credential.iterations))
         });
-        things.insert(name, fact.collect());
+        objects.insert(name, fact.collect());
     }
-    Ok(things)
+    Ok(objects)
 }
 
 async fn groups(client: &Client) -> Result<Objects, Error> {
@@ -132,18 +132,18 @@ async fn groups(client: &Client) -> Result<Objects, Error> {
     if let Some((_, error)) = failed.into_iter().next() {
         return Err(error);
     }
-    let thing = |group: kr_client::admin::GroupListing| {
+    let object = |group: kr_client::admin::GroupListing| {
         let kind = group.group_type.map(|kind| ("type".to_owned(), ObjectValue::set(kind)));
         (group.id, kind.into_iter().collect())
     };
-    Ok(groups.into_iter().map(thing).collect())
+    Ok(groups.into_iter().map(object).collect())
 }
 
 async fn features(client: &Client) -> Result<Objects, Error> {
     let versions = client.node_versions(Route::Any).await?;
-    let thing = |feature: &kr_client::versions::Feature| {
+    let object = |feature: &kr_client::versions::Feature| {
         let level = ("level".to_owned(), ObjectValue::set(feature.finalized?));
         Some((feature.name.clone(), ObjectValues::from([level])))
     };
-    Ok(versions.features.iter().filter_map(thing).collect())
+    Ok(versions.features.iter().filter_map(object).collect())
 }

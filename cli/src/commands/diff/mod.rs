@@ -132,10 +132,10 @@ pub async fn run(args: &DiffArgs, context: &mut Context) -> Result<Exit, CliErro
     let names = (args.left.as_str(), args.right.as_str());
     for ((section, left), (_, right)) in left.sections.into_iter().zip(right.sections) {
         let mut seen = Vec::new();
-        for (name, things) in [(names.0, left), (names.1, right)] {
-            match things {
-                Ok(things) => seen.push(things),
-                Err(error) if args.section.is_empty() && compared_cluster::is_unserved(&error) => {
+        for (name, objects) in [(names.0, left), (names.1, right)] {
+            match objects {
+                Ok(objects) => seen.push(objects),
+                Err(error) if args.section.is_empty() && compared_cluster::is_unsupported(&error) => {
                     context.note(&format!("{} were not compared: {name}: {error}", section.name()));
                 }
                 Err(error) => {
@@ -196,8 +196,8 @@ fn compare(
 }
 
 /// Summarizes an object that exists in only one cluster.
-fn summary(thing: &ObjectValues) -> String {
-    let facts: Vec<String> = thing
+fn summary(object: &ObjectValues) -> String {
+    let facts: Vec<String> = object
         .iter()
         .filter(|(_, fact)| fact.is_set)
         .map(|(key, fact)| format!("{key}={}", fact.value.as_deref().unwrap_or("(secret)")))
@@ -211,13 +211,13 @@ mod tests {
     use super::*;
 
     /// Key, value, and true if the value was set.
-    type Told<'a> = (&'a str, &'a str, bool);
+    type KeyValue<'a> = (&'a str, &'a str, bool);
 
-    fn things(things: &[(&str, &[Told<'_>])]) -> Objects {
-        let fact = |(key, value, is_set): &Told<'_>| {
+    fn objects(objects: &[(&str, &[KeyValue<'_>])]) -> Objects {
+        let fact = |(key, value, is_set): &KeyValue<'_>| {
             ((*key).to_owned(), ObjectValue { value: Some((*value).to_owned()), is_set: *is_set })
         };
-        things.iter().map(|(name, facts)| ((*name).to_owned(), facts.iter().map(fact).collect())).collect()
+        objects.iter().map(|(name, facts)| ((*name).to_owned(), facts.iter().map(fact).collect())).collect()
     }
 
     fn differences(section: Section, left: &Objects, right: &Objects) -> Vec<String> {
@@ -230,27 +230,27 @@ mod tests {
 
     #[test]
     fn missing_object_is_a_single_difference() {
-        let left = things(&[("t", &[("partitions", "6", true), ("replication-factor", "3", true)])]);
+        let left = objects(&[("t", &[("partitions", "6", true), ("replication-factor", "3", true)])]);
         assert_eq!(
             differences(Section::Topics, &left, &Objects::new()),
             ["topics/t partitions=6 replication-factor=3 -"]
         );
-        let acl = things(&[("allow User:a", &[])]);
+        let acl = objects(&[("allow User:a", &[])]);
         assert_eq!(differences(Section::Acls, &Objects::new(), &acl), ["acls/allow User:a - yes"]);
         assert_eq!(differences(Section::Configs, &left, &Objects::new()), [""; 0]);
     }
 
     #[test]
     fn different_defaults_are_ignored() {
-        let left = things(&[("t", &[("segment.bytes", "1", false), ("retention.ms", "5", true)])]);
-        let right = things(&[("t", &[("segment.bytes", "2", false), ("retention.ms", "7", false)])]);
+        let left = objects(&[("t", &[("segment.bytes", "1", false), ("retention.ms", "5", true)])]);
+        let right = objects(&[("t", &[("segment.bytes", "2", false), ("retention.ms", "7", false)])]);
         assert_eq!(differences(Section::Configs, &left, &right), ["configs/t/retention.ms 5 7"]);
         assert_eq!(differences(Section::Configs, &left, &left), [""; 0]);
     }
 
     #[test]
     fn missing_key_is_a_difference_only_if_it_is_set() {
-        let left = things(&[("t", &[("new.key", "1", true), ("newer.key", "1", false)])]);
-        assert_eq!(differences(Section::Configs, &left, &things(&[("t", &[])])), ["configs/t/new.key 1 -"]);
+        let left = objects(&[("t", &[("new.key", "1", true), ("newer.key", "1", false)])]);
+        assert_eq!(differences(Section::Configs, &left, &objects(&[("t", &[])])), ["configs/t/new.key 1 -"]);
     }
 }

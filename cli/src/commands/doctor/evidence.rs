@@ -20,7 +20,7 @@ use crate::error::{CliError, Kind};
 use crate::output::Failure;
 
 /// Maximum time to wait for nodes that may be down.
-const PATIENCE: Duration = Duration::from_secs(3);
+const NODE_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// Value of a config and its origin.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -78,12 +78,12 @@ impl Evidence {
         evidence.topics = client.list_topics().await?;
         evidence.caps_min_isr = client.node_versions(Route::Any).await?.caps_min_isr();
         // Send all requests at once, so that unavailable nodes cause only one delay.
-        let patience = client.patience(PATIENCE);
+        let wait = client.patience(NODE_TIMEOUT);
         let in_service: Vec<NodeId> = evidence.in_service().map(|broker| broker.id).collect();
         let (quorum, versions, groups) = tokio::join!(
-            timeout(patience, client.describe_quorum()),
-            unconfirmed::versions(client, in_service, patience),
-            timeout(patience, client.list_groups()),
+            timeout(wait, client.describe_quorum()),
+            unconfirmed::versions(client, in_service, wait),
+            timeout(wait, client.list_groups()),
         );
         match quorum {
             Ok(Ok(quorum)) => evidence.quorum = Some(quorum),
@@ -92,7 +92,7 @@ impl Evidence {
                 evidence.unseen.push(Failure::of("quorum", &error));
             }
             Ok(Err(error)) => evidence.silent_quorum = Some(crate::error::with_causes(&error)),
-            Err(_) => evidence.silent_quorum = Some(no_answer_within(patience)),
+            Err(_) => evidence.silent_quorum = Some(no_answer_within(wait)),
         }
         evidence.now_ms = Timestamp::now().as_millisecond();
         for (broker, answer) in versions {
@@ -105,14 +105,14 @@ impl Evidence {
             Ok(Ok((groups, _))) => evidence.groups = groups,
             Ok(Err(error)) => evidence.unseen.push(Failure::of("groups", &error)),
             Err(_) => {
-                let message = format!("cannot list all groups: {}", no_answer_within(patience));
+                let message = format!("cannot list all groups: {}", no_answer_within(wait));
                 let failure = Failure::new("TIMED_OUT", "groups", message);
                 evidence.unseen.push(Failure { kind: Kind::Unreachable, ..failure });
             }
         }
-        evidence.look_at_log_dirs(client).await;
-        evidence.look_at_eligible(client).await;
-        evidence.look_at_configs(client).await?;
+        evidence.read_log_dirs(client).await;
+        evidence.read_eligible_replicas(client).await;
+        evidence.read_configs(client).await?;
         // Only the controller knows the reassignments.
         if evidence.silent_quorum.is_none() {
             match client.list_reassignments(None).await {
@@ -124,7 +124,7 @@ impl Evidence {
         Ok(evidence)
     }
 
-    async fn look_at_log_dirs(&mut self, client: &Client) {
+    async fn read_log_dirs(&mut self, client: &Client) {
         let answering: Vec<NodeId> = self.features.keys().copied().collect();
         for (broker, dirs) in client.describe_log_dirs(&answering, None).await {
             match dirs {
@@ -139,7 +139,7 @@ impl Evidence {
     }
 
     /// Requests the eligible leader replicas of offline partitions. They do not exist before Kafka 4.0.
-    async fn look_at_eligible(&mut self, client: &Client) {
+    async fn read_eligible_replicas(&mut self, client: &Client) {
         let lacks_leader = |topic: &&Topic| topic.partitions.iter().any(|p| p.leader.is_none());
         let names: Vec<&str> = self.topics.iter().filter(lacks_leader).map(|t| t.name.as_str()).collect();
         if names.is_empty() {
@@ -149,7 +149,7 @@ impl Evidence {
         self.eligible = eligible.into_iter().filter_map(|(place, e)| Some((place, e.eligible?))).collect();
     }
 
-    async fn look_at_configs(&mut self, client: &Client) -> Result<(), CliError> {
+    async fn read_configs(&mut self, client: &Client) -> Result<(), CliError> {
         let brokers = self.features.keys().copied().map(ConfigTarget::Broker);
         let topics = self.topics.iter().map(|topic| ConfigTarget::Topic(topic.name.clone()));
         let targets: Vec<ConfigTarget> = brokers.chain(topics).collect();

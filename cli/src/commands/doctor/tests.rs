@@ -48,7 +48,7 @@ fn replica(id: i32) -> QuorumReplica {
 }
 
 /// Returns the data of a healthy cluster with three brokers on three racks and a topic with three partitions.
-fn well() -> Evidence {
+fn healthy() -> Evidence {
     let broker = |id: i32| ClusterNode {
         id: NodeId(id),
         address: Address { host: format!("broker-{id}"), port: 9092 },
@@ -113,7 +113,7 @@ fn found(evidence: &Evidence) -> Vec<&'static str> {
 
 #[test]
 fn healthy_cluster_has_no_findings() {
-    assert_eq!(found(&well()), [""; 0]);
+    assert_eq!(found(&healthy()), [""; 0]);
 }
 
 #[test]
@@ -232,7 +232,7 @@ fn set_everywhere(evidence: &mut Evidence, key: &str, value: &str) {
 
 #[test]
 fn replicas_that_are_being_added_are_not_missing() {
-    let mut evidence = well();
+    let mut evidence = healthy();
     moving(&mut evidence, 4);
     orders(&mut evidence).partitions[0].replicas = nodes(&[1, 2, 3, 4]);
     // Broker 4 does not exist, and a reassignment is in progress.
@@ -244,7 +244,7 @@ fn replicas_that_are_being_added_are_not_missing() {
 #[test]
 fn every_check_finds_its_problem() {
     for (id, make_sick) in CASES {
-        let mut evidence = well();
+        let mut evidence = healthy();
         make_sick(&mut evidence);
         assert!(found(&evidence).contains(id), "{id}: found {:?}", found(&evidence));
     }

@@ -4,7 +4,7 @@
 use kr_client::admin::{METADATA_VERSION, Node};
 
 use super::{format_level, release};
-use crate::commands::cluster::nodes::note_what_is_unknown;
+use crate::commands::cluster::nodes::note_unknown_registrations;
 use crate::commands::prelude::*;
 
 /// Arguments of `kr feature check`.
@@ -66,7 +66,7 @@ published!(FeatureCheckRow, "feature check");
 /// Runs `kr feature check`.
 pub async fn run(args: &CheckArgs, context: &mut Context) -> Result<Exit, CliError> {
     let nodes = context.client().await?.describe_nodes(true).await?;
-    note_what_is_unknown(&nodes, context);
+    note_unknown_registrations(&nodes, context);
     let rows: Vec<FeatureCheckRow> =
         nodes.nodes.iter().map(|node| FeatureCheckRow::of(node, args.release)).collect();
     if rows.iter().any(|row| row.verdict == "ghost") {

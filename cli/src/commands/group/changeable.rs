@@ -12,7 +12,7 @@ use crate::error::Kind;
 use crate::output::Failure;
 
 /// Interval between checks while waiting for a group.
-const LOOK_AGAIN: Duration = Duration::from_millis(500);
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
 /// Maximum number of members in an error message.
 const MEMBERS_NAMED: usize = 5;
@@ -27,12 +27,12 @@ pub struct ChangeableGroup {
 }
 
 /// Returns the groups that may be changed. Groups with members and those that cannot be described are among the
-/// failures. With `patience`, waits for members to leave.
+/// failures. With `max_wait`, waits for members to leave.
 pub async fn find_changeable_groups(
     client: &Client,
     groups: &[String],
     verb: &str,
-    patience: Option<Duration>,
+    max_wait: Option<Duration>,
 ) -> (BTreeMap<String, ChangeableGroup>, Vec<Failure>) {
     let began = Instant::now();
     let mut standing = BTreeMap::new();
@@ -53,14 +53,14 @@ pub async fn find_changeable_groups(
                 Err(error) => failures.push(Failure::of(id, &error)),
             }
         }
-        let waits = patience.is_some_and(|patience| began.elapsed() < patience);
+        let waits = max_wait.is_some_and(|max_wait| began.elapsed() < max_wait);
         if active.is_empty() || !waits {
-            failures.extend(active.iter().map(|group| refusal(group, verb, patience)));
+            failures.extend(active.iter().map(|group| refusal(group, verb, max_wait)));
             return (standing, failures);
         }
         left = active.into_iter().map(|group| group.id).collect();
-        tokio::time::sleep(LOOK_AGAIN).await;
-        client.options().deadline.extend(LOOK_AGAIN);
+        tokio::time::sleep(POLL_INTERVAL).await;
+        client.options().deadline.extend(POLL_INTERVAL);
     }
 }
 

@@ -66,9 +66,10 @@ pub async fn run(args: &CloneArgs, context: &mut Context) -> Result<Exit, CliErr
         if standing.state.is_some() {
             risk = Risk::Lossy;
         }
-        let wish = |committed: &CommittedOffset| RequestedPosition::Exactly(committed.offset.0);
-        let wishes = copied.iter().map(|(place, committed)| (place.clone(), wish(committed))).collect();
-        wanted.insert(group, RequestedPositions { standing, wishes, offsets });
+        let position = |committed: &CommittedOffset| RequestedPosition::Exactly(committed.offset.0);
+        let positions =
+            copied.iter().map(|(place, committed)| (place.clone(), position(committed))).collect();
+        wanted.insert(group, RequestedPositions { standing, positions, offsets });
     }
     let (mut changes, more) = changes::plan(&client, wanted).await;
     failures.extend(more);

@@ -7,7 +7,7 @@ use super::changeable;
 use super::reset::apply::{self, Words};
 use super::reset::changes::{self, RequestedPositions};
 use super::reset::offset_change::CreateRow;
-use super::reset::wishes_of;
+use super::reset::positions_for_target;
 use super::topics::{self, TopicChoice};
 use crate::commands::prelude::*;
 
@@ -44,10 +44,12 @@ pub async fn run(args: &CreateArgs, context: &mut Context) -> Result<Exit, CliEr
         Some(standing) if standing.state.is_none() => {
             let (places, more) = topics::resolve(&client, &args.topics).await?;
             failures.extend(more);
-            let (wishes, more) = wishes_of(&client, &args.to, &places).await?;
+            let (positions, more) = positions_for_target(&client, &args.to, &places).await?;
             failures.extend(more);
-            wanted
-                .insert(args.name.clone(), RequestedPositions { standing, wishes, offsets: BTreeMap::new() });
+            wanted.insert(
+                args.name.clone(),
+                RequestedPositions { standing, positions, offsets: BTreeMap::new() },
+            );
         }
         Some(_) => failures.push(exists(&args.name)),
         None => {}

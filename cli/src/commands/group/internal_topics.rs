@@ -68,7 +68,7 @@ pub async fn run(command: InternalTopicsCommand, context: &mut Context) -> Resul
 
 /// Returns the existing internal topics of a group.
 async fn internal_topics(client: &Client, group: &str) -> Result<Vec<String>, CliError> {
-    let told = match client.describe_group(group).await {
+    let reported = match client.describe_group(group).await {
         Ok(GroupDescription { topology, .. }) => topology,
         // The offsets may have expired while the topics still exist.
         Err(error) if error.code() == Some(ErrorCode::GROUP_ID_NOT_FOUND) => None,
@@ -76,18 +76,18 @@ async fn internal_topics(client: &Client, group: &str) -> Result<Vec<String>, Cl
     };
     let made =
         |part: &Subtopology| [part.changelog_topics.clone(), part.repartition_source_topics.clone()].concat();
-    let told: Option<BTreeSet<String>> =
-        told.map(|topology| topology.subtopologies.iter().flat_map(made).collect());
-    let is_internal = |name: &str| match &told {
-        Some(told) => told.contains(name),
-        None => is_named_so(group, name),
+    let reported: Option<BTreeSet<String>> =
+        reported.map(|topology| topology.subtopologies.iter().flat_map(made).collect());
+    let is_internal = |name: &str| match &reported {
+        Some(reported) => reported.contains(name),
+        None => has_internal_name(group, name),
     };
     let topics = client.list_topics().await?.into_iter().map(|topic| topic.name);
     Ok(topics.filter(|name| is_internal(name)).collect())
 }
 
 /// Returns true if the name consists of the application id and a suffix that Kafka Streams uses.
-fn is_named_so(application: &str, topic: &str) -> bool {
+fn has_internal_name(application: &str, topic: &str) -> bool {
     let rest = topic.strip_prefix(application).and_then(|rest| rest.strip_prefix('-'));
     let is_of_join = |rest: &str| {
         // Foreign-key joins (KIP-213): `KTABLE-FK-JOIN-SUBSCRIPTION-RESPONSE-0000000014-topic`.
@@ -104,7 +104,7 @@ fn is_named_so(application: &str, topic: &str) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use super::is_named_so;
+    use super::has_internal_name;
 
     #[test]
     fn internal_topics_are_recognized_by_their_names() {
@@ -113,10 +113,10 @@ mod tests {
             "app-KSTREAM-MAP-0000000004-repartition",
             "app-KTABLE-FK-JOIN-SUBSCRIPTION-REGISTRATION-0000000012-topic",
         ] {
-            assert!(is_named_so("app", name), "{name}");
+            assert!(has_internal_name("app", name), "{name}");
         }
         for name in ["app-orders", "app2-counts-changelog", "counts-changelog", "app-topic", "app-x-topic"] {
-            assert!(!is_named_so("app", name), "{name}");
+            assert!(!has_internal_name("app", name), "{name}");
         }
     }
 }

@@ -75,7 +75,7 @@ fn group_type(text: &str) -> Result<String, String> {
 
 impl ListArgs {
     /// Applies the filters that need only the list; groups with unknown state pass.
-    fn may_want(&self, row: &GroupRow, pattern: &Pattern) -> bool {
+    fn may_match(&self, row: &GroupRow, pattern: &Pattern) -> bool {
         let is_in = |wanted: &[String], value: &str| {
             wanted.is_empty() || wanted.iter().any(|wanted| wanted.eq_ignore_ascii_case(value))
         };
@@ -151,12 +151,12 @@ pub async fn run(args: &ListArgs, context: &mut Context) -> Result<Exit, CliErro
     let (groups, failed) = client.list_groups().await?;
     let leaderless = leaderless(&client).await;
     let mut rows: Vec<GroupRow> =
-        groups.into_iter().map(GroupRow::of).filter(|row| args.may_want(row, &pattern)).collect();
+        groups.into_iter().map(GroupRow::of).filter(|row| args.may_match(row, &pattern)).collect();
     let mut failures: Vec<Failure> =
         failed.iter().map(|(node, error)| Failure::of(format!("broker {node}"), error)).collect();
     if !args.state.is_empty() {
         learn_states(&client, &mut rows, &mut failures).await;
-        rows.retain(|row| row.state.is_some() && args.may_want(row, &pattern));
+        rows.retain(|row| row.state.is_some() && args.may_match(row, &pattern));
     }
     if args.topic.is_some() || args.lagging.is_some() {
         rows = learn_lag(&client, rows, args.topic.as_deref(), &mut failures).await?;

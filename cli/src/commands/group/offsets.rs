@@ -96,12 +96,12 @@ async fn delete(args: &DeleteArgs, context: &mut Context) -> Result<Exit, CliErr
         partition: place.partition.0,
         offset: committed.offset.0,
     };
-    let meant: Offsets = offsets.into_iter().filter(|(place, _)| is_meant(place)).collect();
-    let items: Vec<OffsetDeleteRow> = meant.iter().map(row).collect();
+    let selected: Offsets = offsets.into_iter().filter(|(place, _)| is_meant(place)).collect();
+    let items: Vec<OffsetDeleteRow> = selected.iter().map(row).collect();
     let report = Report { applied: None, failures, items };
     let plan = plan(&args.group, &report.items);
     change::make(context, &plan, &args.change, report, async |_, report| {
-        let failed = delete_offsets(&client, &args.group, group_type, &meant).await;
+        let failed = delete_offsets(&client, &args.group, group_type, &selected).await;
         let has_failed = |row: &OffsetDeleteRow| {
             let is_it =
                 |place: &TopicPartition| *place.topic == *row.topic && place.partition.0 == row.partition;
@@ -109,7 +109,7 @@ async fn delete(args: &DeleteArgs, context: &mut Context) -> Result<Exit, CliErr
         };
         report.items.retain(|row| !has_failed(row));
         report.failures.extend(failed.into_iter().map(|(_, failure)| failure));
-        Ok((group_type != GroupType::Share).then(|| way_back(&args.group, &report.items, &meant)))
+        Ok((group_type != GroupType::Share).then(|| undo_data(&args.group, &report.items, &selected)))
     })
     .await
 }
@@ -119,9 +119,9 @@ async fn delete_offsets(
     client: &Client,
     group: &str,
     group_type: GroupType,
-    meant: &Offsets,
+    selected: &Offsets,
 ) -> Vec<(TopicPartition, Failure)> {
-    let places: Vec<TopicPartition> = meant.keys().cloned().collect();
+    let places: Vec<TopicPartition> = selected.keys().cloned().collect();
     let all = |error: Error| {
         let failure = |place: &TopicPartition| (place.clone(), Failure::of(place.to_string(), &error));
         places.iter().map(failure).collect::<Vec<_>>()
@@ -165,11 +165,11 @@ fn plan(group: &str, rows: &[OffsetDeleteRow]) -> Plan<'static> {
     }
 }
 
-fn way_back(group: &str, rows: &[OffsetDeleteRow], meant: &Offsets) -> UndoData {
+fn undo_data(group: &str, rows: &[OffsetDeleteRow], selected: &Offsets) -> UndoData {
     let is_gone = |place: &TopicPartition| {
         rows.iter().any(|row| *place.topic == *row.topic && place.partition.0 == row.partition)
     };
-    let before = meant.iter().filter(|(place, _)| is_gone(place));
+    let before = selected.iter().filter(|(place, _)| is_gone(place));
     let before = before.map(|(place, committed)| offset_before(place, Some(committed), None));
     UndoData::GroupOffsets { group: group.to_owned(), offsets: before.collect() }
 }

@@ -136,9 +136,9 @@ async fn committed(
         return Ok(committed);
     }
     // Report misspelled topics, but ignore existing ones without committed offsets.
-    let (meant, unknown) = topics::resolve(client, &args.topics).await?;
+    let (selected, unknown) = topics::resolve(client, &args.topics).await?;
     failures.extend(unknown);
-    committed.retain(|place, _| meant.contains(place));
+    committed.retain(|place, _| selected.contains(place));
     Ok(committed)
 }
 

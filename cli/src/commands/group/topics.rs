@@ -50,16 +50,16 @@ pub async fn resolve(
             .collect();
     let mut places = BTreeSet::new();
     for choice in choices {
-        let Some(there) = known.get(&choice.topic) else { continue };
+        let Some(existing) = known.get(&choice.topic) else { continue };
         let place = |id: PartitionId| TopicPartition::new(choice.topic.as_str(), id);
         match &choice.partitions {
-            None => places.extend(there.iter().copied().map(place)),
+            None => places.extend(existing.iter().copied().map(place)),
             Some(wanted) => {
                 for id in wanted.iter().copied().map(PartitionId) {
-                    if there.contains(&id) {
+                    if existing.contains(&id) {
                         places.insert(place(id));
                     } else {
-                        failures.push(unknown_partition(&place(id), there.len()));
+                        failures.push(unknown_partition(&place(id), existing.len()));
                     }
                 }
             }

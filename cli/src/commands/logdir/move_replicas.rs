@@ -114,7 +114,7 @@ pub async fn run(args: &MoveArgs, context: &mut Context) -> Result<Exit, CliErro
             ))
             .hint("list its replicas with `kr topic describe`"));
         };
-        let is_there = dir.path == wanted.dir;
+        let is_in_target = dir.path == wanted.dir;
         report.items.push(LogdirMoveRow {
             broker: wanted.broker.0,
             topic: wanted.partition.topic.to_string(),
@@ -122,9 +122,9 @@ pub async fn run(args: &MoveArgs, context: &mut Context) -> Result<Exit, CliErro
             from: dir.path.clone(),
             to: wanted.dir.clone(),
             bytes: replica.bytes,
-            outcome: if is_there { "is there" } else { "would be moved" },
+            outcome: if is_in_target { "is there" } else { "would be moved" },
         });
-        if !is_there {
+        if !is_in_target {
             due.entry(wanted.broker).or_default().insert(wanted.partition.clone(), wanted.dir.clone());
         }
     }

@@ -120,7 +120,7 @@ pub async fn run(args: &ElectArgs, context: &mut Context) -> Result<Exit, CliErr
                 pending.insert(place.clone());
                 report.items.push(row(place, before, leader, "would be elected"));
             }
-            ExpectedResult::Cannot => report.failures.push(cannot(election, place)),
+            ExpectedResult::Cannot => report.failures.push(election_failure(election, place)),
         }
     }
     let plan = plan(election, &report.items);
@@ -220,7 +220,7 @@ fn row(
 }
 
 /// Returns the failure that the controller would report.
-fn cannot(election: Election, place: &TopicPartition) -> Failure {
+fn election_failure(election: Election, place: &TopicPartition) -> Failure {
     let (code, reason) = match election {
         Election::Preferred => {
             (ErrorCode::PREFERRED_LEADER_NOT_AVAILABLE, "the preferred replica is not in sync")

@@ -69,8 +69,9 @@ pub async fn run(args: &ListArgs, context: &mut Context) -> Result<Exit, CliErro
         let is_wanted = |partition: &&Partition| args.health.wants(facts.judge(topic, partition));
         for partition in topic.partitions.iter().filter(is_wanted) {
             let is_led = args.leader.is_none_or(|id| partition.leader.is_some_and(|leader| leader.0 == id));
-            let is_there = args.broker.is_none_or(|id| partition.replicas.iter().any(|node| node.0 == id));
-            if is_led && is_there {
+            let is_on_broker =
+                args.broker.is_none_or(|id| partition.replicas.iter().any(|node| node.0 == id));
+            if is_led && is_on_broker {
                 wanted.push((TopicPartition::new(topic.name.as_str(), partition.id), partition));
             }
         }

@@ -68,12 +68,12 @@ pub async fn replicas(
     let dirs = dirs_by_replica(dirs);
     let seen = |place: &TopicPartition| {
         let partition = partition(place)?;
-        let look = |node: &NodeId| {
+        let observe = |node: &NodeId| {
             let row = replica_row(place, partition, *node, &ends, &dirs, &fenced, &live);
             let trouble = silent.contains(node).then(|| "no answer".to_owned());
             ReplicaRow { trouble: trouble.or(row.trouble), ..row }
         };
-        let mut rows: Vec<ReplicaRow> = partition.replicas.iter().map(look).collect();
+        let mut rows: Vec<ReplicaRow> = partition.replicas.iter().map(observe).collect();
         let end = rows.iter().find(|row| row.leader).and_then(|row| row.end_offset);
         for row in &mut rows {
             row.behind = end.zip(row.end_offset).map(|(end, own)| (end - own).max(0));

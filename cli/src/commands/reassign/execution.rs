@@ -9,7 +9,7 @@ use kr_client::cluster_view::Partition;
 use kr_client::health::Replication;
 use kr_wire::ids::NodeId;
 
-use super::run::{ReassignmentRow, way_back};
+use super::run::{ReassignmentRow, undo_data};
 use super::{status, throttle};
 use crate::commands::prelude::*;
 use crate::commands::topic::health::added_replicas;
@@ -96,7 +96,7 @@ impl PlanExecution<'_> {
                 self.wait_for_health(context).await?;
             }
             let started = self.start(wave, wanted, report).await?;
-            change::record_completed_part(context, way_back(started.iter().copied()));
+            change::record_completed_part(context, undo_data(started.iter().copied()));
             if self.how.only_starts {
                 report.items.extend(started.iter().map(|change| ReassignmentRow::of(change, "started")));
                 continue;
@@ -202,30 +202,30 @@ impl PlanExecution<'_> {
         let mut progress = Progress::bytes(context, 0, "moving replicas between log directories");
         let mut most = 0;
         loop {
-            let mut on_their_way = Vec::new();
+            let mut in_progress = Vec::new();
             for (broker, dirs) in self.client.describe_log_dirs(&brokers, Some(&topics)).await {
                 let replicas = dirs?.into_iter().flat_map(|dir| dir.replicas);
                 let is_ours = |replica: &kr_client::admin::LogDirReplica| {
                     replica.is_future && sent.contains_key(&replica.partition)
                 };
-                on_their_way.extend(replicas.filter(is_ours).map(|replica| (broker, replica)));
+                in_progress.extend(replicas.filter(is_ours).map(|replica| (broker, replica)));
             }
-            let Some((broker, first)) = on_their_way.first() else {
+            let Some((broker, first)) = in_progress.first() else {
                 progress.finish();
                 return Ok(());
             };
             let bytes = |sum: u64, (_, replica): &(NodeId, kr_client::admin::LogDirReplica)| {
                 sum.saturating_add(u64::try_from(replica.bytes).unwrap_or(0))
             };
-            most = most.max(on_their_way.len());
+            most = most.max(in_progress.len());
             let state = format!(
                 "{} of {most} replicas are being copied; {} on broker {broker} is {} behind",
-                on_their_way.len(),
+                in_progress.len(),
                 first.partition,
                 counted(first.offset_lag.max(0), "record")
             );
             progress.explain(&state);
-            progress.set(on_their_way.iter().fold(0, bytes), &mut context.io);
+            progress.set(in_progress.iter().fold(0, bytes), &mut context.io);
             self.pause().await?;
         }
     }
@@ -233,7 +233,7 @@ impl PlanExecution<'_> {
     /// Waits until all partitions outside the plan are in sync.
     async fn wait_for_health(&self, context: &mut Context) -> Result<(), CliError> {
         let ours: BTreeSet<&TopicPartition> = self.moves.iter().map(|change| &change.partition).collect();
-        let mut said = 0;
+        let mut reported = 0;
         loop {
             let topics = self.client.list_topics().await?;
             let added = added_replicas(self.client, &topics).await;
@@ -247,9 +247,9 @@ impl PlanExecution<'_> {
             if count == 0 {
                 return Ok(());
             }
-            if count != said {
+            if count != reported {
                 context.note(&format!("paused: {count} other partitions are under-replicated"));
-                said = count;
+                reported = count;
             }
             self.pause().await?;
         }

@@ -96,7 +96,7 @@ impl CostRow {
     }
 
     /// Returns true if copying may affect clients: from 100 MiB, or if the size is unknown.
-    pub fn bytes_are_many(&self) -> bool {
+    pub fn is_large(&self) -> bool {
         self.replicas > 0 && self.bytes.is_none_or(|bytes| bytes >= 100 << 20)
     }
 

@@ -53,7 +53,7 @@ pub struct RunArgs {
 }
 
 impl RunArgs {
-    fn how(&self) -> ExecutionOptions {
+    fn execution_options(&self) -> ExecutionOptions {
         ExecutionOptions {
             throttle: self.throttle,
             directory_throttle: self.directory_throttle,
@@ -110,7 +110,7 @@ pub async fn run(args: &RunArgs, context: &mut Context) -> Result<Exit, CliError
     let plan_cluster = plan_cluster::describe_cluster(&client, context).await?;
     check(&wanted, &plan_cluster)?;
     let under_way = client.list_reassignments(None).await?;
-    let moves = to_do(&wanted, &plan_cluster, &under_way);
+    let moves = remaining_moves(&wanted, &plan_cluster, &under_way);
     let mut report = Report { applied: Some(!args.change.dry_run), ..Report::default() };
     report
         .items
@@ -121,8 +121,12 @@ pub async fn run(args: &RunArgs, context: &mut Context) -> Result<Exit, CliError
     let sick = under_replicated(&plan_cluster, &AddedReplicas::from(&under_way));
     let plan = describe(args, &moves, sick);
     let is_made = change::carry_out(context, &plan, &args.change, &mut report, async |context, report| {
-        let work =
-            PlanExecution { how: args.how(), client: &client, moves: &moves, plan_cluster: &plan_cluster };
+        let work = PlanExecution {
+            how: args.execution_options(),
+            client: &client,
+            moves: &moves,
+            plan_cluster: &plan_cluster,
+        };
         work.carry_out(&wanted, report, context).await?;
         Ok(None)
     })
@@ -166,7 +170,7 @@ fn check(
 }
 
 /// Returns the remaining moves. While a partition is being reassigned, it has the replicas of both assignments.
-fn to_do(
+fn remaining_moves(
     wanted: &BTreeMap<TopicPartition, RequestedReplicas>,
     plan_cluster: &PlanCluster,
     under_way: &BTreeMap<TopicPartition, Reassignment>,
@@ -227,7 +231,7 @@ fn describe(args: &RunArgs, moves: &[Move], sick: usize) -> Plan<'static> {
                 costs.seconds_at(rate).map(|seconds| format!("takes at least {seconds} s at that rate")),
             );
         }
-        None if costs.bytes_are_many() => {
+        None if costs.is_large() => {
             effects.push("not throttled, which can slow down clients; see --throttle".to_owned());
         }
         None => {}
@@ -259,7 +263,7 @@ fn under_replicated(plan_cluster: &PlanCluster, added: &AddedReplicas) -> usize 
 }
 
 /// Returns the data to restore the previous replicas.
-pub fn way_back<'a>(moves: impl IntoIterator<Item = &'a Move>) -> UndoData {
+pub fn undo_data<'a>(moves: impl IntoIterator<Item = &'a Move>) -> UndoData {
     let partition = |change: &Move| ReplicasBefore {
         topic: change.partition.topic.to_string(),
         partition: change.partition.partition.0,
@@ -287,7 +291,7 @@ mod tests {
         let under_way = BTreeMap::from([(place.clone(), moving)]);
         let from = |to: &[i32]| {
             let wanted = RequestedReplicas { replicas: nodes(to), directories: BTreeMap::new() };
-            to_do(&[(place.clone(), wanted)].into(), &plan_cluster, &under_way).remove(0).from
+            remaining_moves(&[(place.clone(), wanted)].into(), &plan_cluster, &under_way).remove(0).from
         };
         assert_eq!(from(&[3, 4]), nodes(&[1, 2]));
         assert_eq!(from(&[3, 5]), nodes(&[3, 4, 1, 2]));

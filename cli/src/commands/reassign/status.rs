@@ -159,12 +159,12 @@ mod tests {
 
     #[test]
     fn status_names_the_slowest_partition_with_its_reason() {
-        let said = |rows: &[StatusRow]| slowest(rows).unwrap();
+        let reported = |rows: &[StatusRow]| slowest(rows).unwrap();
         let (fast, slow) = (row(0, Some((9 << 20, 10 << 20)), &[]), row(1, Some((1 << 20, 10 << 20)), &[]));
-        assert_eq!(said(&[fast, slow]), "the slowest is t-1, 9.00 MiB left");
-        assert_eq!(said(&[row(0, Some((10, 10)), &[])]), "t-0 is copied and about to join the ISR");
+        assert_eq!(reported(&[fast, slow]), "the slowest is t-1, 9.00 MiB left");
+        assert_eq!(reported(&[row(0, Some((10, 10)), &[])]), "t-0 is copied and about to join the ISR");
         assert_eq!(
-            said(&[row(0, Some((1, 10)), &[]), row(1, None, &[7])]),
+            reported(&[row(0, Some((1, 10)), &[]), row(1, None, &[7])]),
             "t-1 waits for broker 7, which does not answer"
         );
         assert_eq!(slowest(&[]), None);

@@ -2,7 +2,7 @@
 //!
 //! Two configs of each broker contain the rates, and two configs of each topic the throttled replicas (KIP-73). The
 //! previous values are stored in a file next to the journal until they are restored, so that they are not lost if the
-//! process is killed. An unresponsive broker causes a warning after [`PATIENCE`].
+//! process is killed. An unresponsive broker causes a warning after [`BROKER_TIMEOUT`].
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
@@ -24,7 +24,7 @@ pub const REPLICAS: [&str; 2] =
     ["leader.replication.throttled.replicas", "follower.replication.throttled.replicas"];
 
 /// Maximum time to wait for one broker.
-const PATIENCE: Duration = Duration::from_secs(10);
+const BROKER_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Config with the rate in bytes per second at which a broker moves replicas between its directories (KIP-113).
 pub const DIRECTORY_RATE: &str = "replica.alter.log.dirs.io.max.bytes.per.second";
@@ -98,7 +98,7 @@ pub async fn set(
         let after = rates.iter().map(|(key, rate)| ((*key).to_owned(), Some(rate.to_string()))).collect();
         let keys: Vec<&str> = rates.keys().copied().collect();
         let target = ConfigTarget::Broker(*broker);
-        match timeout(PATIENCE, before(client, &target, &keys)).await {
+        match timeout(BROKER_TIMEOUT, before(client, &target, &keys)).await {
             Ok(Ok(before)) => resources.push(resource(&target, before, after)),
             Ok(Err(error)) => {
                 context.warn(&format!("warning: broker {broker} is not throttled: {error}"));
@@ -118,7 +118,7 @@ pub async fn set(
     }
     for earlier in read_stored_throttles(context, client) {
         let same = resources.iter_mut().filter(|resource| target(resource) == target(&earlier));
-        same.for_each(|resource| go_on(resource, &earlier));
+        same.for_each(|resource| keep_original_values(resource, &earlier));
     }
     store_previous_values(context, client, &resources)?;
     apply(client, &resources, context, |resource| &resource.after).await;
@@ -126,7 +126,7 @@ pub async fn set(
 }
 
 /// Uses the original values stored by an interrupted run, if the current value is the throttle that it set.
-fn go_on(resource: &mut ConfigsBefore, earlier: &ConfigsBefore) {
+fn keep_original_values(resource: &mut ConfigsBefore, earlier: &ConfigsBefore) {
     for (key, value) in &mut resource.before {
         if let Some(before) = earlier.before.get(key).filter(|_| earlier.after.get(key) == Some(value)) {
             value.clone_from(before);
@@ -140,7 +140,7 @@ pub async fn restore(client: &Client, resources: &[ConfigsBefore], context: &mut
     for resource in resources {
         let target = target(resource);
         let keys: Vec<&str> = resource.after.keys().map(String::as_str).collect();
-        match timeout(PATIENCE, before(client, &target, &keys)).await {
+        match timeout(BROKER_TIMEOUT, before(client, &target, &keys)).await {
             Ok(Ok(now)) => {
                 let mut back = resource.clone();
                 // Values that someone else has changed since then are kept.
@@ -183,12 +183,12 @@ async fn apply(
         }
         let target = target(resource);
         let change = [(target.clone(), edits)];
-        let failure = match timeout(PATIENCE, client.alter_configs(&change, false)).await {
+        let failure = match timeout(BROKER_TIMEOUT, client.alter_configs(&change, false)).await {
             Ok(Ok(results)) => {
                 results.into_iter().find_map(|(_, result)| result.err()).map(|e| e.to_string())
             }
             Ok(Err(error)) => Some(error.to_string()),
-            Err(_) => Some(format!("no answer within {PATIENCE:?}")),
+            Err(_) => Some(format!("no answer within {BROKER_TIMEOUT:?}")),
         };
         if let Some(failure) = failure {
             context.warn(&format!("warning: cannot set the throttle of {target}: {failure}"));
@@ -311,11 +311,11 @@ mod tests {
         };
         let earlier = record(None, Some("7"));
         let mut again = record(Some("7"), Some("9"));
-        go_on(&mut again, &earlier);
+        keep_original_values(&mut again, &earlier);
         assert_eq!(again.before, configs(None));
         // This value was set by someone else.
         let mut other = record(Some("8"), Some("9"));
-        go_on(&mut other, &earlier);
+        keep_original_values(&mut other, &earlier);
         assert_eq!(other.before, configs(Some("8")));
     }
 

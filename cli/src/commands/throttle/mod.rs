@@ -67,12 +67,12 @@ pub async fn find_throttles(client: &Client) -> Result<(Vec<ActiveThrottle>, Vec
         };
         found.extend(throttles(&target, entries, is_stale));
     }
-    tell_stale_directory_rates(client, &live, &mut found).await;
+    report_stale_directory_rates(client, &live, &mut found).await;
     Ok((found, failures))
 }
 
 /// Determines whether throttles between directories are needed by a replica that is moving between them.
-async fn tell_stale_directory_rates(client: &Client, live: &[NodeId], found: &mut [ActiveThrottle]) {
+async fn report_stale_directory_rates(client: &Client, live: &[NodeId], found: &mut [ActiveThrottle]) {
     for throttle in found.iter_mut().filter(|throttle| throttle.key == DIRECTORY_RATE) {
         let answers = match &throttle.target {
             ConfigTarget::Broker(broker) => client.describe_log_dirs(&[*broker], None).await,

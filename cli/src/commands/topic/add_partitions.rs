@@ -94,7 +94,7 @@ pub async fn run(args: &AddPartitionsArgs, context: &mut Context) -> Result<Exit
     let policy = configs.iter().find(|config| config.name == "cleanup.policy");
     let is_compacted = policy.and_then(|c| c.value.as_deref()).is_some_and(|value| value.contains("compact"));
     let plan = plan(&topic.name, before, wanted, is_compacted);
-    if !context.io.has_person() || args.change.dry_run || args.change.confirm.yes {
+    if !context.io.is_interactive() || args.change.dry_run || args.change.confirm.yes {
         context.note(&format!("warning: {}", KEYS_MOVE));
     }
     let more = NewPartitions { name: topic.name.clone(), count: args.count, assignments };

@@ -6,7 +6,7 @@ use kr_client::cluster_view::Topic;
 use kr_client::undo::{TopicBefore, UndoData};
 
 use super::select::{TopicSelection, is_unknown, refuse_internal};
-use super::usage::{TopicUsage, blasts};
+use super::usage::{TopicUsage, usage_of_topics};
 use crate::commands::prelude::*;
 use crate::sizes::human_bytes;
 use crate::spans;
@@ -102,7 +102,7 @@ pub async fn run(args: &DeleteArgs, context: &mut Context) -> Result<Exit, CliEr
         return context.show(&report);
     }
     let all: Vec<&Topic> = topics.iter().collect();
-    let mut found = blasts(&client, &all).await;
+    let mut found = usage_of_topics(&client, &all).await;
     let plan = plan(&topics, |topic| found.get(&topic.name).cloned().unwrap_or_default());
     let row = |topic: &Topic| TopicDeleteRow::of(topic, found.remove(&topic.name).unwrap_or_default());
     report.items = topics.iter().map(row).collect();

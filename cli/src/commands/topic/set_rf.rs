@@ -17,7 +17,7 @@ use super::select::is_unknown;
 use crate::commands::prelude::*;
 use crate::commands::reassign::execution::{ExecutionOptions, PlanExecution};
 use crate::commands::reassign::plan_cluster;
-use crate::commands::reassign::run::way_back;
+use crate::commands::reassign::run::undo_data;
 use crate::output::page::comma_separated;
 use crate::plan::{BalanceMeasure, Move, PlanCluster, RequestedReplicas, cost, replication};
 use crate::sizes::{human_bytes, parse_bytes};
@@ -29,7 +29,7 @@ Examples:
   kr topic set-rf orders 3 --throttle 50MiB/s";
 
 /// Interval between checks of a throttled change.
-const LOOK_EVERY: Duration = Duration::from_secs(1);
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Arguments of `kr topic set-rf`.
 #[derive(Debug, Args)]
@@ -120,7 +120,7 @@ pub async fn run(args: &SetRfArgs, context: &mut Context) -> Result<Exit, CliErr
             .hint("list the brokers with `kr cluster nodes`")
     })?;
     warn_of_min_isr(&client, &topics, factor, context).await;
-    warn_of_what_is_under_way(&client, &topics, context).await;
+    warn_of_ongoing_reassignments(&client, &topics, context).await;
     let outcome = match args.throttle {
         _ if is_dry_run => "would be reassigned",
         None => "started",
@@ -141,7 +141,7 @@ pub async fn run(args: &SetRfArgs, context: &mut Context) -> Result<Exit, CliErr
         if args.throttle.is_none() && done.iter().any(|change| change.adding().next().is_some()) {
             context.note("new replicas are being copied; follow the progress with `kr reassign status`");
         }
-        Ok(Some(way_back(done)))
+        Ok(Some(undo_data(done)))
     })
     .await
 }
@@ -171,7 +171,7 @@ async fn carry_out(
         wave: None,
         pauses_on_urp: false,
         only_starts: false,
-        interval: LOOK_EVERY,
+        interval: POLL_INTERVAL,
     };
     let mut done = Report::default();
     PlanExecution { how, client, moves, plan_cluster }
@@ -214,7 +214,7 @@ async fn warn_of_min_isr(client: &Client, topics: &[Topic], factor: usize, conte
 }
 
 /// Warns about reassignments in progress, because both the added and the removed replicas currently count.
-async fn warn_of_what_is_under_way(client: &Client, topics: &[Topic], context: &mut Context) {
+async fn warn_of_ongoing_reassignments(client: &Client, topics: &[Topic], context: &mut Context) {
     // If the cluster does not support the request, starting the reassignment reports the error.
     let under_way = client.list_reassignments(Some(&measure::all_partitions(topics))).await;
     let count = under_way.map_or(0, |under_way| under_way.len());

@@ -18,13 +18,13 @@ use crate::sizes::human_bytes;
 use crate::spans;
 
 /// Maximum time for each request.
-const ASKED_FOR: Duration = Duration::from_secs(3);
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// Maximum time since the last write of an active producer.
 const ACTIVE_WITHIN: Duration = Duration::from_secs(300);
 
 /// Maximum number of groups in one line.
-const GROUPS_SAID: usize = 5;
+const GROUPS_LISTED_MAX: usize = 5;
 
 /// Usage of a topic that is about to be deleted.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -59,10 +59,11 @@ impl TopicUsage {
             None => unknown("groups"),
             Some([]) => "no groups".to_owned(),
             Some(groups) => {
-                let more = groups.len().saturating_sub(GROUPS_SAID);
+                let more = groups.len().saturating_sub(GROUPS_LISTED_MAX);
                 let more = if more > 0 { format!(" and {more} more") } else { String::new() };
-                let said = groups.iter().take(GROUPS_SAID).map(String::as_str).collect::<Vec<_>>().join(", ");
-                format!("read by {said}{more}")
+                let listed =
+                    groups.iter().take(GROUPS_LISTED_MAX).map(String::as_str).collect::<Vec<_>>().join(", ");
+                format!("read by {listed}{more}")
             }
         });
         parts.push(match self.active_producers {
@@ -75,16 +76,16 @@ impl TopicUsage {
 }
 
 /// Requests the data of all topics at once.
-pub async fn blasts(client: &Client, topics: &[&Topic]) -> BTreeMap<String, TopicUsage> {
+pub async fn usage_of_topics(client: &Client, topics: &[&Topic]) -> BTreeMap<String, TopicUsage> {
     let places = measure::all_partitions(topics.iter().copied());
     let names: Vec<&str> = topics.iter().map(|topic| topic.name.as_str()).collect();
     let all: BTreeSet<TopicPartition> = places.iter().cloned().collect();
     let (ends, bytes, groups, writes, producers) = tokio::join!(
-        in_time(Ends::of(client, &places)),
-        in_time(ReplicaBytes::of(client, topics)),
-        in_time(readers(client, &names)),
-        in_time(last_writes(client, &places)),
-        in_time(client.describe_producers(&all, None)),
+        with_timeout(Ends::of(client, &places)),
+        with_timeout(ReplicaBytes::of(client, topics)),
+        with_timeout(readers(client, &names)),
+        with_timeout(last_writes(client, &places)),
+        with_timeout(client.describe_producers(&all, None)),
     );
     // Groups that could not be described may read the topics, so the list would be incomplete.
     let groups =
@@ -94,12 +95,12 @@ pub async fn blasts(client: &Client, topics: &[&Topic]) -> BTreeMap<String, Topi
         let active = producers.as_ref().and_then(|producers| {
             let of_topic = producers.iter().filter(|(place, _)| *place.topic == *topic.name);
             let known = of_topic.map(|(_, result)| result.as_ref().ok()).collect::<Option<Vec<_>>>()?;
-            Some(active(known.into_iter().flatten(), now_ms))
+            Some(count_active(known.into_iter().flatten(), now_ms))
         });
         let blast = TopicUsage {
             records: ends.as_ref().and_then(|ends| ends.records(topic)),
             bytes: bytes.as_ref().and_then(|(bytes, _)| bytes.topic(topic).replicas),
-            groups: groups.as_deref().map(|groups| reading(groups, &topic.name)),
+            groups: groups.as_deref().map(|groups| groups_reading(groups, &topic.name)),
             last_write_ms: writes.as_ref().and_then(|writes| writes.get(&topic.name).copied()),
             active_producers: active,
         };
@@ -108,17 +109,17 @@ pub async fn blasts(client: &Client, topics: &[&Topic]) -> BTreeMap<String, Topi
     topics.iter().map(blast).collect()
 }
 
-async fn in_time<T>(question: impl Future<Output = T>) -> Option<T> {
-    tokio::time::timeout(ASKED_FOR, question).await.ok()
+async fn with_timeout<T>(question: impl Future<Output = T>) -> Option<T> {
+    tokio::time::timeout(REQUEST_TIMEOUT, question).await.ok()
 }
 
-fn reading(groups: &[Reader], topic: &str) -> Vec<String> {
+fn groups_reading(groups: &[Reader], topic: &str) -> Vec<String> {
     let reads = |reader: &&Reader| reader.topics().contains(topic);
     groups.iter().filter(reads).map(|reader| reader.group.id.clone()).collect()
 }
 
 /// Returns the number of producers that wrote recently.
-fn active<'a>(producers: impl Iterator<Item = &'a ActiveProducer>, now_ms: i64) -> usize {
+fn count_active<'a>(producers: impl Iterator<Item = &'a ActiveProducer>, now_ms: i64) -> usize {
     let since = now_ms - i64::try_from(ACTIVE_WITHIN.as_millis()).unwrap_or(i64::MAX);
     let is_active = |producer: &&ActiveProducer| producer.last_timestamp_ms.is_some_and(|ms| ms >= since);
     producers.filter(is_active).map(|producer| producer.id).collect::<BTreeSet<_>>().len()
@@ -176,6 +177,6 @@ mod tests {
         };
         let all =
             [producer(1, Some(900_000)), producer(1, Some(950_000)), producer(2, Some(0)), producer(3, None)];
-        assert_eq!(active(all.iter(), 1_000_000), 1);
+        assert_eq!(count_active(all.iter(), 1_000_000), 1);
     }
 }

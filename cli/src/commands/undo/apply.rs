@@ -65,7 +65,7 @@ impl From<&RestoredValue> for UndoRow {
 /// Runs `kr undo show`.
 pub async fn show(args: &ShowArgs, context: &mut Context) -> Result<Exit, CliError> {
     let entry = find_change(&args.id, context)?;
-    let undo = way_of(&entry)?;
+    let undo = undo_data_of(&entry)?;
     check_cluster(&entry, context).await?;
     let client = context.client_to_change().await?;
     let undo_plan = UndoPlan::read(&client, &undo).await?;
@@ -75,7 +75,7 @@ pub async fn show(args: &ShowArgs, context: &mut Context) -> Result<Exit, CliErr
 /// Runs `kr undo apply`.
 pub async fn apply(args: &ApplyArgs, context: &mut Context) -> Result<Exit, CliError> {
     let entry = find_change(&args.id, context)?;
-    let undo = way_of(&entry)?;
+    let undo = undo_data_of(&entry)?;
     check_cluster(&entry, context).await?;
     let client = context.client_to_change().await?;
     let undo_plan = UndoPlan::read(&client, &undo).await?;
@@ -116,7 +116,7 @@ pub async fn apply(args: &ApplyArgs, context: &mut Context) -> Result<Exit, CliE
     context.show(&report)
 }
 
-fn way_of(entry: &JournalEntry) -> Result<UndoData, CliError> {
+fn undo_data_of(entry: &JournalEntry) -> Result<UndoData, CliError> {
     if let Some(by) = &entry.undone_by {
         return Err(CliError::failed(format!("{} was already undone by {by}", entry.id)));
     }

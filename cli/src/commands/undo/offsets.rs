@@ -61,7 +61,7 @@ pub async fn apply(client: &Client, group: &str, offsets: &[OffsetBefore]) -> Re
 }
 
 /// Compares the committed offsets of several groups with those to restore.
-pub async fn look_at_all(
+pub async fn compare_all_offsets(
     client: &Client,
     groups: &BTreeMap<String, Vec<OffsetBefore>>,
 ) -> Result<Vec<RestoredValue>, CliError> {

@@ -65,7 +65,7 @@ impl UndoPlan {
             ),
             UndoData::OffsetsOfGroups { groups } => (
                 &[Operation::GROUP_OFFSETS_SET, Operation::GROUP_OFFSETS_DELETE],
-                super::offsets::look_at_all(client, groups).await?,
+                super::offsets::compare_all_offsets(client, groups).await?,
             ),
             UndoData::Acls { added, removed } => (
                 &[Operation::ACL_ADD, Operation::ACL_REMOVE],

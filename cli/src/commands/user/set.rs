@@ -149,7 +149,7 @@ fn password(args: &SetArgs, context: &mut Context) -> Result<String, CliError> {
         URL_SAFE_NO_PAD.encode(rand::random::<[u8; PASSWORD_BYTES]>())
     } else if args.password_stdin {
         context.io.read_text()?.lines().next().unwrap_or_default().to_owned()
-    } else if context.io.has_person() {
+    } else if context.io.is_interactive() {
         let failed = |error| CliError::failed("cannot read the password").caused_by(error);
         let first = context.io.ask.secret(&format!("password of {}", args.name)).map_err(failed)?;
         if context.io.ask.secret("repeat the password").map_err(failed)? != first {

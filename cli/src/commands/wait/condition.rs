@@ -129,7 +129,8 @@ impl Condition {
                 };
                 let added = added_replicas(client, &topics).await;
                 let (holds, seen) = isr(&topics, &added);
-                let doubt = if holds { doubt(client, name.as_deref(), &added).await } else { None };
+                let doubt =
+                    if holds { unconfirmed_reason(client, name.as_deref(), &added).await } else { None };
                 Ok(match doubt {
                     Some(doubt) => (false, doubt),
                     None => (holds, seen),
@@ -229,7 +230,7 @@ async fn quorum(client: &Client) -> Result<(bool, String), CliError> {
 
 /// Returns a reason to doubt that all replicas are in sync. The broker that reported it may have lost the controller,
 /// or may not know yet that another node has stopped.
-async fn doubt(client: &Client, topic: Option<&str>, added: &AddedReplicas) -> Option<String> {
+async fn unconfirmed_reason(client: &Client, topic: Option<&str>, added: &AddedReplicas) -> Option<String> {
     let brokers: Vec<NodeId> = client.view().brokers().map(|broker| broker.id).collect();
     let names = topic.map(|name| [name]);
     let mut known = Vec::new();
@@ -315,26 +316,26 @@ mod tests {
 
     #[test]
     fn an_unknown_lag_does_not_satisfy_the_condition() {
-        let look = |second| lag_below(&[position(0, Some(9), Some(10)), second].into(), 100);
-        assert_eq!(look(position(1, Some(8), Some(10))), (true, "its lag is 3".to_owned()));
+        let evaluate = |second| lag_below(&[position(0, Some(9), Some(10)), second].into(), 100);
+        assert_eq!(evaluate(position(1, Some(8), Some(10))), (true, "its lag is 3".to_owned()));
         let unread = "its lag is at least 1: it has no committed offset for t-1".to_owned();
-        assert_eq!(look(position(1, None, Some(1000))), (false, unread));
+        assert_eq!(evaluate(position(1, None, Some(1000))), (false, unread));
         let offline = "its lag is at least 1: the log end offset of t-1 is unknown".to_owned();
-        assert_eq!(look(position(1, Some(5), None)), (false, offline));
-        assert!(look(position(1, None, Some(0))).0);
+        assert_eq!(evaluate(position(1, Some(5), None)), (false, offline));
+        assert!(evaluate(position(1, None, Some(0))).0);
         assert!(!lag_below(&Positions::new(), 100).0);
     }
 
     #[test]
     fn broker_that_does_not_know_all_partitions_yet_cannot_confirm_the_isr() {
-        let told = |known: &[(i32, usize)]| {
+        let reason = |known: &[(i32, usize)]| {
             let known: Vec<_> = known.iter().map(|(id, partitions)| (NodeId(*id), *partitions)).collect();
             behind_on_metadata(&known)
         };
-        assert_eq!(told(&[(1, 6), (2, 0)]).as_deref(), Some("broker 2 knows only 0 of 6 partitions"));
-        assert_eq!(told(&[]).as_deref(), Some("no broker is active yet"));
-        assert_eq!(told(&[(1, 6), (2, 6)]), None);
-        assert_eq!(told(&[(1, 0), (2, 0)]), None);
+        assert_eq!(reason(&[(1, 6), (2, 0)]).as_deref(), Some("broker 2 knows only 0 of 6 partitions"));
+        assert_eq!(reason(&[]).as_deref(), Some("no broker is active yet"));
+        assert_eq!(reason(&[(1, 6), (2, 6)]), None);
+        assert_eq!(reason(&[(1, 0), (2, 0)]), None);
     }
 
     #[test]

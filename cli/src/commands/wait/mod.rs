@@ -31,10 +31,10 @@ Examples:
   kr wait --for topic=orders --for 'lag=billing<100'";
 
 /// Default time to wait.
-const PATIENCE: Duration = Duration::from_secs(60);
+const DEFAULT_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Additional time for the answers to the last check.
-const LAST_LOOK: Duration = Duration::from_secs(2);
+const LAST_CHECK_GRACE: Duration = Duration::from_secs(2);
 
 /// Arguments of `kr wait`.
 #[derive(Debug, Args)]
@@ -55,7 +55,7 @@ struct WaitRow {
     holds: bool,
     /// Last observed state.
     seen: String,
-    /// Milliseconds from the start of the command until the wait ended.
+    /// Milliseconds from the start of the command until the condition was last checked.
     after_ms: u128,
 }
 
@@ -78,12 +78,12 @@ published!(WaitRow, "wait");
 
 /// Runs `kr wait`.
 pub async fn run(args: &WaitArgs, context: &mut Context) -> Result<Exit, CliError> {
-    let patience = context.global.timeout.unwrap_or(PATIENCE);
+    let time_limit = context.global.timeout.unwrap_or(DEFAULT_TIMEOUT);
     let began = Instant::now();
     // A single request must not exceed the total time by much, but the last one still needs time for its response.
-    context.deadline = Deadline::after(patience.saturating_add(LAST_LOOK));
+    context.deadline = Deadline::after(time_limit.saturating_add(LAST_CHECK_GRACE));
     let mut client: Option<Client> = None;
-    let mut said = String::new();
+    let mut last_printed = String::new();
     loop {
         if client.is_none() {
             match context.client().await {
@@ -95,20 +95,23 @@ pub async fn run(args: &WaitArgs, context: &mut Context) -> Result<Exit, CliErro
         }
         let rows = check_conditions(args, client.as_ref(), began).await?;
         let is_done = rows.iter().all(|row| row.holds);
-        let is_late = began.elapsed() + args.interval > patience;
+        let is_late = began.elapsed() + args.interval > time_limit;
         if is_done || is_late {
             let exit = context.show(&Report::of(rows))?;
             if is_done {
                 return Ok(exit);
             }
-            return Err(CliError::new(Kind::Condition, format!("condition not reached within {patience:?}"))
-                .hint("wait longer with --timeout 5m"));
+            return Err(CliError::new(
+                Kind::Condition,
+                format!("condition not reached within {time_limit:?}"),
+            )
+            .hint("wait longer with --timeout 5m"));
         }
         let waits_for = rows.iter().find(|row| !row.holds);
         let line = waits_for.map_or_else(String::new, |row| format!("{}: {}", row.condition, row.seen));
-        if line != said {
+        if line != last_printed {
             context.note(&line);
-            said = line;
+            last_printed = line;
         }
         tokio::time::sleep(args.interval).await;
     }

@@ -46,14 +46,14 @@ impl Client {
     /// Returns the committed offsets of a group. Empty if the group does not exist.
     pub async fn committed_offsets(&self, id: &str) -> Result<Offsets, Error> {
         let mut found = self.committed_offsets_of(&[id.to_owned()]).await;
-        found.remove(id).unwrap_or_else(|| Err(missing(&what(id))))
+        found.remove(id).unwrap_or_else(|| Err(missing(&error_subject(id))))
     }
 
     /// Like [`Client::committed_offsets`], but waits for offsets in open transactions (`require.stable`). Needed by a
     /// member that continues from these offsets, because it would otherwise read records twice.
     pub(crate) async fn stable_offsets(&self, id: &str) -> Result<Offsets, Error> {
         let mut found = self.fetch_offsets(&[id.to_owned()], true).await;
-        found.remove(id).unwrap_or_else(|| Err(missing(&what(id))))
+        found.remove(id).unwrap_or_else(|| Err(missing(&error_subject(id))))
     }
 
     /// Returns the committed offsets of several groups. The result contains every group.
@@ -98,7 +98,8 @@ impl Client {
                 let (epoch, metadata) = (p.committed_leader_epoch, p.metadata);
                 committed(&id, place, p.error_code, p.committed_offset, epoch, metadata)
             });
-            let outcome = check_code(what(&id), group.error_code, None).and_then(|()| offsets.collect());
+            let outcome =
+                check_code(error_subject(&id), group.error_code, None).and_then(|()| offsets.collect());
             (id, outcome)
         };
         Ok(response.groups.into_iter().map(fetched).collect())
@@ -122,7 +123,7 @@ impl Client {
 }
 
 fn of_one(id: &str, response: OffsetFetchResponse) -> Result<Offsets, Error> {
-    check_code(what(id), response.error_code, None)?;
+    check_code(error_subject(id), response.error_code, None)?;
     let found = by_partition(response.topics, |t| (t.name, t.partitions), |p| p.partition_index);
     let offsets = found.filter_map(|(place, p)| {
         committed(id, place, p.error_code, p.committed_offset, p.committed_leader_epoch, p.metadata)
@@ -148,6 +149,6 @@ fn committed(
     Some(Ok((place, CommittedOffset { offset, leader_epoch, metadata, lag: None })))
 }
 
-fn what(id: &str) -> String {
+fn error_subject(id: &str) -> String {
     format!("read the offsets of group \"{id}\"")
 }

@@ -51,7 +51,7 @@ impl Client {
             let mut last = None;
             for (group, outcome) in self.ask_once(&left, &ask).await {
                 match outcome {
-                    Err(error) if self.may_help(&group, &error, attempt) => last = Some((group, error)),
+                    Err(error) if self.is_retriable(&group, &error, attempt) => last = Some((group, error)),
                     outcome => {
                         left.remove(&group);
                         outcomes.insert(group, outcome);
@@ -69,7 +69,7 @@ impl Client {
     }
 
     /// Returns true if a retry can help. Removes an outdated coordinator from the cache.
-    fn may_help(&self, group: &str, error: &Error, attempt: u32) -> bool {
+    fn is_retriable(&self, group: &str, error: &Error, attempt: u32) -> bool {
         match retry::after(error, attempt) {
             RetryDecision::GiveUp => false,
             RetryDecision::Again(StaleCache::Nothing) => true,
@@ -107,13 +107,13 @@ impl Client {
         let mut asked = JoinSet::new();
         for (node, groups) in chunks {
             if asked.len() >= REQUESTS_AT_ONCE {
-                take_in(&mut outcomes, asked.join_next().await);
+                record_response(&mut outcomes, asked.join_next().await);
             }
             let answer = ask(self.clone(), node, groups.clone());
             asked.spawn(async move { (groups, answer.await) });
         }
         while let Some(answered) = asked.join_next().await {
-            take_in(&mut outcomes, Some(answered));
+            record_response(&mut outcomes, Some(answered));
         }
         outcomes
     }
@@ -207,7 +207,7 @@ impl Client {
 /// Response of a coordinator for some of the groups, or its failure for all of them.
 type CoordinatorResult<T> = Result<(Vec<String>, Result<PerGroup<T>, Error>), tokio::task::JoinError>;
 
-fn take_in<T>(outcomes: &mut PerGroup<T>, answered: Option<CoordinatorResult<T>>) {
+fn record_response<T>(outcomes: &mut PerGroup<T>, answered: Option<CoordinatorResult<T>>) {
     let Some(Ok((groups, answer))) = answered else { return };
     match answer {
         Ok(mut answers) => {

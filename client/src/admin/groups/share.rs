@@ -90,12 +90,12 @@ impl Client {
             })
             .collect();
         let result = |place: &TopicPartition| {
-            let left_out = || {
+            let missing_in_response = || {
                 // Apache Kafka 4.1 returns an empty response and does nothing.
                 let words = "the broker accepted the request but did nothing; Apache Kafka 4.1 does not support this yet";
                 Err(Error::broker(what(place), ErrorCode::UNKNOWN_SERVER_ERROR, Some(words)))
             };
-            (place.clone(), outcomes.remove(place).unwrap_or_else(left_out))
+            (place.clone(), outcomes.remove(place).unwrap_or_else(missing_in_response))
         };
         Ok(wanted.keys().map(result).collect())
     }

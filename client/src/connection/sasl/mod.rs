@@ -134,10 +134,10 @@ mod tests {
     #[test]
     fn error_names_the_missing_credentials() {
         let mut options = options(Some("scram-sha-256"));
-        let said = |options: &SaslOptions| Mechanism::of(options).unwrap_err().to_string();
-        assert!(said(&options).starts_with("sasl.username"), "{}", said(&options));
+        let reason = |options: &SaslOptions| Mechanism::of(options).unwrap_err().to_string();
+        assert!(reason(&options).starts_with("sasl.username"), "{}", reason(&options));
         options.username = Some("x".to_owned());
-        assert!(said(&options).starts_with("sasl.password"), "{}", said(&options));
+        assert!(reason(&options).starts_with("sasl.password"), "{}", reason(&options));
     }
 
     #[test]

@@ -23,10 +23,10 @@ use crate::options::security::OauthOptions;
 const MECHANISM: &str = "OAUTHBEARER";
 
 /// Time before its expiry from which on a token is no longer used, so that it does not expire in transit.
-const RESERVE: Duration = Duration::from_secs(30);
+const EXPIRY_MARGIN: Duration = Duration::from_secs(30);
 
 /// Lifetime of a cached token without an expiry date.
-const UNDATED: Duration = Duration::from_secs(60);
+const DEFAULT_LIFETIME: Duration = Duration::from_secs(60);
 
 /// Lifetime of an unsecured token, as in Java.
 const UNSECURED: Duration = Duration::from_secs(3600);
@@ -45,7 +45,7 @@ pub struct Token {
 impl Token {
     /// Returns true if the token can still be used.
     pub fn is_fresh(&self) -> bool {
-        SystemTime::now() + RESERVE < self.expires
+        SystemTime::now() + EXPIRY_MARGIN < self.expires
     }
 
     /// Creates a token. Its lifetime is `lifetime`, or the one in the token itself.
@@ -59,7 +59,7 @@ impl Token {
             Some(lifetime) => SystemTime::now().checked_add(lifetime),
             None => expiry(value).and_then(|seconds| UNIX_EPOCH.checked_add(Duration::from_secs(seconds))),
         };
-        let expires = expires.unwrap_or_else(|| SystemTime::now() + UNDATED + RESERVE);
+        let expires = expires.unwrap_or_else(|| SystemTime::now() + DEFAULT_LIFETIME + EXPIRY_MARGIN);
         Ok(Self { value: Secret::new(value), expires })
     }
 }
@@ -245,8 +245,8 @@ impl Exchange {
         if let Some(message) = self.message.take() {
             return Ok(ClientMessage::Send(message));
         }
-        if let Some(said) = self.refusal.take() {
-            return Err(SecurityError::Denied { mechanism: MECHANISM, said });
+        if let Some(reason) = self.refusal.take() {
+            return Err(SecurityError::Denied { mechanism: MECHANISM, reason });
         }
         if received.is_empty() {
             return Ok(ClientMessage::Done);

@@ -161,8 +161,8 @@ impl Scram {
         server_final: &str,
     ) -> Result<ClientMessage, SecurityError> {
         let mechanism = self.hash.mechanism();
-        if let Some(said) = server_final.strip_prefix("e=") {
-            return Err(SecurityError::Denied { mechanism, said: said.to_owned() });
+        if let Some(reason) = server_final.strip_prefix("e=") {
+            return Err(SecurityError::Denied { mechanism, reason: reason.to_owned() });
         }
         let signature = server_final.strip_prefix("v=").map(|rest| rest.split(',').next().unwrap_or(rest));
         let signature = signature.and_then(|text| STANDARD.decode(text).ok());

@@ -202,7 +202,7 @@ fn checker(
     provider: &Arc<CryptoProvider>,
 ) -> Result<CertificateVerifier, PrepareError> {
     if !options.verify_certificate {
-        return Ok(CertificateVerifier::of_nothing(Arc::clone(provider)));
+        return Ok(CertificateVerifier::accepting_any(Arc::clone(provider)));
     }
     let (trusted, place) = match &options.trust {
         Some(material) => {

@@ -320,7 +320,7 @@ mod tests {
 
     #[test]
     fn errors_name_the_file_and_the_property() {
-        for (file, store, key, said) in [
+        for (file, store, key, reason) in [
             ("client.p12", Some("x"), None, "the password is wrong, or the file is damaged"),
             (
                 "client.p12",
@@ -345,7 +345,7 @@ mod tests {
             ("README.md", None, None, "the file is neither PEM nor PKCS12 nor JKS"),
         ] {
             let error = own(file, store, key).err().unwrap();
-            assert_eq!(error, format!("cannot use {file} (ssl.x): {said}"));
+            assert_eq!(error, format!("cannot use {file} (ssl.x): {reason}"));
         }
     }
 

@@ -57,7 +57,7 @@ impl CertificateVerifier {
     }
 
     /// Creates a verifier that accepts any certificate.
-    pub fn of_nothing(provider: Arc<CryptoProvider>) -> Self {
+    pub fn accepting_any(provider: Arc<CryptoProvider>) -> Self {
         Self { chain: None, check_host: false, provider }
     }
 }

@@ -65,7 +65,7 @@ impl Sender {
         }
         match last {
             // Lost records cannot be replaced, so the transaction can only be aborted.
-            Some(error) if self.scope.is_some() => self.break_off(&error),
+            Some(error) if self.scope.is_some() => self.fail_permanently(&error),
             _ if is_unsure => self.identity = None,
             _ => {}
         }

@@ -100,7 +100,7 @@ impl GroupObservation {
 /// Data about a group from which the findings are derived.
 #[derive(Clone, Debug)]
 pub struct GroupEvidence {
-    /// Observation before the first one, if two were not enough ([`needs_third_look`]).
+    /// Observation before the first one, if two were not enough ([`needs_third_observation`]).
     pub earlier: Option<GroupObservation>,
     /// First observation.
     pub first: GroupObservation,
@@ -114,7 +114,7 @@ pub struct GroupEvidence {
 
 /// Returns true if a member received records between two observations, but committed nothing. It may have received them
 /// just now, or it may be stuck: only a third observation shows the difference.
-pub fn needs_third_look(first: &GroupObservation, second: &GroupObservation) -> bool {
+pub fn needs_third_observation(first: &GroupObservation, second: &GroupObservation) -> bool {
     second.owners().into_keys().any(|place| {
         let has_new_records = first.log(place).end < second.log(place).end;
         let was_caught_up = first.lag(place).is_none_or(|lag| lag == 0);
@@ -196,12 +196,12 @@ fn truncate_evidence(mut evidence: Vec<String>) -> Vec<String> {
 }
 
 fn no_members(case: &GroupEvidence) -> Option<Finding> {
-    let look = &case.second;
-    if !look.group.members.is_empty() {
+    let observation = &case.second;
+    if !observation.group.members.is_empty() {
         return None;
     }
-    let lag = look.total();
-    let evidence = vec![format!("state {}, no members, lag {lag}", look.group.state)];
+    let lag = observation.total();
+    let evidence = vec![format!("state {}, no members, lag {lag}", observation.group.state)];
     let start_or_delete = "start a consumer, or delete the group if it is no longer needed";
     match (lag.at_least()?, lag.exact()) {
         (0, Some(_)) => note("no-members", "no members", evidence, "no unread records: nothing to do"),
@@ -245,9 +245,10 @@ fn members_changed(case: &GroupEvidence) -> Option<Finding> {
 }
 
 fn reconciling(case: &GroupEvidence) -> Option<Finding> {
-    let behind = |look: &GroupObservation| -> BTreeMap<String, i32> {
-        let Some(epoch) = look.group.epoch else { return BTreeMap::new() };
-        let late = look.group.members.iter().filter(|member| member.epoch.is_some_and(|own| own < epoch));
+    let behind = |observation: &GroupObservation| -> BTreeMap<String, i32> {
+        let Some(epoch) = observation.group.epoch else { return BTreeMap::new() };
+        let late =
+            observation.group.members.iter().filter(|member| member.epoch.is_some_and(|own| own < epoch));
         late.map(|member| (member.id.clone(), member.epoch.unwrap_or_default())).collect()
     };
     // Members of a share group do not have to give up partitions.
@@ -270,10 +271,10 @@ fn reconciling(case: &GroupEvidence) -> Option<Finding> {
 
 /// Returns the partitions in a member's target assignment that it has not received yet, with the client that still
 /// reads them.
-fn waits_for(member: &GroupMember, look: &GroupObservation) -> Vec<String> {
+fn waits_for(member: &GroupMember, observation: &GroupObservation) -> Vec<String> {
     let (Some(target), Some(assignment)) = (&member.target, &member.assignment) else { return Vec::new() };
     let assigned: BTreeSet<&TopicPartition> = assignment.iter().collect();
-    let owners = look.owners();
+    let owners = observation.owners();
     let mut missing: BTreeMap<Option<&str>, Vec<&TopicPartition>> = BTreeMap::new();
     for place in target.iter().filter(|place| !assigned.contains(place)) {
         missing.entry(owners.get(place).copied()).or_default().push(place);
@@ -291,8 +292,8 @@ fn waits_for(member: &GroupMember, look: &GroupObservation) -> Vec<String> {
 }
 
 fn no_leader(case: &GroupEvidence) -> Option<Finding> {
-    let look = &case.second;
-    let lost = look.positions.iter().filter(|(_, position)| position.log.end.is_none());
+    let observation = &case.second;
+    let lost = observation.positions.iter().filter(|(_, position)| position.log.end.is_none());
     let evidence: Vec<String> = lost.map(|(place, _)| format!("{place}: log end offset unknown")).collect();
     problem(
         "no-leader",
@@ -303,10 +304,10 @@ fn no_leader(case: &GroupEvidence) -> Option<Finding> {
 }
 
 fn out_of_range(case: &GroupEvidence) -> Option<Finding> {
-    let look = &case.second;
+    let observation = &case.second;
     let mut evidence = Vec::new();
-    for place in look.positions.keys() {
-        let (Some(committed), log) = (look.committed(place), look.log(place)) else { continue };
+    for place in observation.positions.keys() {
+        let (Some(committed), log) = (observation.committed(place), observation.log(place)) else { continue };
         if let Some(start) = log.start.filter(|start| committed < *start) {
             let gone = start - committed;
             evidence.push(format!(
@@ -329,15 +330,15 @@ fn offsets_are(number: usize) -> String {
 }
 
 fn unassigned(case: &GroupEvidence) -> Option<Finding> {
-    let look = &case.second;
-    if look.group.members.is_empty() || !look.is_settled() || !case.first.is_settled() {
+    let observation = &case.second;
+    if observation.group.members.is_empty() || !observation.is_settled() || !case.first.is_settled() {
         return None;
     }
     // If the assignment of one member is unknown, it may contain the partition.
-    if look.group.members.iter().any(|member| member.assignment.is_none()) {
+    if observation.group.members.iter().any(|member| member.assignment.is_none()) {
         return None;
     }
-    let owners = look.owners();
+    let owners = observation.owners();
     let all = case.subscribed.values().flatten();
     let evidence: Vec<String> = all
         .filter(|place| !owners.contains_key(place))
@@ -352,8 +353,8 @@ fn unassigned(case: &GroupEvidence) -> Option<Finding> {
 }
 
 /// Returns true if the group has read everything up to an open transaction.
-fn is_blocked(look: &GroupObservation, place: &TopicPartition) -> bool {
-    let (log, committed) = (look.log(place), look.committed(place));
+fn is_blocked(observation: &GroupObservation, place: &TopicPartition) -> bool {
+    let (log, committed) = (observation.log(place), observation.committed(place));
     let (Some(stable), Some(end), Some(committed)) = (log.stable_end, log.end, committed) else {
         return false;
     };
@@ -464,9 +465,9 @@ fn slow_partitions(case: &GroupEvidence) -> Option<Finding> {
 }
 
 fn never_committed(case: &GroupEvidence) -> Option<Finding> {
-    let look = &case.second;
-    let owners = look.owners();
-    let silent = look.positions.iter().filter(|(_, position)| position.committed.is_none());
+    let observation = &case.second;
+    let owners = observation.owners();
+    let silent = observation.positions.iter().filter(|(_, position)| position.committed.is_none());
     let with_records = silent.filter_map(|(place, position)| {
         let records = position.log.end? - position.log.start?;
         let member = owners.get(place).map(|member| format!(", read by {member}")).unwrap_or_default();
@@ -482,12 +483,12 @@ fn never_committed(case: &GroupEvidence) -> Option<Finding> {
 }
 
 fn idle_members(case: &GroupEvidence) -> Option<Finding> {
-    let look = &case.second;
-    let members = look.group.members.iter();
+    let observation = &case.second;
+    let members = observation.group.members.iter();
     let idle = members.filter(|member| member.assignment.as_ref().is_some_and(Vec::is_empty));
     let evidence: Vec<String> =
         idle.map(|member| format!("{} at {} ({})", member.client_id, member.host, member.id)).collect();
-    if !look.is_settled() {
+    if !observation.is_settled() {
         return None;
     }
     note(

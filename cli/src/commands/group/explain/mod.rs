@@ -23,7 +23,7 @@ use crate::output::{Failure, Item, Page, Report};
 use crate::schemas::published;
 use crate::spans::parse_duration;
 
-use findings::{Finding, GroupEvidence, GroupObservation, Severity, needs_third_look};
+use findings::{Finding, GroupEvidence, GroupObservation, Severity, needs_third_observation};
 
 const EXAMPLES: &str = "\
 Examples:
@@ -105,37 +105,37 @@ pub async fn run(args: &ExplainArgs, context: &mut Context) -> Result<Exit, CliE
     let names = args.pick.read(context).await?;
     let client = context.client().await?;
     let mut report = Report::default();
-    let mut looks: Vec<GroupObservation> = Vec::new();
+    let mut observations: Vec<GroupObservation> = Vec::new();
     for name in names {
-        match look(&client, &name).await {
-            Ok(look) => looks.push(look),
+        match observe(&client, &name).await {
+            Ok(observation) => observations.push(observation),
             Err(error) => report.failures.push(Failure::of(name, &error)),
         }
     }
     // In groups without members, nothing changes.
-    if looks.iter().any(|look| !look.group.members.is_empty()) {
+    if observations.iter().any(|observation| !observation.group.members.is_empty()) {
         tokio::time::sleep(args.between).await;
     }
     let mut pairs: Vec<(GroupObservation, GroupObservation)> = Vec::new();
-    for first in looks {
+    for first in observations {
         let second = match first.group.members.is_empty() {
             true => Ok(first.clone()),
-            false => look(&client, &first.group.id).await,
+            false => observe(&client, &first.group.id).await,
         };
         match second {
             Ok(second) => pairs.push((first, second)),
             Err(error) => report.failures.push(Failure::of(first.group.id, &error)),
         }
     }
-    if pairs.iter().any(|(first, second)| needs_third_look(first, second)) {
+    if pairs.iter().any(|(first, second)| needs_third_observation(first, second)) {
         tokio::time::sleep(args.between).await;
     }
     for (first, second) in pairs {
-        if !needs_third_look(&first, &second) {
+        if !needs_third_observation(&first, &second) {
             report.items.push(explanation(complete(&client, None, first, second).await));
             continue;
         }
-        match look(&client, &second.group.id).await {
+        match observe(&client, &second.group.id).await {
             Ok(third) => report.items.push(explanation(complete(&client, Some(first), second, third).await)),
             Err(error) => report.failures.push(Failure::of(second.group.id, &error)),
         }
@@ -163,7 +163,7 @@ fn explanation(case: GroupEvidence) -> Explanation {
     }
 }
 
-async fn look(client: &Client, name: &str) -> Result<GroupObservation, Error> {
+async fn observe(client: &Client, name: &str) -> Result<GroupObservation, Error> {
     let group: GroupDescription = client.describe_group(name).await?;
     let positions = client.positions_of(&group).await?;
     Ok(GroupObservation { at_ms: Timestamp::now().as_millisecond(), group, positions })

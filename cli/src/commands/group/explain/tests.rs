@@ -8,7 +8,9 @@ use kr_client::admin::{
 };
 use kr_wire::ids::{Offset, PartitionId};
 
-use super::findings::{GroupEvidence, GroupObservation, Severity, findings, needs_third_look, verdict};
+use super::findings::{
+    GroupEvidence, GroupObservation, Severity, findings, needs_third_observation, verdict,
+};
 
 fn place(partition: i32) -> TopicPartition {
     TopicPartition::new("t", PartitionId(partition))
@@ -32,7 +34,7 @@ fn member(id: &str, partitions: &[i32]) -> GroupMember {
 }
 
 /// Returns a stable group with one member that reads a single partition, with its committed offset and log bounds.
-fn look(at_ms: i64, committed: Option<i64>, start: i64, stable: i64, end: i64) -> GroupObservation {
+fn observation(at_ms: i64, committed: Option<i64>, start: i64, stable: i64, end: i64) -> GroupObservation {
     let offset = |offset| CommittedOffset {
         offset: Offset(offset),
         leader_epoch: None,
@@ -65,7 +67,7 @@ fn case(first: GroupObservation, second: GroupObservation) -> GroupEvidence {
 }
 
 /// Returns the state and the findings. Problems are marked with `!`.
-fn told(case: &GroupEvidence) -> (&'static str, Vec<String>) {
+fn diagnosis(case: &GroupEvidence) -> (&'static str, Vec<String>) {
     let found = findings(case);
     let name = |finding: &super::Finding| match finding.severity {
         Severity::Problem => format!("!{}", finding.id),
@@ -75,63 +77,63 @@ fn told(case: &GroupEvidence) -> (&'static str, Vec<String>) {
 }
 
 fn found(case: &GroupEvidence) -> Vec<String> {
-    told(case).1
+    diagnosis(case).1
 }
 
 #[test]
 fn group_without_lag_is_caught_up() {
-    let case = case(look(0, Some(10), 0, 10, 10), look(6_000, Some(10), 0, 10, 10));
-    assert_eq!(told(&case), ("caught up", vec![]));
+    let case = case(observation(0, Some(10), 0, 10, 10), observation(6_000, Some(10), 0, 10, 10));
+    assert_eq!(diagnosis(&case), ("caught up", vec![]));
 }
 
 #[test]
 fn progressing_group_with_constant_lag_is_working() {
-    let case = case(look(0, Some(10), 0, 50, 50), look(6_000, Some(30), 0, 60, 60));
-    assert_eq!(told(&case), ("working", vec![]));
+    let case = case(observation(0, Some(10), 0, 50, 50), observation(6_000, Some(30), 0, 60, 60));
+    assert_eq!(diagnosis(&case), ("working", vec![]));
 }
 
 #[test]
 fn group_without_members_is_dead_if_it_has_lag() {
-    let mut left = look(0, Some(4), 0, 10, 10);
+    let mut left = observation(0, Some(4), 0, 10, 10);
     left.group.members.clear();
     left.group.state = "Empty".to_owned();
-    assert_eq!(told(&case(left.clone(), left.clone())), ("dead", vec!["!no-members".to_owned()]));
-    let mut done = look(0, Some(10), 0, 10, 10);
+    assert_eq!(diagnosis(&case(left.clone(), left.clone())), ("dead", vec!["!no-members".to_owned()]));
+    let mut done = observation(0, Some(10), 0, 10, 10);
     done.group = left.group;
-    assert_eq!(told(&case(done.clone(), done)), ("empty", vec!["no-members".to_owned()]));
+    assert_eq!(diagnosis(&case(done.clone(), done)), ("empty", vec!["no-members".to_owned()]));
 }
 
 #[test]
 fn unchanged_offset_is_stuck_only_after_some_time() {
-    let (first, second) = (look(0, Some(4), 0, 10, 10), look(6_000, Some(4), 0, 12, 12));
-    assert_eq!(told(&case(first.clone(), second)), ("stuck", vec!["!stuck".to_owned()]));
+    let (first, second) = (observation(0, Some(4), 0, 10, 10), observation(6_000, Some(4), 0, 12, 12));
+    assert_eq!(diagnosis(&case(first.clone(), second)), ("stuck", vec!["!stuck".to_owned()]));
     assert_eq!(found(&case(first.clone(), first)), [""; 0]);
 }
 
 #[test]
 fn frozen_member_without_earlier_lag_is_stuck_after_a_third_observation() {
     for committed in [Some(10), None] {
-        let [first, second, third] =
-            [(0, 10), (6_000, 15), (12_000, 20)].map(|(at_ms, end)| look(at_ms, committed, 0, end, end));
-        assert!(needs_third_look(&first, &second), "{committed:?}");
+        let [first, second, third] = [(0, 10), (6_000, 15), (12_000, 20)]
+            .map(|(at_ms, end)| observation(at_ms, committed, 0, end, end));
+        assert!(needs_third_observation(&first, &second), "{committed:?}");
         let case = GroupEvidence { earlier: Some(first), ..case(second, third) };
-        assert_eq!(told(&case).0, "stuck", "{committed:?}");
+        assert_eq!(diagnosis(&case).0, "stuck", "{committed:?}");
     }
-    let (idle, busy) = (look(0, Some(10), 0, 10, 10), look(6_000, Some(15), 0, 15, 15));
-    assert!(!needs_third_look(&idle, &idle) && !needs_third_look(&idle, &busy));
+    let (idle, busy) = (observation(0, Some(10), 0, 10, 10), observation(6_000, Some(15), 0, 15, 15));
+    assert!(!needs_third_observation(&idle, &idle) && !needs_third_observation(&idle, &busy));
 }
 
 #[test]
 fn progressing_group_with_growing_lag_is_slow() {
-    let case = case(look(0, Some(4), 0, 10, 10), look(10_000, Some(24), 0, 110, 110));
-    assert_eq!(told(&case), ("slow", vec!["!slow".to_owned()]));
+    let case = case(observation(0, Some(4), 0, 10, 10), observation(10_000, Some(24), 0, 110, 110));
+    assert_eq!(diagnosis(&case), ("slow", vec!["!slow".to_owned()]));
     let evidence = &findings(&case)[0].evidence;
     assert_eq!(evidence, &["t-0: reads 2/s, producers write 10/s, lag 6 -> 86"]);
 }
 
 #[test]
 fn open_transaction_blocks_with_its_producer_as_evidence() {
-    let mut case = case(look(0, Some(7), 0, 7, 10), look(6_000, Some(7), 0, 7, 12));
+    let mut case = case(observation(0, Some(7), 0, 7, 10), observation(6_000, Some(7), 0, 7, 12));
     let producer = ActiveProducer {
         id: 42,
         epoch: 3,
@@ -141,32 +143,35 @@ fn open_transaction_blocks_with_its_producer_as_evidence() {
         transaction_start: Some(Offset(7)),
     };
     case.open.insert(place(0), vec![producer]);
-    assert_eq!(told(&case), ("blocked", vec!["!blocked".to_owned()]));
+    assert_eq!(diagnosis(&case), ("blocked", vec!["!blocked".to_owned()]));
     let evidence = &findings(&case)[0].evidence;
     assert_eq!(evidence, &["t-0: last stable offset 7, end 12: producer 42 epoch 3 from offset 7"]);
 }
 
 #[test]
 fn offsets_outside_the_log_are_out_of_range() {
-    let expired = case(look(0, Some(3), 5, 10, 10), look(6_000, Some(3), 5, 10, 10));
+    let expired = case(observation(0, Some(3), 5, 10, 10), observation(6_000, Some(3), 5, 10, 10));
     assert!(found(&expired).contains(&"!out-of-range".to_owned()));
-    let cut = case(look(0, Some(30), 5, 10, 10), look(6_000, Some(30), 5, 10, 10));
+    let cut = case(observation(0, Some(30), 5, 10, 10), observation(6_000, Some(30), 5, 10, 10));
     assert_eq!(found(&cut), ["!out-of-range"]);
 }
 
 #[test]
 fn changed_epochs_and_members_are_a_rebalance() {
-    let mut second = look(6_000, Some(10), 0, 10, 10);
-    let mut first = look(0, Some(10), 0, 10, 10);
+    let mut second = observation(6_000, Some(10), 0, 10, 10);
+    let mut first = observation(0, Some(10), 0, 10, 10);
     (first.group.epoch, second.group.epoch) = (Some(4), Some(6));
     second.group.members[0].id = "b".to_owned();
     let case = case(first, second);
-    assert_eq!(told(&case), ("rebalancing", vec!["!rebalancing".to_owned(), "!members-changed".to_owned()]));
+    assert_eq!(
+        diagnosis(&case),
+        ("rebalancing", vec!["!rebalancing".to_owned(), "!members-changed".to_owned()])
+    );
 }
 
 #[test]
 fn member_behind_the_group_epoch_twice_is_not_reconciling() {
-    let mut first = look(0, Some(10), 0, 10, 10);
+    let mut first = observation(0, Some(10), 0, 10, 10);
     first.group.epoch = Some(5);
     first.group.members[0].epoch = Some(4);
     let mut second = GroupObservation { at_ms: 6_000, ..first.clone() };
@@ -177,7 +182,7 @@ fn member_behind_the_group_epoch_twice_is_not_reconciling() {
 
 #[test]
 fn blocked_rebalance_names_the_partitions_and_their_members() {
-    let mut first = look(0, Some(10), 0, 10, 10);
+    let mut first = observation(0, Some(10), 0, 10, 10);
     first.group.epoch = Some(5);
     let late = GroupMember { epoch: Some(4), target: Some(vec![place(0)]), ..member("a", &[0, 1]) };
     let target = Some(vec![place(1), place(2), place(3)]);
@@ -199,20 +204,20 @@ fn blocked_rebalance_names_the_partitions_and_their_members() {
 
 #[test]
 fn unassigned_partitions_and_idle_members_are_different_findings() {
-    let mut case = case(look(0, Some(10), 0, 10, 10), look(6_000, Some(10), 0, 10, 10));
+    let mut case = case(observation(0, Some(10), 0, 10, 10), observation(6_000, Some(10), 0, 10, 10));
     case.subscribed.insert("t".to_owned(), vec![place(0), place(1)]);
-    assert_eq!(told(&case), ("stuck", vec!["!unassigned".to_owned()]));
+    assert_eq!(diagnosis(&case), ("stuck", vec!["!unassigned".to_owned()]));
     case.subscribed.insert("t".to_owned(), vec![place(0)]);
     case.first.group.members.push(member("b", &[]));
     case.second.group.members.push(member("b", &[]));
-    assert_eq!(told(&case), ("caught up", vec!["idle-members".to_owned()]));
+    assert_eq!(diagnosis(&case), ("caught up", vec!["idle-members".to_owned()]));
 }
 
 #[test]
 fn offline_and_uncommitted_partitions_are_reported() {
-    let mut lost = look(0, Some(4), 0, 10, 10);
+    let mut lost = observation(0, Some(4), 0, 10, 10);
     lost.positions.get_mut(&place(0)).unwrap().log = LogRange::default();
     assert_eq!(found(&case(lost.clone(), GroupObservation { at_ms: 6_000, ..lost })), ["!no-leader"]);
-    let silent = case(look(0, None, 0, 10, 10), look(6_000, None, 0, 10, 10));
-    assert_eq!(told(&silent), ("working", vec!["never-committed".to_owned()]));
+    let silent = case(observation(0, None, 0, 10, 10), observation(6_000, None, 0, 10, 10));
+    assert_eq!(diagnosis(&silent), ("working", vec!["never-committed".to_owned()]));
 }

@@ -45,7 +45,7 @@ pub async fn run<R: Item + From<OffsetChange>>(
     let is_made = change::carry_out(context, &plan, change, &mut report, async |context, report| {
         for change in &changes {
             let (rows, failures) = commit(&client, change).await;
-            change::record_completed_part(context, way_back(change, &rows));
+            change::record_completed_part(context, undo_data(change, &rows));
             report.items.extend(rows.into_iter().map(R::from));
             report.failures.extend(failures);
         }
@@ -117,12 +117,12 @@ async fn commit(client: &Client, change: &GroupChange) -> (Vec<OffsetChange>, Ve
     };
     let outcomes: BTreeMap<TopicPartition, Result<(), Error>> = match outcomes {
         Ok(outcomes) => outcomes.into_iter().collect(),
-        Err(error) => return (Vec::new(), vec![hinted(Failure::of(id, &error), &error)]),
+        Err(error) => return (Vec::new(), vec![with_hint(Failure::of(id, &error), &error)]),
     };
     let mut failures: Vec<Failure> = Vec::new();
     for (place, outcome) in &outcomes {
         if let Err(error) = outcome {
-            failures.push(hinted(Failure::of(place.to_string(), error), error));
+            failures.push(with_hint(Failure::of(place.to_string(), error), error));
         }
     }
     let mut rows: Vec<OffsetChange> = change
@@ -166,7 +166,7 @@ async fn verify(client: &Client, change: &GroupChange, rows: &mut [OffsetChange]
 }
 
 /// Adds a hint if the coordinator rejected the change because the group is active.
-fn hinted(failure: Failure, error: &Error) -> Failure {
+fn with_hint(failure: Failure, error: &Error) -> Failure {
     let is_active = matches!(
         error.code(),
         Some(
@@ -182,7 +182,7 @@ fn hinted(failure: Failure, error: &Error) -> Failure {
 }
 
 /// Previous offsets of the changed partitions, for `kr undo`.
-fn way_back(change: &GroupChange, set: &[OffsetChange]) -> UndoData {
+fn undo_data(change: &GroupChange, set: &[OffsetChange]) -> UndoData {
     let before = |row: &OffsetChange| {
         let place = row.topic_partition();
         offset_before(&place, change.before.get(&place), Some(row.new))

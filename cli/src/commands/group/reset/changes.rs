@@ -22,7 +22,7 @@ pub struct RequestedPositions {
     /// State of the group.
     pub standing: ChangeableGroup,
     /// Requested position of each partition.
-    pub wishes: BTreeMap<TopicPartition, RequestedPosition>,
+    pub positions: BTreeMap<TopicPartition, RequestedPosition>,
     /// Committed offsets.
     pub offsets: Offsets,
 }
@@ -79,17 +79,17 @@ pub async fn plan(
     wanted: BTreeMap<String, RequestedPositions>,
 ) -> (Vec<GroupChange>, Vec<Failure>) {
     let places: BTreeSet<TopicPartition> =
-        wanted.values().flat_map(|wanted| wanted.wishes.keys().cloned()).collect();
+        wanted.values().flat_map(|wanted| wanted.positions.keys().cloned()).collect();
     let logs = logs(client, &places).await;
     let mut failures: Vec<Failure> = logs.values().filter_map(|log| log.as_ref().err().cloned()).collect();
     let mut changes = Vec::new();
     for (group, wanted) in wanted {
-        let RequestedPositions { standing, wishes, offsets } = wanted;
+        let RequestedPositions { standing, positions, offsets } = wanted;
         let mut rows = Vec::new();
-        for (place, wish) in wishes {
+        for (place, position) in positions {
             let Some(Ok((start, end))) = logs.get(&place) else { continue };
             let committed = offsets.get(&place).map(|committed| committed.offset.0);
-            match plan::new_offset(wish, plan::PartitionOffsets { committed, start: *start, end: *end }) {
+            match plan::new_offset(position, plan::PartitionOffsets { committed, start: *start, end: *end }) {
                 Ok(step) => rows.push(OffsetChange {
                     group: group.clone(),
                     topic: place.topic.to_string(),

@@ -230,12 +230,12 @@ async fn requested_positions(
     let mut wanted = BTreeMap::new();
     for (group, offsets) in offsets {
         let Some(standing) = standing.get(&group).cloned() else { continue };
-        let wishes = match source {
+        let positions = match source {
             Source::Place(target) => {
                 let places = if args.all_topics { offsets.keys().cloned().collect() } else { named.clone() };
-                let (wishes, more) = positions_of_group(client, target, &places).await;
+                let (positions, more) = positions_of_group(client, target, &places).await;
                 failures.extend(more);
-                wishes
+                positions
             }
             Source::Group(others) => {
                 let exactly = others.iter().map(|(place, other)| (place.clone(), other.offset.0));
@@ -246,7 +246,7 @@ async fn requested_positions(
                 chosen(own.map(|(place, offset)| (place.clone(), *offset)), args)
             }
         };
-        wanted.insert(group, RequestedPositions { standing, wishes, offsets });
+        wanted.insert(group, RequestedPositions { standing, positions, offsets });
     }
     Ok((wanted, failures))
 }
@@ -266,7 +266,7 @@ fn chosen(
 }
 
 /// Requests the same position in each partition.
-pub async fn wishes_of(
+pub async fn positions_for_target(
     client: &Client,
     place: &str,
     places: &BTreeSet<TopicPartition>,
@@ -285,7 +285,7 @@ async fn positions_of_group(
     target: &Target,
     places: &BTreeSet<TopicPartition>,
 ) -> (BTreeMap<TopicPartition, RequestedPosition>, Vec<Failure>) {
-    let wish = match target {
+    let position = match target {
         Target::Timestamp(ms) => return changes::at_time(client, places, *ms).await,
         Target::Earliest => RequestedPosition::Earliest,
         Target::Latest => RequestedPosition::Latest,
@@ -294,5 +294,5 @@ async fn positions_of_group(
         // Groups and files come with offsets of their own.
         Target::Current | Target::Group(_) | Target::File(_) => RequestedPosition::Current,
     };
-    (places.iter().map(|place| (place.clone(), wish)).collect(), Vec::new())
+    (places.iter().map(|place| (place.clone(), position)).collect(), Vec::new())
 }

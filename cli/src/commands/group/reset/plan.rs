@@ -53,28 +53,31 @@ pub enum ShiftError {
 }
 
 /// Calculates the new offset of a partition.
-pub fn new_offset(wish: RequestedPosition, standing: PartitionOffsets) -> Result<PlannedCommit, ShiftError> {
+pub fn new_offset(
+    position: RequestedPosition,
+    standing: PartitionOffsets,
+) -> Result<PlannedCommit, ShiftError> {
     let PartitionOffsets { committed, start, end } = standing;
-    let wanted = match wish {
+    let wanted = match position {
         RequestedPosition::Earliest => start,
         RequestedPosition::Latest | RequestedPosition::ByTime(None) => end,
         RequestedPosition::Current => committed.unwrap_or(end),
         RequestedPosition::Shift(by) => committed.ok_or(ShiftError::NothingCommitted)?.saturating_add(by),
         RequestedPosition::Exactly(offset) | RequestedPosition::ByTime(Some(offset)) => offset,
     };
-    let to = match wish {
+    let to = match position {
         RequestedPosition::Current => wanted,
         // The log bounds come from two requests, so the start may exceed the end.
         _ => wanted.min(end).max(start.min(end)),
     };
     // Offsets outside the log contain no records to read again or skip.
     let inside = |offset: i64| offset.min(end).max(start.min(end));
-    let way = committed.map(|committed| inside(to).saturating_sub(inside(committed)));
+    let distance = committed.map(|committed| inside(to).saturating_sub(inside(committed)));
     Ok(PlannedCommit {
         to,
         wanted: (to != wanted).then_some(wanted),
-        read_again: way.map(|way| way.saturating_neg().max(0)),
-        skipped: way.map(|way| way.max(0)),
+        read_again: distance.map(|distance| distance.saturating_neg().max(0)),
+        skipped: distance.map(|distance| distance.max(0)),
     })
 }
 
@@ -83,10 +86,10 @@ mod tests {
     use super::*;
 
     /// Log with the offsets 10 to 99 and committed offset 50.
-    const STANDING: PartitionOffsets = PartitionOffsets { committed: Some(50), start: 10, end: 100 };
+    const OFFSETS: PartitionOffsets = PartitionOffsets { committed: Some(50), start: 10, end: 100 };
 
-    fn to(wish: RequestedPosition) -> (i64, Option<i64>, Option<i64>, Option<i64>) {
-        let PlannedCommit { to, wanted, read_again, skipped } = new_offset(wish, STANDING).unwrap();
+    fn to(position: RequestedPosition) -> (i64, Option<i64>, Option<i64>, Option<i64>) {
+        let PlannedCommit { to, wanted, read_again, skipped } = new_offset(position, OFFSETS).unwrap();
         (to, wanted, read_again, skipped)
     }
 
@@ -109,7 +112,7 @@ mod tests {
     fn shift_starts_at_the_committed_offset() {
         assert_eq!(to(RequestedPosition::Shift(-5)), (45, None, Some(5), Some(0)));
         assert_eq!(to(RequestedPosition::Shift(5)), (55, None, Some(0), Some(5)));
-        let nothing = PartitionOffsets { committed: None, ..STANDING };
+        let nothing = PartitionOffsets { committed: None, ..OFFSETS };
         assert_eq!(new_offset(RequestedPosition::Shift(5), nothing), Err(ShiftError::NothingCommitted));
     }
 
@@ -122,16 +125,16 @@ mod tests {
     #[test]
     fn current_offset_is_used_unchanged() {
         assert_eq!(to(RequestedPosition::Current), (50, None, Some(0), Some(0)));
-        let expired = PartitionOffsets { committed: Some(3), ..STANDING };
+        let expired = PartitionOffsets { committed: Some(3), ..OFFSETS };
         assert_eq!(new_offset(RequestedPosition::Current, expired).unwrap().to, 3);
-        let nothing = PartitionOffsets { committed: None, ..STANDING };
+        let nothing = PartitionOffsets { committed: None, ..OFFSETS };
         let step = new_offset(RequestedPosition::Current, nothing).unwrap();
         assert_eq!((step.to, step.read_again, step.skipped), (100, None, None));
     }
 
     #[test]
     fn deleted_records_are_neither_read_again_nor_skipped() {
-        let expired = PartitionOffsets { committed: Some(3), ..STANDING };
+        let expired = PartitionOffsets { committed: Some(3), ..OFFSETS };
         let step = new_offset(RequestedPosition::Earliest, expired).unwrap();
         assert_eq!((step.to, step.read_again, step.skipped), (10, Some(0), Some(0)));
     }

@@ -26,7 +26,7 @@ use crate::spans::parse_duration;
 use reasons::{Evidence, Facts, ReplicaObservations, State};
 
 /// Maximum number of partitions to explain if none were specified, because many usually have the same cause.
-const EXPLAINED: usize = 20;
+const EXPLAINED_MAX: usize = 20;
 
 /// Maximum time to wait for the controller; without a majority, no controller answers.
 const CONTROLLER_WAIT: Duration = Duration::from_secs(2);
@@ -132,8 +132,8 @@ fn unhealthy_partitions(
     for topic in topics {
         let is_ill = topic.partitions.iter().filter(|partition| {
             let replication = Replication::of(partition, added.of(&topic.name, partition.id));
-            let is_doubtful = partition.isr.iter().any(|node| silent.contains(node));
-            partition.leader.is_none() || replication.is_under_replicated() || is_doubtful
+            let has_silent_replica = partition.isr.iter().any(|node| silent.contains(node));
+            partition.leader.is_none() || replication.is_under_replicated() || has_silent_replica
         });
         let places = is_ill.map(|partition| TopicPartition::new(topic.name.as_str(), partition.id));
         let before = named.places.len();
@@ -142,12 +142,12 @@ fn unhealthy_partitions(
             named.topics.push(topic.clone());
         }
     }
-    if named.places.len() > EXPLAINED {
+    if named.places.len() > EXPLAINED_MAX {
         context.note(&format!(
-            "{} partitions have problems; only the first {EXPLAINED} are explained",
+            "{} partitions have problems; only the first {EXPLAINED_MAX} are explained",
             named.places.len()
         ));
-        named.places.truncate(EXPLAINED);
+        named.places.truncate(EXPLAINED_MAX);
         named.topics.retain(|topic| named.places.iter().any(|place| *place.topic == *topic.name));
     }
     named

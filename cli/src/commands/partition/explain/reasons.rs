@@ -165,7 +165,7 @@ impl Facts {
             State::UnderMinIsr
         } else if replication.is_under_replicated() {
             State::UnderReplicated
-        } else if self.replicas.iter().any(|replica| replica.now.in_sync && is_doubtful(replica)) {
+        } else if self.replicas.iter().any(|replica| replica.now.in_sync && is_stalled(replica)) {
             State::Unconfirmed
         } else if isr.len() < replicas.len() {
             State::Reassigning
@@ -201,7 +201,7 @@ impl Facts {
         let (replicas, isr) = (self.ids(|_| true), self.ids(|replica| replica.now.in_sync));
         let replication = self.replication(&replicas, &isr);
         let mut findings = health::diagnose(replication, &self.eligible, |id| self.replica(id));
-        for id in self.ids(|replica| replica.now.in_sync && is_doubtful(replica)) {
+        for id in self.ids(|replica| replica.now.in_sync && is_stalled(replica)) {
             if findings.iter().any(|finding| finding.broker == Some(id)) {
                 continue;
             }
@@ -213,25 +213,25 @@ impl Facts {
     /// Returns the causes and other relevant facts, most certain first.
     pub fn evidence(&self) -> Vec<Evidence> {
         let mut lines: Vec<Evidence> = self.findings().iter().map(Evidence::of).collect();
-        let mut say = |confidence, broker: Option<NodeId>, finding: String| {
+        let mut add = |confidence, broker: Option<NodeId>, finding: String| {
             lines.push(Evidence { confidence, broker: broker.map(|id| id.0), finding });
         };
         match self.state() {
             State::Healthy => {
-                say(Confidence::Certain, None, format!("all {} replicas are in sync", self.replicas.len()));
+                add(Confidence::Certain, None, format!("all {} replicas are in sync", self.replicas.len()));
             }
             State::Unconfirmed => {
                 let finding = "the ISR still has all replicas: acks=all waits for them".to_owned();
-                say(Confidence::Likely, None, finding);
+                add(Confidence::Likely, None, finding);
             }
             State::Leaderless => {
                 for finding in self.findings().iter().filter(|finding| finding.broker.is_none()) {
-                    say(Confidence::Likely, None, finding.next());
+                    add(Confidence::Likely, None, finding.next());
                 }
                 if self.unclean_allowed == Some(false) {
                     let finding = "only if none of them can return: elect an unclean leader, which can lose \
                                    records (unclean.leader.election.enable is false)";
-                    say(Confidence::Likely, None, finding.to_owned());
+                    add(Confidence::Likely, None, finding.to_owned());
                 }
             }
             State::Reassigning | State::UnderReplicated | State::UnderMinIsr => {}
@@ -239,12 +239,12 @@ impl Facts {
         for id in self.ids(|replica| !replica.now.in_sync) {
             if self.adding.contains(&id) {
                 let finding = format!("a reassignment is adding a replica on broker {id}");
-                say(Confidence::Certain, Some(id), finding);
+                add(Confidence::Certain, Some(id), finding);
             }
         }
         if self.has_controller == Some(false) {
             let finding = "no controller answers: ISR and leaders stay as they are; see `kr quorum status`";
-            say(Confidence::Certain, None, finding.to_owned());
+            add(Confidence::Certain, None, finding.to_owned());
         }
         if self.sick > 1 {
             for broker in &self.common {
@@ -252,7 +252,7 @@ impl Facts {
                     "broker {broker} is missing from the ISR of all {} under-replicated partitions",
                     self.sick
                 );
-                say(Confidence::Certain, Some(NodeId(*broker)), finding);
+                add(Confidence::Certain, Some(NodeId(*broker)), finding);
             }
         }
         lines.sort_by_key(|line| line.confidence);
@@ -261,7 +261,7 @@ impl Facts {
 }
 
 /// Returns true if a replica does not respond, or lacks records and has copied none between the two observations.
-fn is_doubtful(replica: &ReplicaObservations) -> bool {
+fn is_stalled(replica: &ReplicaObservations) -> bool {
     !replica.now.alive || replica.now.behind > Some(0) && replica.gained() == Some(0)
 }
 

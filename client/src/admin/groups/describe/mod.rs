@@ -46,7 +46,7 @@ crate::named_enum! {
 
 impl GroupType {
     /// Types in the order in which the coordinator is asked.
-    const ASKED: [Self; 4] = [Self::Consumer, Self::Classic, Self::Share, Self::Streams];
+    const LOOKUP_ORDER: [Self; 4] = [Self::Consumer, Self::Classic, Self::Share, Self::Streams];
 }
 
 /// Description of a group.
@@ -107,7 +107,7 @@ impl Client {
     /// Describes a group. Fails with [`ErrorCode::GROUP_ID_NOT_FOUND`] if it does not exist.
     pub async fn describe_group(&self, id: &str) -> Result<GroupDescription, Error> {
         let mut described = self.describe_groups(&[id.to_owned()]).await;
-        described.remove(id).unwrap_or_else(|| Err(missing(&what(id))))
+        described.remove(id).unwrap_or_else(|| Err(missing(&error_subject(id))))
     }
 
     /// Describes several groups. The result contains every group, with [`ErrorCode::GROUP_ID_NOT_FOUND`] if it does not
@@ -115,7 +115,7 @@ impl Client {
     pub async fn describe_groups(&self, ids: &[String]) -> PerGroup<GroupDescription> {
         let mut described = PerGroup::new();
         let mut left = ids.to_vec();
-        for group_type in GroupType::ASKED {
+        for group_type in GroupType::LOOKUP_ORDER {
             if left.is_empty() {
                 break;
             }
@@ -136,7 +136,7 @@ impl Client {
             }
         }
         described.extend(left.into_iter().map(|id| {
-            let error = missing(&what(&id));
+            let error = missing(&error_subject(&id));
             (id, Err(error))
         }));
         described
@@ -203,7 +203,7 @@ impl Client {
     }
 }
 
-fn what(id: &str) -> String {
+fn error_subject(id: &str) -> String {
     format!("describe group \"{id}\"")
 }
 

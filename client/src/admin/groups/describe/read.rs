@@ -11,7 +11,7 @@ use kr_wire::messages::{
 
 use super::super::super::check_code;
 use super::super::{TopicPartition, missing};
-use super::{GroupDescription, GroupMember, GroupType, what};
+use super::{GroupDescription, GroupMember, GroupType, error_subject};
 use crate::error::Error;
 use crate::group::protocol;
 
@@ -21,7 +21,7 @@ pub(super) type DescribedGroup = (String, Result<GroupDescription, Error>);
 /// Converts a consumer group (KIP-848) from this version of the API.
 pub(super) fn consumer(group: of_consumer::DescribedGroup, version: i16) -> DescribedGroup {
     let id = group.group_id.as_str().to_owned();
-    let outcome = check_code(what(&id), group.error_code, group.error_message.as_ref());
+    let outcome = check_code(error_subject(&id), group.error_code, group.error_message.as_ref());
     let members = group.members.iter().map(|member| consumer_member(member, version >= 1));
     let description = GroupDescription {
         id: id.clone(),
@@ -39,9 +39,9 @@ pub(super) fn consumer(group: of_consumer::DescribedGroup, version: i16) -> Desc
 /// Converts a classic group. Before version 6, a group that does not exist has the state Dead.
 pub(super) fn classic(group: of_classic::DescribedGroup) -> DescribedGroup {
     let id = group.group_id.as_str().to_owned();
-    let outcome = check_code(what(&id), group.error_code, group.error_message.as_ref());
+    let outcome = check_code(error_subject(&id), group.error_code, group.error_message.as_ref());
     let state = group.group_state.as_str().to_owned();
-    let outcome = if state == "Dead" { outcome.and(Err(missing(&what(&id)))) } else { outcome };
+    let outcome = if state == "Dead" { outcome.and(Err(missing(&error_subject(&id)))) } else { outcome };
     let protocol_type = group.protocol_type.as_str();
     let members = group.members.iter().map(|member| classic_member(member, protocol_type));
     let description = GroupDescription {
@@ -59,7 +59,7 @@ pub(super) fn classic(group: of_classic::DescribedGroup) -> DescribedGroup {
 /// Converts a share group (KIP-932).
 pub(super) fn share(group: of_share::DescribedGroup) -> DescribedGroup {
     let id = group.group_id.as_str().to_owned();
-    let outcome = check_code(what(&id), group.error_code, group.error_message.as_ref());
+    let outcome = check_code(error_subject(&id), group.error_code, group.error_message.as_ref());
     let description = GroupDescription {
         id: id.clone(),
         group_type: GroupType::Share,
@@ -84,7 +84,7 @@ fn non_empty(text: &StrBytes) -> Option<String> {
     Some(text.as_str().to_owned()).filter(|text| !text.is_empty())
 }
 
-fn told_maybe(text: Option<&StrBytes>) -> Option<String> {
+fn optional_text(text: Option<&StrBytes>) -> Option<String> {
     text.and_then(non_empty)
 }
 
@@ -109,13 +109,13 @@ fn consumer_places(assignment: &of_consumer::Assignment) -> Vec<TopicPartition> 
 }
 
 fn consumer_member(member: &of_consumer::Member, tells_type: bool) -> GroupMember {
-    let topic_pattern = told_maybe(member.subscribed_topic_regex.as_ref());
+    let topic_pattern = optional_text(member.subscribed_topic_regex.as_ref());
     GroupMember {
         id: member.member_id.as_str().to_owned(),
-        instance_id: told_maybe(member.instance_id.as_ref()),
+        instance_id: optional_text(member.instance_id.as_ref()),
         client_id: member.client_id.as_str().to_owned(),
         host: member.client_host.as_str().to_owned(),
-        rack: told_maybe(member.rack_id.as_ref()),
+        rack: optional_text(member.rack_id.as_ref()),
         epoch: Some(member.member_epoch),
         topics: Some(topic_names(&member.subscribed_topic_names)),
         topic_pattern,
@@ -132,7 +132,7 @@ fn classic_member(member: &of_classic::DescribedGroupMember, protocol_type: &str
     let topics = protocol::decode_subscription(&member.member_metadata).ok().filter(|_| is_consumer);
     GroupMember {
         id: member.member_id.as_str().to_owned(),
-        instance_id: told_maybe(member.group_instance_id.as_ref()),
+        instance_id: optional_text(member.group_instance_id.as_ref()),
         client_id: member.client_id.as_str().to_owned(),
         host: member.client_host.as_str().to_owned(),
         topics: topics.map(|topics| topics.iter().map(ToString::to_string).collect()),
@@ -151,7 +151,7 @@ fn share_member(member: &of_share::Member) -> GroupMember {
         id: member.member_id.as_str().to_owned(),
         client_id: member.client_id.as_str().to_owned(),
         host: member.client_host.as_str().to_owned(),
-        rack: told_maybe(member.rack_id.as_ref()),
+        rack: optional_text(member.rack_id.as_ref()),
         epoch: Some(member.member_epoch),
         topics: Some(topic_names(&member.subscribed_topic_names)),
         assignment: Some(assignment),

@@ -11,7 +11,7 @@ use kr_wire::messages::{TopicName, streams_group_describe_response as answer};
 
 use super::super::TopicPartition;
 use super::read::{DescribedGroup, by_id};
-use super::{GroupDescription, GroupMember, GroupType, what};
+use super::{GroupDescription, GroupMember, GroupType, error_subject};
 use crate::error::Error;
 
 /// Number of partitions by topic.
@@ -95,7 +95,7 @@ pub(super) fn topics_read(groups: &[answer::DescribedGroup]) -> Vec<&str> {
 pub(super) fn group(group: answer::DescribedGroup, sizes: &PartitionCounts) -> DescribedGroup {
     let id = group.group_id.to_string();
     if let Err(code) = ErrorCode(group.error_code).ok() {
-        let error = Error::broker(what(&id), code, group.error_message.as_deref());
+        let error = Error::broker(error_subject(&id), code, group.error_message.as_deref());
         return (id, Err(error));
     }
     let read = group.topology.as_ref();
