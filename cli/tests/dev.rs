@@ -369,10 +369,10 @@ fn produce_fails_within_its_timeout_if_the_cluster_is_down() {
 }
 
 /// Returns true if the condition becomes true within the time limit.
-fn within(patience: Duration, mut condition: impl FnMut() -> bool) -> bool {
+fn within(timeout: Duration, mut condition: impl FnMut() -> bool) -> bool {
     let began = Instant::now();
     while !condition() {
-        if began.elapsed() > patience {
+        if began.elapsed() > timeout {
             return false;
         }
         std::thread::sleep(Duration::from_millis(20));

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use super::{User, signal, text, within};
 
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Shell script run by `kr dev run`. It has printed `ready`.
 struct Run {
@@ -145,7 +145,7 @@ fn next_run_removes_only_the_leftovers_of_killed_runs() {
     assert_eq!(clusters(&user).len(), 2);
 
     assert_eq!(text(&user.kr(&["dev", "run", "-n", "1", "--", "echo", "next"]).stdout), "next\n");
-    assert!(within(PATIENCE, || left.iter().all(|pid| !is_alive(pid))), "its processes were stopped");
+    assert!(within(TIMEOUT, || left.iter().all(|pid| !is_alive(pid))), "its processes were stopped");
     assert_eq!(clusters(&user), [format!("run-{}", living.child.id())]);
     assert!(kept.iter().all(|pid| is_alive(pid)), "the other run continues");
     living.signal("-TERM");

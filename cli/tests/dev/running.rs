@@ -6,7 +6,7 @@ use serde_json::Value;
 
 use super::{User, foreground, within};
 
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 
 #[test]
 fn options_that_require_a_restart_are_rejected() {
@@ -91,5 +91,5 @@ fn concurrent_starts_create_one_cluster() {
     }
     let started = outputs.iter().filter(|output| super::text(&output.stdout).contains("is ready after"));
     assert_eq!(started.count(), 1, "{outputs:?}");
-    assert!(within(PATIENCE, || user.item(&["dev", "status"])["state"] == "ready"));
+    assert!(within(TIMEOUT, || user.item(&["dev", "status"])["state"] == "ready"));
 }

@@ -11,12 +11,12 @@ use super::fake::{FakeCluster, batch};
 use super::{Ran, Setting, run_in};
 
 /// Home directory with a context `prod` for a fake cluster.
-struct Desk {
+struct Fixture {
     cluster: FakeCluster,
     home: TempDir,
 }
 
-impl Desk {
+impl Fixture {
     /// `rules` are added to the context's configuration.
     fn with(rules: &str) -> Self {
         let cluster = FakeCluster::start(3);
@@ -62,7 +62,7 @@ impl Desk {
 /// `read_only` and `protected` are enforced by the client library, not by each command.
 #[test]
 fn read_only_context_sends_no_write_even_if_confirmed() {
-    let desk = Desk::with("read_only = true");
+    let desk = Fixture::with("read_only = true");
     for args in [&["topic", "delete", "orders", "--yes"][..], &["topic", "create", "new"]] {
         let ran = desk.kr(args);
         assert_eq!(ran.code, 6, "{args:?}: {}", ran.stderr);
@@ -78,7 +78,7 @@ fn read_only_context_sends_no_write_even_if_confirmed() {
 
 #[test]
 fn protected_operation_requires_the_typed_target_not_yes() {
-    let desk = Desk::with("protected = [\"topic.delete\"]");
+    let desk = Fixture::with("protected = [\"topic.delete\"]");
     let ran = desk.kr(&["topic", "delete", "orders", "--yes"]);
     assert_eq!(ran.code, 6);
     assert!(ran.stderr.contains("the context protects this operation"), "{}", ran.stderr);
@@ -92,7 +92,7 @@ fn protected_operation_requires_the_typed_target_not_yes() {
 
 #[test]
 fn unexpected_cluster_is_not_changed() {
-    let desk = Desk::with("expect_cluster_id = \"elsewhere\"");
+    let desk = Fixture::with("expect_cluster_id = \"elsewhere\"");
     let ran = desk.kr(&["topic", "create", "new"]);
     assert_eq!(ran.code, 6);
     assert!(ran.stderr.contains("connected to cluster fake-cluster, but the context expects elsewhere"));
@@ -101,7 +101,7 @@ fn unexpected_cluster_is_not_changed() {
 
 #[test]
 fn unknown_protected_operation_is_a_configuration_error() {
-    let desk = Desk::with("protected = [\"topics.delete\"]");
+    let desk = Fixture::with("protected = [\"topics.delete\"]");
     let ran = desk.kr(&["topic", "list"]);
     assert_eq!(ran.code, 2);
     assert!(ran.stderr.contains("unknown operation in `protected`: \"topics.delete\""), "{}", ran.stderr);
@@ -109,7 +109,7 @@ fn unknown_protected_operation_is_a_configuration_error() {
 
 #[test]
 fn changes_are_journalled_and_can_be_undone_once() {
-    let desk = Desk::with("");
+    let desk = Fixture::with("");
     assert_eq!(desk.kr(&["topic", "create", "new", "-p", "2"]).code, 0);
     assert!(desk.has("new"));
     let journal: serde_json::Value =
@@ -134,7 +134,7 @@ fn changes_are_journalled_and_can_be_undone_once() {
 
 #[test]
 fn undo_recreates_a_deleted_topic_without_its_records() {
-    let desk = Desk::with("");
+    let desk = Fixture::with("");
     assert_eq!(desk.kr(&["topic", "delete", "orders", "--yes"]).code, 0);
     assert!(!desk.has("orders"));
     let ran = desk.kr(&["undo", "apply", "last", "--yes"]);
@@ -144,7 +144,7 @@ fn undo_recreates_a_deleted_topic_without_its_records() {
 
 #[test]
 fn undo_is_rejected_after_a_later_change() {
-    let desk = Desk::with("");
+    let desk = Fixture::with("");
     assert_eq!(desk.kr(&["topic", "delete", "orders", "--yes"]).code, 0);
     desk.cluster.world().add_topic("orders", 1);
     let ran = desk.kr(&["undo", "apply", "last", "--yes"]);
@@ -154,7 +154,7 @@ fn undo_is_rejected_after_a_later_change() {
 
 #[test]
 fn rejected_change_is_not_journalled() {
-    let desk = Desk::with("");
+    let desk = Fixture::with("");
     assert_eq!(desk.kr(&["topic", "delete", "orders"]).code, 6);
     assert_eq!(desk.at_terminal("no\n", &["topic", "delete", "orders"]).code, 6);
     assert_eq!(desk.kr(&["topic", "delete", "orders", "--dry-run"]).code, 0);
@@ -164,7 +164,7 @@ fn rejected_change_is_not_journalled() {
 /// The rules of a context also apply if other brokers of the same cluster are specified.
 #[test]
 fn rules_of_a_context_apply_to_explicit_brokers() {
-    let desk = Desk::with("read_only = true");
+    let desk = Fixture::with("read_only = true");
     let servers = desk.cluster.bootstrap().join(",");
     let ran = desk.kr(&["-c", "prod", "-b", &servers, "topic", "delete", "orders", "--yes"]);
     assert_eq!(ran.code, 6, "{}", ran.stderr);
@@ -177,7 +177,7 @@ fn rules_of_a_context_apply_to_explicit_brokers() {
 
 #[test]
 fn undo_does_not_delete_a_topic_with_new_records() {
-    let desk = Desk::with("");
+    let desk = Fixture::with("");
     assert_eq!(desk.kr(&["topic", "create", "new"]).code, 0);
     let records = batch(&["a", "b"], Codec::None);
     desk.cluster.world().partition("new", 0).append(&records).unwrap();
@@ -190,7 +190,7 @@ fn undo_does_not_delete_a_topic_with_new_records() {
 
 #[test]
 fn repeated_undo_reverts_earlier_changes() {
-    let desk = Desk::with("");
+    let desk = Fixture::with("");
     let retention = || desk.cluster.world().topics["orders"].configs.get("retention.ms").cloned();
     for value in ["777", "888"] {
         let pair = format!("retention.ms={value}");
@@ -205,7 +205,7 @@ fn repeated_undo_reverts_earlier_changes() {
 
 #[test]
 fn undo_does_not_skip_an_irreversible_change() {
-    let desk = Desk::with("");
+    let desk = Fixture::with("");
     assert_eq!(desk.kr(&["topic", "create", "new"]).code, 0);
     let records = batch(&["a", "b"], Codec::None);
     desk.cluster.world().partition("orders", 0).append(&records).unwrap();
@@ -217,7 +217,7 @@ fn undo_does_not_skip_an_irreversible_change() {
 
 #[test]
 fn undo_skips_a_command_that_changed_nothing() {
-    let desk = Desk::with("");
+    let desk = Fixture::with("");
     assert_eq!(desk.kr(&["topic", "create", "new"]).code, 0);
     assert_eq!(desk.kr(&["topic", "create", "new", "--if-not-exists"]).code, 0);
     assert_eq!(last_outcome(&desk), "create 1 topic: unchanged");
@@ -225,7 +225,7 @@ fn undo_skips_a_command_that_changed_nothing() {
     assert!(!desk.has("new"));
 }
 
-fn last_outcome(desk: &Desk) -> String {
+fn last_outcome(desk: &Fixture) -> String {
     let journal: serde_json::Value =
         serde_json::from_str(&desk.kr(&["journal", "-o", "json"]).stdout).unwrap();
     let entry = journal["items"].as_array().unwrap().last().unwrap().clone();
@@ -234,7 +234,7 @@ fn last_outcome(desk: &Desk) -> String {
 
 #[test]
 fn failed_request_is_journalled_as_failed() {
-    let desk = Desk::with("");
+    let desk = Fixture::with("");
     let rate = [("leader.replication.throttled.rate".to_owned(), "5".to_owned())];
     desk.cluster.world().broker_configs.insert("1".to_owned(), rate.into());
     // DeleteTopics, CreatePartitions.
@@ -247,7 +247,7 @@ fn failed_request_is_journalled_as_failed() {
 
 #[test]
 fn change_without_a_response_is_journalled_as_unknown() {
-    let desk = Desk::with("");
+    let desk = Fixture::with("");
     desk.cluster.world().refuse.insert("orders".to_owned(), 7);
     let ran = desk.kr(&["topic", "delete", "orders", "--yes", "--timeout", "300ms"]);
     assert_ne!(ran.code, 0);
@@ -257,7 +257,7 @@ fn change_without_a_response_is_journalled_as_unknown() {
 
 #[test]
 fn deletion_hint_mentions_that_records_are_lost() {
-    let desk = Desk::with("");
+    let desk = Fixture::with("");
     let ran = desk.at_terminal("yes\n", &["topic", "delete", "orders"]);
     assert!(ran.stderr.contains("create the topics again, without their records, with `kr undo apply"));
     assert!(desk.kr(&["journal"]).stdout.contains("without its records"));
@@ -267,7 +267,7 @@ fn deletion_hint_mentions_that_records_are_lost() {
 
 #[test]
 fn undo_of_configs_asks_if_records_are_lost() {
-    let desk = Desk::with("");
+    let desk = Fixture::with("");
     desk.cluster.world().config_defaults.insert("retention.ms".to_owned(), "100".to_owned());
     assert_eq!(desk.kr(&["topic", "config", "set", "orders", "retention.ms=900"]).code, 0);
     assert_eq!(desk.kr(&["undo", "apply", "last"]).code, 6);
@@ -277,7 +277,7 @@ fn undo_of_configs_asks_if_records_are_lost() {
 /// Each broker reports a throttle that is set for all brokers, but it can only be removed where it is set.
 #[test]
 fn cluster_wide_throttles_are_listed_and_cleared() {
-    let desk = Desk::with("");
+    let desk = Fixture::with("");
     let rate = [("leader.replication.throttled.rate".to_owned(), "5".to_owned())];
     desk.cluster.world().broker_configs.insert(String::new(), rate.into());
     let listed: serde_json::Value =
@@ -297,7 +297,7 @@ fn cluster_wide_throttles_are_listed_and_cleared() {
 
 #[test]
 fn every_command_that_edits_configs_asks_when_records_are_lost() {
-    let desk = Desk::with("");
+    let desk = Fixture::with("");
     desk.cluster.world().config_defaults.insert("retention.ms".to_owned(), "100".to_owned());
     for args in [
         &["topic", "config", "set", "orders", "retention.ms=5"][..],
@@ -312,7 +312,7 @@ fn every_command_that_edits_configs_asks_when_records_are_lost() {
 
 #[test]
 fn partly_failed_change_can_be_undone() {
-    let desk = Desk::with("");
+    let desk = Fixture::with("");
     let plan = desk.home.path().join("plan.json");
     let moves = [0, 1].map(|index| format!(r#"{{"topic":"orders","partition":{index},"replicas":[1,2]}}"#));
     std::fs::write(&plan, format!(r#"{{"version":1,"partitions":[{}]}}"#, moves.join(","))).unwrap();

@@ -170,11 +170,11 @@ fn follower_survives_an_unresponsive_coordinator() {
         left -= i32::from(is_silent);
         is_silent.then_some(Reply::Silence)
     });
-    let said = follow_until_committed(
+    let stderr = follow_until_committed(
         &cluster,
         &["-X", "default.api.timeout.ms=300", "-X", "request.timeout.ms=200"],
     );
-    assert!(said.contains("cannot commit offsets") && said.contains("retrying"), "{said}");
+    assert!(stderr.contains("cannot commit offsets") && stderr.contains("retrying"), "{stderr}");
 }
 
 /// Reads three records until they are committed, then a fourth. Returns standard error.

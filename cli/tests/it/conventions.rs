@@ -12,8 +12,8 @@ fn error_prints_one_line_and_a_hint_to_stderr() {
     for args in [&["topic", "describe", "nope"][..], &["group", "describe", "nope"], &["consume", "nope"]] {
         let ran = kr_on(&cluster, args);
         let lines: Vec<&str> = ran.stderr.lines().collect();
-        let is_said = |line: &&str| line.starts_with("error: ") || line.starts_with("hint: ");
-        assert!(lines.iter().all(is_said), "{args:?}: {}", ran.stderr);
+        let is_diagnostic = |line: &&str| line.starts_with("error: ") || line.starts_with("hint: ");
+        assert!(lines.iter().all(is_diagnostic), "{args:?}: {}", ran.stderr);
         let errors = lines.iter().filter(|line| line.starts_with("error: ")).count();
         assert_eq!((ran.stdout.as_str(), errors), ("", 1), "{args:?}: {}", ran.stderr);
         assert!(lines.len() > 1, "there is no hint: {args:?}: {}", ran.stderr);

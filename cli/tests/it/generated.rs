@@ -25,7 +25,7 @@ fn root() -> PathBuf {
 }
 
 /// Checks that a directory contains exactly these files, or writes them.
-fn hold(directory: &str, wanted: &[(String, Vec<u8>)]) {
+fn check_or_update(directory: &str, wanted: &[(String, Vec<u8>)]) {
     let place = root().join(directory);
     let names: BTreeSet<&str> = wanted.iter().map(|(name, _)| name.as_str()).collect();
     assert_eq!(names.len(), wanted.len(), "two files of one name in {directory}");
@@ -59,19 +59,19 @@ fn schemas_are_up_to_date() {
         text.push(b'\n');
         (published.file(), text)
     });
-    hold("docs/schemas", &files.collect::<Vec<_>>());
+    check_or_update("docs/schemas", &files.collect::<Vec<_>>());
 }
 
 #[test]
 fn completion_scripts_are_up_to_date() {
     let files = Shell::value_variants().iter().map(|shell| (shell.file().to_owned(), shell.script()));
-    hold("completions", &files.collect::<Vec<_>>());
+    check_or_update("completions", &files.collect::<Vec<_>>());
 }
 
 #[test]
 fn manual_pages_are_up_to_date() {
     let files = man::pages().into_iter().map(|page| (page.file, page.text));
-    hold("man", &files.collect::<Vec<_>>());
+    check_or_update("man", &files.collect::<Vec<_>>());
 }
 
 #[test]

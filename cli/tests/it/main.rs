@@ -138,7 +138,7 @@ fn run_in(setting: Setting, args: &[&str]) -> Ran {
     };
     let words = ["kr"].iter().chain(args).map(std::ffi::OsString::from);
     let exit = kr::run(words, Environment::of(setting.environment), io);
-    schemas::hold(&stdout.text(), args);
+    schemas::assert_matches_schema(&stdout.text(), args);
     Ran { code: exit.0, stdout: stdout.text(), stderr: stderr.text() }
 }
 

@@ -12,7 +12,7 @@ use super::fake::{FakeCluster, Seen};
 use super::{Setting, kr_on, kr_with};
 
 /// Requests that the tests check.
-type Caught = Arc<Mutex<Vec<RequestKind>>>;
+type RecordedRequests = Arc<Mutex<Vec<RequestKind>>>;
 
 fn text(text: &str) -> StrBytes {
     StrBytes::from_string(text.to_owned())
@@ -58,10 +58,10 @@ fn controllers(port: u16) -> DescribeClusterResponse {
         .with_brokers(vec![node(101), node(103), node(104)])
 }
 
-fn kraft() -> (FakeCluster, Caught) {
+fn kraft() -> (FakeCluster, RecordedRequests) {
     let cluster = cluster_with(&[80, 81]);
     let port: u16 = cluster.bootstrap()[0].rsplit_once(':').unwrap().1.parse().unwrap();
-    let caught = Caught::default();
+    let caught = RecordedRequests::default();
     let seen_by_us = Arc::clone(&caught);
     cluster.script(move |seen: &Seen<'_>, _| match seen.header.api_key {
         55 => Some(respond(seen, quorum(port).into())),
@@ -146,9 +146,9 @@ fn commands_can_connect_to_controllers() {
 }
 
 /// Starts a broker with user "bot", which has a SCRAM-SHA-256 credential with 4096 iterations.
-fn users() -> (FakeCluster, Caught) {
+fn users() -> (FakeCluster, RecordedRequests) {
     let cluster = cluster_with(&[29, 50, 51]);
-    let caught = Caught::default();
+    let caught = RecordedRequests::default();
     let seen_by_us = Arc::clone(&caught);
     cluster.script(move |seen, _| match seen.header.api_key {
         50 => {
@@ -231,10 +231,10 @@ fn generated_password_is_always_shown() {
 }
 
 /// Starts a cluster with a topic that has had an open transaction since 1970, whose producer no coordinator knows.
-fn hung() -> (FakeCluster, Caught) {
+fn hung() -> (FakeCluster, RecordedRequests) {
     let cluster = cluster_with(&[27, 61, 66]);
     cluster.world().add_topic("t", 1);
-    let caught = Caught::default();
+    let caught = RecordedRequests::default();
     let seen_by_us = Arc::clone(&caught);
     cluster.script(move |seen, _| match seen.header.api_key {
         27 => {
@@ -296,7 +296,7 @@ fn configs_are_changed_only_incrementally() {
     cluster.world().add_topic("t", 1);
     let configs = [("retention.ms".to_owned(), "5".to_owned())];
     cluster.world().topics.get_mut("t").unwrap().configs = configs.into();
-    let caught = Caught::default();
+    let caught = RecordedRequests::default();
     let seen_by_us = Arc::clone(&caught);
     cluster.script(move |seen, _| {
         (seen.header.api_key == 44).then(|| {
@@ -323,7 +323,7 @@ fn configs_are_changed_only_incrementally() {
 #[test]
 fn quota_change_shows_old_and_new_values() {
     let cluster = cluster_with(&[48, 49]);
-    let caught = Caught::default();
+    let caught = RecordedRequests::default();
     let seen_by_us = Arc::clone(&caught);
     cluster.script(move |seen, _| match seen.header.api_key {
         48 => {

@@ -154,7 +154,7 @@ fn watch_fails_if_the_first_run_fails() {
 }
 
 /// Returns the completions for the last word.
-fn completed(cluster: &FakeCluster, words: &[&str]) -> Vec<String> {
+fn completions(cluster: &FakeCluster, words: &[&str]) -> Vec<String> {
     let home = tempfile::tempdir().unwrap();
     let output = program(cluster)
         .env("KR_COMPLETE", "bash")
@@ -173,20 +173,23 @@ fn completed(cluster: &FakeCluster, words: &[&str]) -> Vec<String> {
 fn names_of_the_cluster_are_completed() {
     let cluster = cluster();
     cluster.world().add_topic("evil\u{1b}[2J", 1);
-    assert_eq!(completed(&cluster, &["kr", "topic", "desc"]), ["describe"]);
-    assert_eq!(completed(&cluster, &["kr", "topic", "describe", "pay"]), ["payments"]);
-    assert_eq!(completed(&cluster, &["kr", "topic", "describe", "orders", "p"]), ["payments"]);
-    assert_eq!(completed(&cluster, &["kr", "consume", "ord"]), ["orders"]);
-    assert_eq!(completed(&cluster, &["kr", "topic", "create", "x", "-C", "retention.m"]), ["retention.ms="]);
-    assert_eq!(completed(&cluster, &["kr", "topic", "list", "-o", "js"]), ["json", "jsonl", "jsonpath="]);
-    assert_eq!(completed(&cluster, &["kr", "topic", "describe", "evil"]), Vec::<String>::new());
+    assert_eq!(completions(&cluster, &["kr", "topic", "desc"]), ["describe"]);
+    assert_eq!(completions(&cluster, &["kr", "topic", "describe", "pay"]), ["payments"]);
+    assert_eq!(completions(&cluster, &["kr", "topic", "describe", "orders", "p"]), ["payments"]);
+    assert_eq!(completions(&cluster, &["kr", "consume", "ord"]), ["orders"]);
+    assert_eq!(
+        completions(&cluster, &["kr", "topic", "create", "x", "-C", "retention.m"]),
+        ["retention.ms="]
+    );
+    assert_eq!(completions(&cluster, &["kr", "topic", "list", "-o", "js"]), ["json", "jsonl", "jsonpath="]);
+    assert_eq!(completions(&cluster, &["kr", "topic", "describe", "evil"]), Vec::<String>::new());
 }
 
 #[test]
 fn completion_is_silent_if_the_cluster_is_unreachable() {
     let cluster = FakeCluster::start(1);
     let words = ["kr", "topic", "describe", "-b", "127.0.0.1:1", "o"];
-    assert_eq!(completed(&cluster, &words), Vec::<String>::new());
+    assert_eq!(completions(&cluster, &words), Vec::<String>::new());
 }
 
 #[test]
@@ -208,6 +211,6 @@ fn bash_completes_with_the_script() {
         .env("KR_BOOTSTRAP_SERVERS", cluster.bootstrap().join(","))
         .output()
         .unwrap();
-    let said = String::from_utf8_lossy(&output.stderr).into_owned();
-    assert_eq!(String::from_utf8_lossy(&output.stdout), "payments\n", "{said}");
+    let stderr = String::from_utf8_lossy(&output.stderr).into_owned();
+    assert_eq!(String::from_utf8_lossy(&output.stdout), "payments\n", "{stderr}");
 }

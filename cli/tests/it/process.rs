@@ -39,7 +39,7 @@ impl Started {
     }
 
     /// Repeats a signal until the process ends. Returns false if it still runs after the time limit.
-    pub fn ends_at_last(&mut self, signal: Signal, within: Duration) -> bool {
+    pub fn signal_until_exit(&mut self, signal: Signal, within: Duration) -> bool {
         let began = Instant::now();
         while began.elapsed() < within {
             if self.child.try_wait().unwrap().is_some() {

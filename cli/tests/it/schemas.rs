@@ -12,7 +12,7 @@ use super::kr;
 /// Panics if `stdout` is a document that does not match its schema. Any other output is accepted.
 ///
 /// `run_in` calls this for every command of every test.
-pub(crate) fn hold(stdout: &str, args: &[&str]) {
+pub(crate) fn assert_matches_schema(stdout: &str, args: &[&str]) {
     static VALIDATORS: OnceLock<BTreeMap<&str, Validator>> = OnceLock::new();
     let Ok(document) = serde_json::from_str::<Value>(stdout) else { return };
     let Some(kind) = document.get("kind").and_then(Value::as_str) else { return };

@@ -30,12 +30,12 @@ use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use tokio::sync::mpsc;
 
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Terminal UI without a terminal.
 struct Screen {
     model: Model,
-    told: mpsc::Receiver<Msg>,
+    messages: mpsc::Receiver<Msg>,
     wants: mpsc::UnboundedSender<PollerCommand>,
 }
 
@@ -52,11 +52,11 @@ impl Screen {
         let supervisor = Some(Remote::new(cluster.place().control_socket()));
         let runner =
             Arc::new(CommandRunner { global, config, environment, client: client.clone(), supervisor });
-        let (tell, told) = mpsc::channel(1024);
+        let (sender, messages) = mpsc::channel(1024);
         let (wants, intents) = mpsc::unbounded_channel();
         let poll = PollOptions::new(client.clone());
-        tokio::spawn(command_runner::run(runner, client, intents, tell, move |intents, tell| {
-            poller::run(poll, intents, tell)
+        tokio::spawn(command_runner::run(runner, client, intents, sender, move |intents, sender| {
+            poller::run(poll, intents, sender)
         }));
         let settings = Settings {
             cluster: "test".to_owned(),
@@ -69,10 +69,10 @@ impl Screen {
         let theme = Theme { palette: Palette::Mono, glyphs: Glyphs::Ascii, has_256: false };
         let mut model = Model::new(settings, theme, ClusterState::default());
         model.size = (120, 60);
-        Self { model, told, wants }
+        Self { model, messages, wants }
     }
 
-    fn tell(&mut self, msg: Msg) {
+    fn update(&mut self, msg: Msg) {
         for cmd in update::update(&mut self.model, msg) {
             if let Cmd::Poll(intent) = cmd {
                 self.wants.send(intent).expect("the poller is running");
@@ -82,7 +82,7 @@ impl Screen {
 
     fn press(&mut self, keys: &str) {
         for text in keys.split_whitespace() {
-            self.tell(Msg::Key(parse_key(text).unwrap_or_else(|| panic!("{text} is not a key"))));
+            self.update(Msg::Key(parse_key(text).unwrap_or_else(|| panic!("{text} is not a key"))));
         }
     }
 
@@ -97,11 +97,11 @@ impl Screen {
     async fn until(&mut self, what: &str, mut holds: impl FnMut(&Self) -> bool) -> Duration {
         let began = Instant::now();
         while !holds(self) {
-            assert!(began.elapsed() < PATIENCE, "timeout while waiting for: {what}:\n{}", self.text());
-            let msg = tokio::time::timeout(Duration::from_millis(200), self.told.recv()).await;
-            self.tell(Msg::Tick(now()));
+            assert!(began.elapsed() < TIMEOUT, "timeout while waiting for: {what}:\n{}", self.text());
+            let msg = tokio::time::timeout(Duration::from_millis(200), self.messages.recv()).await;
+            self.update(Msg::Tick(now()));
             match msg {
-                Ok(Some(msg)) => self.tell(msg),
+                Ok(Some(msg)) => self.update(msg),
                 Ok(None) => panic!("the poller ended"),
                 Err(_) => {}
             }
@@ -146,18 +146,18 @@ async fn start(home: &Path) -> (Cluster, Screen) {
     let Up::Started(cluster) = up(home, &spec).await.expect("the cluster starts") else {
         panic!("the cluster was already running")
     };
-    cluster.ready(PATIENCE).await.expect("the cluster becomes ready");
+    cluster.ready(TIMEOUT).await.expect("the cluster becomes ready");
     cluster
-        .create_topics(&["orders:3:3".parse().expect("the topic is valid")], PATIENCE)
+        .create_topics(&["orders:3:3".parse().expect("the topic is valid")], TIMEOUT)
         .await
         .expect("the topic is created");
     let mut screen = Screen::open(&cluster, home);
-    screen.until("the whole picture", |screen| is_whole(screen.world())).await;
+    screen.until("the whole picture", |screen| is_healthy(screen.world())).await;
     (cluster, screen)
 }
 
 /// Returns true if the state is complete and healthy.
-fn is_whole(world: &ClusterState) -> bool {
+fn is_healthy(world: &ClusterState) -> bool {
     let is_well = world.counts.partitions >= 3 && world.counts.under_replicated == 0;
     is_well && world.traffic.is_exact && world.controller().is_some() && world.brokers().len() == 3
 }
@@ -178,7 +178,7 @@ async fn act(cluster: &Cluster, action: Action, node: NodeId) {
 
 /// Injects a fault into the leader of a partition. Waits for the event, the new epoch and the explanation.
 async fn lose_leader(cluster: &Cluster, screen: &mut Screen, fault: Action, heal: Action, why: &str) {
-    screen.until("all is well", |screen| is_whole(screen.world())).await;
+    screen.until("all is well", |screen| is_healthy(screen.world())).await;
     let (lost, epoch) = leader(screen.world());
     let seen = screen.world().events_seen;
     act(cluster, fault, lost).await;
@@ -214,7 +214,7 @@ async fn lost_controller_is_shown_with_the_epoch_of_its_successor() {
     let (cluster, mut screen) = start(home.path()).await;
     screen.press("2");
     for (fault, heal) in [(Action::Kill, Action::Start), (Action::Pause, Action::Resume)] {
-        screen.until("all is well", |screen| is_whole(screen.world())).await;
+        screen.until("all is well", |screen| is_healthy(screen.world())).await;
         let lost = screen.world().controller().expect("there is an active controller");
         let epoch = screen.world().known_quorum().and_then(|quorum| quorum.epoch);
         let seen = screen.world().events_seen;
@@ -267,7 +267,7 @@ async fn lab_shows_nodes_and_the_effect_of_a_fault_on_clients() {
     let before = acknowledged(&screen);
     screen.until("more records", |screen| acknowledged(screen) > before + 100).await;
     act(&cluster, Action::Start, victim).await;
-    screen.until("all is well", |screen| is_whole(screen.world())).await;
+    screen.until("all is well", |screen| is_healthy(screen.world())).await;
     let report = screen.world().lab.probe.clone().expect("the probe is running");
     let counts = report.counts;
     assert_eq!((counts.lost, counts.duplicated, counts.reordered), (0, 0, 0), "{report:?}");

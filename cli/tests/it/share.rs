@@ -33,14 +33,14 @@ fn consume(cluster: &FakeCluster, more: &[&str]) -> Ran {
 }
 
 /// Returns the acknowledgements: partition, first and last offset, and type.
-fn said(cluster: &FakeCluster) -> Vec<(i32, i64, i64, i8)> {
+fn acknowledgements(cluster: &FakeCluster) -> Vec<(i32, i64, i64, i8)> {
     let mut world = cluster.world();
     let share = world.shares.get_mut("workers").unwrap();
     assert_eq!((share.member.as_ref(), share.sessions.len()), (None, 0), "the member has left");
-    let mut said: Vec<_> =
+    let mut acknowledgements: Vec<_> =
         share.acknowledged.iter().map(|(_, p, first, last, what)| (*p, *first, *last, *what)).collect();
-    said.sort_unstable();
-    said
+    acknowledgements.sort_unstable();
+    acknowledgements
 }
 
 fn lines(ran: &Ran) -> Vec<&str> {
@@ -54,7 +54,7 @@ fn printed_records_are_accepted_before_leaving_an_idle_group() {
     let cluster = cluster();
     let ran = consume(&cluster, &[]);
     assert_eq!((ran.code, lines(&ran)), (0, vec!["four", "one", "three", "two"]), "{}", ran.stderr);
-    assert_eq!(said(&cluster), [(0, 0, 2, 1), (1, 0, 0, 1)]);
+    assert_eq!(acknowledgements(&cluster), [(0, 0, 2, 1), (1, 0, 0, 1)]);
 }
 
 /// A service manager stops its processes with SIGTERM.
@@ -64,7 +64,7 @@ fn stopped_follower_leaves_its_group() {
     let mut follower = Started::new(&cluster, &["consume", "jobs", "--share", "workers", "-F"]);
     follower.read_lines(4);
     assert_eq!(follower.end(Signal::TERM), Some(130));
-    assert_eq!(said(&cluster), [(0, 0, 2, 1), (1, 0, 0, 1)]);
+    assert_eq!(acknowledgements(&cluster), [(0, 0, 2, 1), (1, 0, 0, 1)]);
 }
 
 #[test]
@@ -74,7 +74,7 @@ fn fetched_records_that_were_not_printed_are_released() {
     let ran = consume(&cluster, &["-n", "2", "--ack", "reject"]);
     assert_eq!((ran.code, ran.stdout.as_str()), (0, "one\ntwo\n"), "{}", ran.stderr);
     // The third record is not acknowledged; the end of the session releases it.
-    assert_eq!(said(&cluster), [(0, 0, 1, 3)]);
+    assert_eq!(acknowledgements(&cluster), [(0, 0, 1, 3)]);
 }
 
 #[test]
@@ -82,7 +82,7 @@ fn released_records_are_acknowledged_once_at_the_end() {
     let cluster = cluster();
     let ran = consume(&cluster, &["--ack", "release", "-J"]);
     assert_eq!((ran.code, ran.stdout.lines().count()), (0, 4), "{}", ran.stderr);
-    assert_eq!(said(&cluster), [(0, 0, 2, 2), (1, 0, 0, 2)]);
+    assert_eq!(acknowledgements(&cluster), [(0, 0, 2, 2), (1, 0, 0, 2)]);
     // They are acknowledged in the requests that end the sessions, not in fetches.
     assert_eq!(cluster.count(79), 2);
     let ran = consume(&cluster, &["--ack", "release", "-F"]);

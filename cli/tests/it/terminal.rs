@@ -18,7 +18,7 @@ use vt100::MouseProtocolMode;
 use crate::fake::FakeCluster;
 
 /// Deadline for operations that are normally fast.
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Output of the program.
 struct Output {
@@ -90,7 +90,7 @@ impl Terminal {
     }
 
     fn wait(&self, what: &str, is_it: impl Fn(&Output) -> bool) {
-        let end = Instant::now() + PATIENCE;
+        let end = Instant::now() + TIMEOUT;
         let mut output = self.output.0.lock().unwrap();
         while !is_it(&output) {
             let left = end.saturating_duration_since(Instant::now());
@@ -130,7 +130,7 @@ impl Terminal {
 
     /// Waits until the program ends.
     fn end(&mut self) -> ExitStatus {
-        let end = Instant::now() + PATIENCE;
+        let end = Instant::now() + TIMEOUT;
         loop {
             if let Some(status) = self.child.try_wait().unwrap() {
                 return status;
@@ -142,7 +142,7 @@ impl Terminal {
     }
 
     /// Panics unless the terminal is in the state before the program started.
-    fn expect_as_before(&self) {
+    fn assert_restored(&self) {
         // The program has ended, but its last output may not have been read yet.
         self.wait("the old screen", |output| !output.screen.screen().alternate_screen());
         self.wait("the cursor", |output| !output.screen.screen().hide_cursor());
@@ -196,7 +196,7 @@ fn quitting_restores_the_terminal() {
     terminal.wait_text("Partitions: 3");
     terminal.write("q");
     assert!(terminal.end().success());
-    terminal.expect_as_before();
+    terminal.assert_restored();
 }
 
 #[test]
@@ -206,7 +206,7 @@ fn signals_end_the_program_and_restore_the_terminal() {
         let mut terminal = Terminal::tui(&cluster, &[]);
         terminal.signal(signal);
         assert!(terminal.end().success(), "{signal:?}");
-        terminal.expect_as_before();
+        terminal.assert_restored();
     }
 }
 
@@ -218,7 +218,7 @@ fn panic_in_any_thread_ends_the_program_with_a_readable_message() {
         let arguments = arguments.each_ref().map(|arg| &**arg);
         let mut terminal = Terminal::start(env!("CARGO_BIN_EXE_kr"), &arguments, &[("KR_TUI_PANIC", place)]);
         assert_eq!(terminal.end().code(), Some(101));
-        terminal.expect_as_before();
+        terminal.assert_restored();
         terminal.wait_text(&format!("a panic was wanted in the {place}"));
     }
 }
@@ -238,7 +238,7 @@ fn frequent_resizing_ends_with_the_correct_size() {
     });
     terminal.write("q");
     assert!(terminal.end().success());
-    terminal.expect_as_before();
+    terminal.assert_restored();
 }
 
 #[test]
@@ -264,7 +264,7 @@ fn ctrl_z_restores_the_terminal_and_fg_resumes_the_program() {
     shell.wait_prompt();
     shell.write("exit\n");
     shell.end();
-    shell.expect_as_before();
+    shell.assert_restored();
 }
 
 #[test]
@@ -276,7 +276,7 @@ fn no_colours_are_written_if_disabled() {
         terminal.wait_text("Partitions: 3");
         terminal.write("q");
         terminal.end();
-        terminal.expect_as_before();
+        terminal.assert_restored();
         let output = terminal.output.0.lock().unwrap();
         let text = String::from_utf8_lossy(&output.bytes);
         assert!(!text.contains("\x1b[;m"), "{environment:?}");
@@ -298,9 +298,9 @@ fn pipe_is_rejected_with_alternatives() {
     let command = Command::new(env!("CARGO_BIN_EXE_kr")).arg("tui").env_clear().env("HOME", home.path());
     let child = command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn_borrowed(&pts).unwrap();
     let output = child.wait_with_output().unwrap();
-    let told = String::from_utf8_lossy(&output.stderr).into_owned();
+    let stderr = String::from_utf8_lossy(&output.stderr).into_owned();
     assert_eq!((output.status.code(), output.stdout.len()), (Some(2), 0));
-    assert!(told.contains("needs a terminal") && told.contains("kr watch"), "{told}");
+    assert!(stderr.contains("needs a terminal") && stderr.contains("kr watch"), "{stderr}");
     drop(pty);
 }
 
@@ -346,7 +346,7 @@ fn recording_contains_the_frames_that_were_displayed() {
     terminal.wait("some seconds", |_| begin.elapsed() > seconds);
     terminal.write("q");
     assert!(terminal.end().success());
-    terminal.expect_as_before();
+    terminal.assert_restored();
     let home = terminal.home.path();
     let mut files = std::fs::read_dir(home.join(".local/state/kr/recordings")).unwrap();
     let file = files.next().expect("a recording exists").unwrap().path();

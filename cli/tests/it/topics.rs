@@ -249,19 +249,19 @@ fn delete_in_a_terminal_asks_for_confirmation() {
         let ran = kr_with(&cluster, setting, &["topic", "delete", "orders", "--no-color"]);
         (ran, cluster.world().topics.contains_key("orders"))
     };
-    let (ran, is_there) = answered("no\n");
+    let (ran, exists) = answered("no\n");
     assert_eq!(ran.code, 6);
     assert!(
         ran.stderr
             .starts_with("about to delete 1 topic at broker-1,broker-2,broker-3 (cluster fake-cluster):\n")
     );
     assert!(ran.stderr.ends_with("error: did not delete 1 topic: not confirmed\n"));
-    for told in ["orders: 3 partitions, at most 2 records", "last written", "no groups", "no active"] {
-        assert!(ran.stderr.contains(told), "{told}: {}", ran.stderr);
+    for expected in ["orders: 3 partitions, at most 2 records", "last written", "no groups", "no active"] {
+        assert!(ran.stderr.contains(expected), "{expected}: {}", ran.stderr);
     }
-    assert!(is_there);
-    let (ran, is_there) = answered("yes\n");
-    assert_eq!((ran.code, is_there), (0, false));
+    assert!(exists);
+    let (ran, exists) = answered("yes\n");
+    assert_eq!((ran.code, exists), (0, false));
 }
 
 #[test]

@@ -13,9 +13,9 @@ use super::{FakeCluster, kr_on, kr_with};
 #[test]
 fn interrupted_member_does_not_wait_for_an_unresponsive_coordinator() {
     // OffsetCommit, FindCoordinator, Heartbeat, LeaveGroup.
-    const OF_GROUPS: [i16; 4] = [8, 10, 12, 13];
+    const GROUP_APIS: [i16; 4] = [8, 10, 12, 13];
     let silence = |cluster: &FakeCluster| {
-        cluster.script(|seen, _| OF_GROUPS.contains(&seen.header.api_key).then_some(Reply::Silence));
+        cluster.script(|seen, _| GROUP_APIS.contains(&seen.header.api_key).then_some(Reply::Silence));
     };
     let cluster = cluster();
     let mut follower = Started::new(&cluster, &["consume", "t", "-g", "g", "-F", "--commit"]);
@@ -27,7 +27,10 @@ fn interrupted_member_does_not_wait_for_an_unresponsive_coordinator() {
     let mut follower = Started::new(&cluster, &["consume", "t", "-g", "h", "-F", "--commit"]);
     follower.read_lines(3);
     silence(&cluster);
-    assert!(follower.ends_at_last(Signal::INT, Duration::from_secs(20)), "a second signal ends the process");
+    assert!(
+        follower.signal_until_exit(Signal::INT, Duration::from_secs(20)),
+        "a second signal ends the process"
+    );
 }
 
 #[test]

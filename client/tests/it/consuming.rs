@@ -21,7 +21,7 @@ fn place(partition: i32) -> TopicPartition {
 }
 
 /// A cluster with a topic of two partitions and ten batches of two records in each.
-fn filled() -> FakeCluster {
+fn cluster_with_records() -> FakeCluster {
     let cluster = FakeCluster::start(2);
     let mut world = cluster.world();
     world.add_topic("t", 2);
@@ -67,7 +67,7 @@ fn whole(partition: i32, to_the_end: bool) -> ReadPlan {
 }
 
 /// Returns the offsets read from each partition, and the partitions that were lost.
-async fn read_what_can_be(consumer: &mut Consumer) -> (BTreeMap<i32, usize>, Vec<(TopicPartition, Error)>) {
+async fn read_available(consumer: &mut Consumer) -> (BTreeMap<i32, usize>, Vec<(TopicPartition, Error)>) {
     let (mut read, mut lost) = (BTreeMap::new(), Vec::new());
     while let Some(event) = consumer.next_event().await.unwrap() {
         match event {
@@ -83,12 +83,12 @@ async fn read_what_can_be(consumer: &mut Consumer) -> (BTreeMap<i32, usize>, Vec
 
 #[tokio::test]
 async fn partition_without_a_leader_is_lost_and_the_others_are_read() {
-    let cluster = filled();
+    let cluster = cluster_with_records();
     cluster.world().partition("t", 1).leader = -1;
     let client = Client::connect(Options { timeout: Duration::from_millis(900), ..options(&cluster) }).await;
     let mut consumer = Consumer::new(&client.unwrap(), ConsumerOptions::default());
     consumer.add(vec![whole(0, true), whole(1, true)]);
-    let (read, lost) = read_what_can_be(&mut consumer).await;
+    let (read, lost) = read_available(&mut consumer).await;
     assert_eq!(read, BTreeMap::from([(0, 20)]));
     let lost: Vec<_> = lost.iter().map(|(place, error)| (place.clone(), error.code())).collect();
     assert_eq!(lost, [(place(1), Some(ErrorCode::LEADER_NOT_AVAILABLE))]);
@@ -96,7 +96,7 @@ async fn partition_without_a_leader_is_lost_and_the_others_are_read() {
 
 #[tokio::test]
 async fn partition_that_goes_offline_midway_is_lost_and_the_others_are_read() {
-    let cluster = filled();
+    let cluster = cluster_with_records();
     let client = Client::connect(Options { timeout: Duration::from_millis(500), ..options(&cluster) }).await;
     let mut consumer = Consumer::new(&client.unwrap(), ConsumerOptions::default());
     let silent = cluster.world().partition("t", 1).leader;
@@ -110,14 +110,14 @@ async fn partition_that_goes_offline_midway_is_lost_and_the_others_are_read() {
         })
     });
     consumer.add(vec![whole(0, true), whole(1, true)]);
-    let (read, lost) = read_what_can_be(&mut consumer).await;
+    let (read, lost) = read_available(&mut consumer).await;
     assert_eq!(read, BTreeMap::from([(0, 20)]));
     assert_eq!(lost.iter().map(|(place, _)| place.clone()).collect::<Vec<_>>(), [place(1)]);
 }
 
 #[tokio::test]
 async fn partition_that_regains_a_leader_is_read_from_its_start_position() {
-    let cluster = filled();
+    let cluster = cluster_with_records();
     let leader = std::mem::replace(&mut cluster.world().partition("t", 1).leader, -1);
     let client = connect(&cluster).await;
     let mut consumer = Consumer::new(&client, ConsumerOptions::default());
@@ -140,7 +140,7 @@ async fn partition_that_regains_a_leader_is_read_from_its_start_position() {
 /// KIP-447: offsets in an open transaction are not committed yet.
 #[tokio::test]
 async fn members_wait_for_offsets_that_a_transaction_is_about_to_commit() {
-    let cluster = filled();
+    let cluster = cluster_with_records();
     let client = connect(&cluster).await;
     let asked = std::sync::Arc::new(std::sync::Mutex::new(Vec::new()));
     let seen = std::sync::Arc::clone(&asked);
@@ -159,7 +159,7 @@ async fn members_wait_for_offsets_that_a_transaction_is_about_to_commit() {
 
 #[tokio::test]
 async fn consumer_stops_at_the_initial_end_offsets() {
-    let cluster = filled();
+    let cluster = cluster_with_records();
     let client = connect(&cluster).await;
     let starts = [(place(0), StartAt::Earliest), (place(1), StartAt::Tail(3))];
     let mut consumer = consumer(&client, &starts, true).await;
@@ -172,7 +172,7 @@ async fn consumer_stops_at_the_initial_end_offsets() {
 
 #[tokio::test]
 async fn consumer_continues_at_the_new_leader() {
-    let cluster = filled();
+    let cluster = cluster_with_records();
     let client = connect(&cluster).await;
     let mut fetches = 0;
     cluster.script(move |seen, world| {
@@ -197,7 +197,7 @@ async fn consumer_continues_at_the_new_leader() {
 /// The leader's process is frozen; the others fence it and elect another.
 #[tokio::test]
 async fn consumer_abandons_an_unresponsive_leader_once_it_is_fenced() {
-    let cluster = filled();
+    let cluster = cluster_with_records();
     let options = Options { request_timeout: Duration::from_secs(4), ..options(&cluster) };
     let client = Client::connect(options).await.unwrap();
     let mut consumer = consumer(&client, &[(place(0), StartAt::Earliest)], true).await;
@@ -217,7 +217,7 @@ async fn consumer_abandons_an_unresponsive_leader_once_it_is_fenced() {
 /// Metadata may name a leader that is not among the brokers any more.
 #[tokio::test]
 async fn a_leader_that_is_not_listed_is_looked_up_again() {
-    let cluster = filled();
+    let cluster = cluster_with_records();
     let client = connect(&cluster).await;
     let mut consumer = consumer(&client, &[(place(0), StartAt::Earliest)], true).await;
     let leader = std::mem::replace(&mut cluster.world().partition("t", 0).leader, 9);
@@ -235,7 +235,7 @@ async fn a_leader_that_is_not_listed_is_looked_up_again() {
 
 #[tokio::test]
 async fn consumer_skips_deleted_records() {
-    let cluster = filled();
+    let cluster = cluster_with_records();
     let client = connect(&cluster).await;
     let mut consumer = consumer(&client, &[(place(0), StartAt::Earliest)], true).await;
     {
@@ -249,7 +249,7 @@ async fn consumer_skips_deleted_records() {
 
 #[tokio::test]
 async fn a_topic_that_is_deleted_while_read_ends_in_an_error() {
-    let cluster = filled();
+    let cluster = cluster_with_records();
     let client = connect(&cluster).await;
     let mut consumer = consumer(&client, &[(place(0), StartAt::Earliest)], true).await;
     cluster.world().topics.clear();
@@ -270,7 +270,7 @@ fn group(cluster: &FakeCluster, client: &Client, to_the_end: bool) -> GroupConsu
 
 #[tokio::test]
 async fn member_reads_its_assignment_and_commits_only_on_request() {
-    let cluster = filled();
+    let cluster = cluster_with_records();
     let client = connect(&cluster).await;
     cluster.world().groups.entry("g".to_owned()).or_default().committed.insert(("t".to_owned(), 0), 18);
     let mut member = group(&cluster, &client, true);
@@ -303,7 +303,7 @@ async fn member_reads_its_assignment_and_commits_only_on_request() {
 
 #[tokio::test]
 async fn paused_member_sends_heartbeats_until_a_rebalance() {
-    let cluster = filled();
+    let cluster = cluster_with_records();
     let client = connect(&cluster).await;
     let mut member = group(&cluster, &client, false);
     assert!(matches!(member.next().await.unwrap(), Some(GroupEvent::Assigned(_))));
@@ -319,7 +319,7 @@ async fn paused_member_sends_heartbeats_until_a_rebalance() {
 
 #[tokio::test]
 async fn member_reports_when_it_is_idle() {
-    let cluster = filled();
+    let cluster = cluster_with_records();
     let client = connect(&cluster).await;
     let mut member = group(&cluster, &client, false);
     let mut read = 0;
@@ -335,7 +335,7 @@ async fn member_reports_when_it_is_idle() {
 
 #[tokio::test]
 async fn member_reports_a_rebalance_and_rejoins() {
-    let cluster = filled();
+    let cluster = cluster_with_records();
     let client = connect(&cluster).await;
     let mut member = group(&cluster, &client, false);
     let mut history = Vec::new();

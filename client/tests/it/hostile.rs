@@ -9,9 +9,9 @@ use super::fake::{FakeCluster, Reply, Seen};
 use super::options;
 
 /// Time limit for each test: timeout plus request timeout, with a margin.
-const SOON: Duration = Duration::from_secs(4);
+const TIME_LIMIT: Duration = Duration::from_secs(4);
 
-fn hasty(cluster: &FakeCluster) -> Options {
+fn short_timeouts(cluster: &FakeCluster) -> Options {
     Options {
         timeout: Duration::from_millis(700),
         request_timeout: Duration::from_millis(400),
@@ -20,12 +20,12 @@ fn hasty(cluster: &FakeCluster) -> Options {
 }
 
 /// Returns the error of a client that receives only this response.
-async fn first_contact(reply: impl Fn(&Seen<'_>) -> Reply + Send + 'static) -> String {
+async fn bootstrap_error(reply: impl Fn(&Seen<'_>) -> Reply + Send + 'static) -> String {
     let cluster = FakeCluster::start(1);
     cluster.script(move |seen, _| Some(reply(seen)));
     let began = Instant::now();
-    let error = Client::connect(hasty(&cluster)).await.unwrap_err();
-    assert!(began.elapsed() < SOON, "{:?}", began.elapsed());
+    let error = Client::connect(short_timeouts(&cluster)).await.unwrap_err();
+    assert!(began.elapsed() < TIME_LIMIT, "{:?}", began.elapsed());
     let mut text = error.to_string();
     let mut cause = std::error::Error::source(&error);
     while let Some(error) = cause {
@@ -42,13 +42,13 @@ fn frame(correlation_id: i32, body: &[u8]) -> Vec<u8> {
 
 #[tokio::test]
 async fn unresponsive_broker_times_out_at_the_deadline() {
-    let text = first_contact(|_| Reply::Silence).await;
+    let text = bootstrap_error(|_| Reply::Silence).await;
     assert!(text.contains("no response") && text.contains("within 400ms"), "{text}");
 }
 
 #[tokio::test]
 async fn slow_response_times_out_at_the_deadline() {
-    let text = first_contact(|seen| Reply::Drip(frame(seen.header.correlation_id, &[0; 500]))).await;
+    let text = bootstrap_error(|seen| Reply::Drip(frame(seen.header.correlation_id, &[0; 500]))).await;
     assert!(text.contains("no response") && text.contains("within 400ms"), "{text}");
 }
 
@@ -70,14 +70,14 @@ async fn slow_response_fails_early_without_a_retry() {
 
 #[tokio::test]
 async fn a_wrong_correlation_id_ends_the_connection() {
-    let text = first_contact(|seen| Reply::Raw(frame(seen.header.correlation_id + 7, &[0; 6]))).await;
+    let text = bootstrap_error(|seen| Reply::Raw(frame(seen.header.correlation_id + 7, &[0; 6]))).await;
     assert!(text.contains("received a response with correlation id 7 instead of 0"), "{text}");
 }
 
 #[tokio::test]
 async fn unsolicited_response_only_closes_the_connection() {
     let cluster = FakeCluster::start(1);
-    let client = Client::connect(hasty(&cluster)).await.unwrap();
+    let client = Client::connect(short_timeouts(&cluster)).await.unwrap();
     cluster.script(|seen, _| {
         let nobodys = frame(seen.header.correlation_id + 1, &[0; 6]);
         let garbage = frame(seen.header.correlation_id, &[0; 6]);
@@ -90,13 +90,13 @@ async fn unsolicited_response_only_closes_the_connection() {
 
 #[tokio::test]
 async fn peer_with_another_protocol_is_detected() {
-    let text = first_contact(|_| Reply::Raw(b"HTTP/1.1 400 Bad Request\r\n\r\n".to_vec())).await;
+    let text = bootstrap_error(|_| Reply::Raw(b"HTTP/1.1 400 Bad Request\r\n\r\n".to_vec())).await;
     assert!(text.contains("it does not respond like a Kafka broker"), "{text}");
 }
 
 #[tokio::test]
 async fn closed_connection_is_reported() {
-    let text = first_contact(|_| Reply::Close).await;
+    let text = bootstrap_error(|_| Reply::Close).await;
     // Closing a socket with unread data causes a connection reset.
     assert!(
         ["the broker closed the connection", "Connection reset"].iter().any(|end| text.contains(end)),
@@ -107,7 +107,7 @@ async fn closed_connection_is_reported() {
 #[tokio::test]
 async fn counts_that_exceed_the_response_size_are_rejected() {
     // ApiVersions v4: no error, then a count of two billion APIs.
-    let text = first_contact(|seen| {
+    let text = bootstrap_error(|seen| {
         Reply::Raw(frame(seen.header.correlation_id, &[0, 0, 0xff, 0xff, 0xff, 0xff, 0x07]))
     })
     .await;
@@ -128,17 +128,17 @@ async fn random_responses_cause_no_panic_or_hang() {
         Some(Reply::Raw(frame(seen.header.correlation_id, &body)))
     });
     for _ in 0..200 {
-        assert!(Client::connect(hasty(&cluster)).await.is_err());
+        assert!(Client::connect(short_timeouts(&cluster)).await.is_err());
     }
 }
 
 #[tokio::test]
 async fn call_times_out_if_a_connected_broker_stops_responding() {
     let cluster = FakeCluster::start(1);
-    let client = Client::connect(hasty(&cluster)).await.unwrap();
+    let client = Client::connect(short_timeouts(&cluster)).await.unwrap();
     cluster.script(|_, _| Some(Reply::Silence));
     let began = Instant::now();
     let error = client.list_topics().await.unwrap_err();
     assert!(matches!(error, Error::TimedOut { .. }), "{error}");
-    assert!(began.elapsed() < SOON, "{:?}", began.elapsed());
+    assert!(began.elapsed() < TIME_LIMIT, "{:?}", began.elapsed());
 }

@@ -5,7 +5,7 @@ mod connecting;
 mod consuming;
 mod fake;
 mod hostile;
-mod looking;
+mod inspecting;
 mod producing;
 mod secure;
 

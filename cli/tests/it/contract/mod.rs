@@ -1,11 +1,11 @@
 //! Rules for all commands: exit codes, separation of standard output and standard error, JSON output that matches its
 //! schema, and no writes in dry runs and read-only contexts.
 //!
-//! The commands are listed in [`rows`] and run against the cluster in [`estate`]. Each test runs all of them and
+//! The commands are listed in [`rows`] and run against the cluster in [`fixture`]. Each test runs all of them and
 //! reports every command that breaks the rule.
 
-mod estate;
-mod harm;
+mod fixture;
+mod malicious;
 mod refusal;
 mod rows;
 
@@ -19,24 +19,24 @@ use tempfile::TempDir;
 
 use super::fake::FakeCluster;
 use super::{Ran, Setting, run_in};
-use estate::Mood;
-use rows::{Does, ELSEWHERE, ROWS, Row, UNMET};
+use fixture::ChangePolicy;
+use rows::{Effect, ROWS, Row, TESTED_ELSEWHERE, UNMET};
 
 /// Run of a command with its own cluster and home directory.
-struct Trial {
+struct TestRun {
     cluster: FakeCluster,
     home: TempDir,
     servers: String,
     rules: &'static str,
 }
 
-impl Trial {
+impl TestRun {
     fn new() -> Self {
-        Self::with(Mood::Willing)
+        Self::with(ChangePolicy::Accept)
     }
 
-    fn with(mood: Mood) -> Self {
-        let cluster = estate::start(mood);
+    fn with(policy: ChangePolicy) -> Self {
+        let cluster = fixture::start(policy);
         let servers = cluster.bootstrap().join(",");
         Self { cluster, home: tempfile::tempdir().unwrap(), servers, rules: "" }
     }
@@ -98,12 +98,15 @@ impl Trial {
 const WORKERS: usize = 8;
 
 /// Checks a rule for the commands, and reports all violations together.
-fn hold(rows: impl Iterator<Item = &'static Row> + Send, rule: impl Fn(&Row) -> Result<(), String> + Sync) {
-    hold_by(WORKERS, rows, rule);
+fn check_rule(
+    rows: impl Iterator<Item = &'static Row> + Send,
+    rule: impl Fn(&Row) -> Result<(), String> + Sync,
+) {
+    check_rule_with_workers(WORKERS, rows, rule);
 }
 
-/// Like [`hold`], with the given number of commands at once.
-fn hold_by(
+/// Like [`check_rule`], with the given number of commands at once.
+fn check_rule_with_workers(
     workers: usize,
     rows: impl Iterator<Item = &'static Row> + Send,
     rule: impl Fn(&Row) -> Result<(), String> + Sync,
@@ -126,12 +129,12 @@ fn all() -> impl Iterator<Item = &'static Row> {
     ROWS.iter()
 }
 
-fn changing() -> impl Iterator<Item = &'static Row> {
-    all().filter(|row| matches!(row.does, Does::Changes | Does::Loses))
+fn changing_commands() -> impl Iterator<Item = &'static Row> {
+    all().filter(|row| matches!(row.effect, Effect::Changes | Effect::LosesData))
 }
 
-fn asking() -> impl Iterator<Item = &'static Row> {
-    all().filter(|row| row.does != Does::Local)
+fn cluster_commands() -> impl Iterator<Item = &'static Row> {
+    all().filter(|row| row.effect != Effect::Local)
 }
 
 fn has_option(leaf: &str, option: &str) -> bool {
@@ -141,19 +144,19 @@ fn has_option(leaf: &str, option: &str) -> bool {
     found.command.get_arguments().any(|arg| arg.get_id() == option)
 }
 
-fn is_document(leaf: &str) -> bool {
+fn has_json_output(leaf: &str) -> bool {
     has_option(leaf, "output_schema")
 }
 
-fn wanted(ran: &Ran, code: u8) -> Result<(), String> {
+fn expect_exit_code(ran: &Ran, code: u8) -> Result<(), String> {
     if ran.code == code { Ok(()) } else { Err(format!("{code} is wanted\n{}", ran.page())) }
 }
 
 /// Checks that a failed command prints an error to standard error and nothing to standard output.
-fn fails(ran: &Ran, code: u8) -> Result<(), String> {
-    wanted(ran, code)?;
-    let is_said = ran.stderr.lines().any(|line| line.starts_with("error: "));
-    match (ran.stdout.is_empty(), is_said) {
+fn expect_failure(ran: &Ran, code: u8) -> Result<(), String> {
+    expect_exit_code(ran, code)?;
+    let is_reported = ran.stderr.lines().any(|line| line.starts_with("error: "));
+    match (ran.stdout.is_empty(), is_reported) {
         (true, true) => Ok(()),
         (false, _) => Err(format!("something is on stdout\n{}", ran.page())),
         (_, false) => Err(format!("no error is on stderr\n{}", ran.page())),
@@ -163,20 +166,21 @@ fn fails(ran: &Ran, code: u8) -> Result<(), String> {
 #[test]
 fn every_command_has_its_row() {
     let root = tree::command();
-    let there: BTreeSet<String> = tree::leaves(&root).into_iter().map(|leaf| leaf.path).collect();
-    let rows: Vec<&str> = all().map(|row| row.leaf).chain(ELSEWHERE.iter().map(|(leaf, _)| *leaf)).collect();
+    let existing: BTreeSet<String> = tree::leaves(&root).into_iter().map(|leaf| leaf.path).collect();
+    let rows: Vec<&str> =
+        all().map(|row| row.leaf).chain(TESTED_ELSEWHERE.iter().map(|(leaf, _)| *leaf)).collect();
     let named: BTreeSet<String> = rows.iter().map(|leaf| (*leaf).to_owned()).collect();
     assert_eq!(named.len(), rows.len(), "a command has several rows");
-    let missing: Vec<&String> = there.difference(&named).collect();
+    let missing: Vec<&String> = existing.difference(&named).collect();
     assert!(missing.is_empty(), "add a row to cli/tests/it/contract/rows.rs for: {missing:?}");
-    let gone: Vec<&String> = named.difference(&there).collect();
+    let gone: Vec<&String> = named.difference(&existing).collect();
     assert!(gone.is_empty(), "these commands no longer exist: {gone:?}");
 }
 
 #[test]
 fn only_changing_commands_have_a_dry_run() {
-    hold(asking(), |row| {
-        let is_changing = matches!(row.does, Does::Changes | Does::Loses);
+    check_rule(cluster_commands(), |row| {
+        let is_changing = matches!(row.effect, Effect::Changes | Effect::LosesData);
         match has_option(row.leaf, "dry_run") {
             has if has == is_changing => Ok(()),
             true => Err("it has --dry-run and its row says that it changes nothing".to_owned()),
@@ -187,11 +191,11 @@ fn only_changing_commands_have_a_dry_run() {
 
 #[test]
 fn successful_command_prints_only_to_stdout() {
-    hold(all(), |row| {
-        let trial = Trial::new();
-        let more: &[&str] = if row.does == Does::Loses { &["--yes"] } else { &[] };
-        let ran = trial.run(row.leaf, row.args, more);
-        wanted(&ran, 0)?;
+    check_rule(all(), |row| {
+        let test = TestRun::new();
+        let more: &[&str] = if row.effect == Effect::LosesData { &["--yes"] } else { &[] };
+        let ran = test.run(row.leaf, row.args, more);
+        expect_exit_code(&ran, 0)?;
         let has_errors = ran.stderr.lines().any(|line| line.starts_with("error"));
         if has_errors { Err(ran.page()) } else { Ok(()) }
     });
@@ -199,18 +203,18 @@ fn successful_command_prints_only_to_stdout() {
 
 #[test]
 fn json_output_matches_its_published_schema() {
-    hold(all().filter(|row| is_document(row.leaf)), |row| {
-        let trial = Trial::new();
-        let more: &[&str] = if row.does == Does::Loses { &["--yes"] } else { &[] };
+    check_rule(all().filter(|row| has_json_output(row.leaf)), |row| {
+        let test = TestRun::new();
+        let more: &[&str] = if row.effect == Effect::LosesData { &["--yes"] } else { &[] };
         // `run_in` checks the output against the schema.
-        let ran = trial.run(row.leaf, row.args, &[more, &["-o", "json"]].concat());
-        wanted(&ran, 0)?;
+        let ran = test.run(row.leaf, row.args, &[more, &["-o", "json"]].concat());
+        expect_exit_code(&ran, 0)?;
         let document: Value =
             serde_json::from_str(&ran.stdout).map_err(|error| format!("{error}\n{}", ran.page()))?;
         let items = document["items"].as_array().ok_or_else(|| ran.page())?;
-        let is_change = matches!(row.does, Does::Changes | Does::Loses);
+        let is_change = matches!(row.effect, Effect::Changes | Effect::LosesData);
         match document["applied"].as_bool() {
-            _ if row.does == Does::Local => Ok(()),
+            _ if row.effect == Effect::Local => Ok(()),
             Some(true) if is_change && items.is_empty() => Err("nothing is told of the change".to_owned()),
             Some(true) if is_change => Ok(()),
             None if !is_change => Ok(()),
@@ -221,11 +225,11 @@ fn json_output_matches_its_published_schema() {
 
 #[test]
 fn every_output_format_is_supported() {
-    hold(all().filter(|row| is_document(row.leaf) && row.does == Does::Reads), |row| {
-        let trial = Trial::new();
+    check_rule(all().filter(|row| has_json_output(row.leaf) && row.effect == Effect::Reads), |row| {
+        let test = TestRun::new();
         for form in ["wide", "name", "jsonl", "yaml", "csv", "tsv", "jsonpath=$.kind"] {
-            let ran = trial.run(row.leaf, row.args, &["-o", form]);
-            wanted(&ran, 0).map_err(|why| format!("-o {form}: {why}"))?;
+            let ran = test.run(row.leaf, row.args, &["-o", form]);
+            expect_exit_code(&ran, 0).map_err(|why| format!("-o {form}: {why}"))?;
         }
         Ok(())
     });
@@ -233,84 +237,85 @@ fn every_output_format_is_supported() {
 
 #[test]
 fn dry_run_shows_the_change_and_sends_no_write() {
-    hold(changing(), |row| {
-        let trial = Trial::new();
-        let ran = trial.run(row.leaf, row.args, &["--dry-run", "-o", "json"]);
-        wanted(&ran, 0)?;
+    check_rule(changing_commands(), |row| {
+        let test = TestRun::new();
+        let ran = test.run(row.leaf, row.args, &["--dry-run", "-o", "json"]);
+        expect_exit_code(&ran, 0)?;
         let document: Value =
             serde_json::from_str(&ran.stdout).map_err(|error| format!("{error}\n{}", ran.page()))?;
         if document["applied"] != false || document["items"].as_array().is_none_or(Vec::is_empty) {
             return Err(format!("it tells too little\n{}", ran.page()));
         }
-        if !trial.writes().is_empty() {
-            return Err(format!("it sent {:?}", trial.writes()));
+        if !test.writes().is_empty() {
+            return Err(format!("it sent {:?}", test.writes()));
         }
         // Without `--dry-run`, the same command sends a write. This shows that the test case is valid.
-        let ran = trial.run(row.leaf, row.args, &["--yes"]);
-        wanted(&ran, 0)?;
-        if trial.writes().is_empty() { Err(format!("it changes nothing\n{}", ran.page())) } else { Ok(()) }
+        let ran = test.run(row.leaf, row.args, &["--yes"]);
+        expect_exit_code(&ran, 0)?;
+        if test.writes().is_empty() { Err(format!("it changes nothing\n{}", ran.page())) } else { Ok(()) }
     });
 }
 
 #[test]
 fn reading_command_sends_no_write() {
-    hold(all().filter(|row| row.does == Does::Reads), |row| {
-        let trial = Trial::new();
-        trial.run(row.leaf, row.args, &[]);
-        if trial.writes().is_empty() { Ok(()) } else { Err(format!("it sent {:?}", trial.writes())) }
+    check_rule(all().filter(|row| row.effect == Effect::Reads), |row| {
+        let test = TestRun::new();
+        test.run(row.leaf, row.args, &[]);
+        if test.writes().is_empty() { Ok(()) } else { Err(format!("it sent {:?}", test.writes())) }
     });
 }
 
 #[test]
 fn destructive_command_requires_a_terminal_or_yes() {
-    hold(all().filter(|row| row.does == Does::Loses), |row| {
-        let trial = Trial::new();
-        fails(&trial.run(row.leaf, row.args, &[]), 6)?;
-        if trial.writes().is_empty() { Ok(()) } else { Err(format!("it sent {:?}", trial.writes())) }
+    check_rule(all().filter(|row| row.effect == Effect::LosesData), |row| {
+        let test = TestRun::new();
+        expect_failure(&test.run(row.leaf, row.args, &[]), 6)?;
+        if test.writes().is_empty() { Ok(()) } else { Err(format!("it sent {:?}", test.writes())) }
     });
 }
 
 /// `read_only` is enforced by the client library, not by each command.
 #[test]
 fn read_only_context_rejects_every_change() {
-    let rows = all().filter(|row| matches!(row.does, Does::Changes | Does::Loses | Does::Streams));
-    hold(rows, |row| {
-        let trial = Trial { rules: "read_only = true", ..Trial::new() };
-        let more: &[&str] = if row.does == Does::Streams { &[] } else { &["--yes"] };
-        let ran = trial.run(row.leaf, row.args, more);
-        fails(&ran, 6)?;
+    let rows =
+        all().filter(|row| matches!(row.effect, Effect::Changes | Effect::LosesData | Effect::Streams));
+    check_rule(rows, |row| {
+        let test = TestRun { rules: "read_only = true", ..TestRun::new() };
+        let more: &[&str] = if row.effect == Effect::Streams { &[] } else { &["--yes"] };
+        let ran = test.run(row.leaf, row.args, more);
+        expect_failure(&ran, 6)?;
         if !ran.stderr.contains("read-only") {
             return Err(format!("it does not say why\n{}", ran.page()));
         }
-        if trial.writes().is_empty() { Ok(()) } else { Err(format!("it sent {:?}", trial.writes())) }
+        if test.writes().is_empty() { Ok(()) } else { Err(format!("it sent {:?}", test.writes())) }
     });
 }
 
 #[test]
 fn wrong_usage_exits_with_2() {
-    hold(all(), |row| {
-        let trial = Trial::new();
-        let ran = trial.run(row.leaf, row.args, &["--no-such-option"]);
-        fails(&ran, 2)?;
-        if trial.cluster.requests().is_empty() { Ok(()) } else { Err("it asked the cluster".to_owned()) }
+    check_rule(all(), |row| {
+        let test = TestRun::new();
+        let ran = test.run(row.leaf, row.args, &["--no-such-option"]);
+        expect_failure(&ran, 2)?;
+        if test.cluster.requests().is_empty() { Ok(()) } else { Err("it asked the cluster".to_owned()) }
     });
 }
 
 #[test]
 fn unreachable_cluster_exits_with_4() {
     // No process listens on port 1. `wait` is excluded, because it waits for the cluster to become available.
-    hold(asking().filter(|row| row.leaf != "wait"), |row| {
-        let trial = Trial { servers: "127.0.0.1:1".to_owned(), ..Trial::new() };
-        let more: &[&str] = if row.does == Does::Loses { &["--yes"] } else { &[] };
-        fails(&trial.run(row.leaf, row.args, &[more, &["--timeout", "50ms"]].concat()), 4)
+    check_rule(cluster_commands().filter(|row| row.leaf != "wait"), |row| {
+        let test = TestRun { servers: "127.0.0.1:1".to_owned(), ..TestRun::new() };
+        let more: &[&str] = if row.effect == Effect::LosesData { &["--yes"] } else { &[] };
+        expect_failure(&test.run(row.leaf, row.args, &[more, &["--timeout", "50ms"]].concat()), 4)
     });
 }
 
 #[test]
 fn rejected_credentials_exit_with_5() {
-    hold(asking(), |row| {
-        let trial = Trial::new();
-        trial.cluster.script(|seen, _| {
+    check_rule(cluster_commands(), |row| {
+        let test = TestRun::new();
+        test.cluster.script(|seen, _| {
             use kr_wire::messages::{SaslAuthenticateResponse, SaslHandshakeResponse};
             let words = Some(kr_wire::message::StrBytes::from_static_str("no"));
             let answer = match seen.header.api_key {
@@ -332,57 +337,57 @@ fn rejected_credentials_exit_with_5() {
             "-X",
             "sasl.password=env:KR_PASSWORD",
         ];
-        let more: &[&str] = if row.does == Does::Loses { &["--yes"] } else { &[] };
-        fails(&trial.run(row.leaf, row.args, &[more, &secure].concat()), 5)
+        let more: &[&str] = if row.effect == Effect::LosesData { &["--yes"] } else { &[] };
+        expect_failure(&test.run(row.leaf, row.args, &[more, &secure].concat()), 5)
     });
 }
 
 #[test]
 fn unauthorised_change_exits_with_5() {
-    hold(changing(), |row| {
-        let trial = Trial::with(Mood::Forbidding);
-        let ran = trial.run(row.leaf, row.args, &["--yes"]);
-        wanted(&ran, 5)?;
-        let is_said = ran.stderr.contains("AUTHORIZATION_FAILED");
-        if is_said { Ok(()) } else { Err(format!("it does not say why\n{}", ran.page())) }
+    check_rule(changing_commands(), |row| {
+        let test = TestRun::with(ChangePolicy::Deny);
+        let ran = test.run(row.leaf, row.args, &["--yes"]);
+        expect_exit_code(&ran, 5)?;
+        let is_reported = ran.stderr.contains("AUTHORIZATION_FAILED");
+        if is_reported { Ok(()) } else { Err(format!("it does not say why\n{}", ran.page())) }
     });
 }
 
 #[test]
 fn missing_target_exits_with_1() {
-    hold(all().filter(|row| !row.none.is_empty()), |row| {
-        let trial = Trial::new();
-        let more: &[&str] = if row.does == Does::Loses { &["--yes"] } else { &[] };
+    check_rule(all().filter(|row| !row.none.is_empty()), |row| {
+        let test = TestRun::new();
+        let more: &[&str] = if row.effect == Effect::LosesData { &["--yes"] } else { &[] };
         // A missing context or file is wrong usage of the command line.
-        let code = if row.does == Does::Local { 2 } else { 1 };
-        fails(&trial.run(row.leaf, row.none, more), code)?;
-        if trial.writes().is_empty() { Ok(()) } else { Err(format!("it sent {:?}", trial.writes())) }
+        let code = if row.effect == Effect::Local { 2 } else { 1 };
+        expect_failure(&test.run(row.leaf, row.none, more), code)?;
+        if test.writes().is_empty() { Ok(()) } else { Err(format!("it sent {:?}", test.writes())) }
     });
 }
 
 #[test]
 fn partial_failure_exits_with_1_and_reports_both_results() {
-    hold(all().filter(|row| !row.half.is_empty()), |row| {
-        let trial = Trial::new();
-        let more: &[&str] = if row.does == Does::Loses { &["--yes"] } else { &[] };
-        let ran = trial.run(row.leaf, row.half, &[more, &["-o", "json"]].concat());
-        wanted(&ran, 1)?;
+    check_rule(all().filter(|row| !row.half.is_empty()), |row| {
+        let test = TestRun::new();
+        let more: &[&str] = if row.effect == Effect::LosesData { &["--yes"] } else { &[] };
+        let ran = test.run(row.leaf, row.half, &[more, &["-o", "json"]].concat());
+        expect_exit_code(&ran, 1)?;
         let document: Value =
             serde_json::from_str(&ran.stdout).map_err(|error| format!("{error}\n{}", ran.page()))?;
         let count = |list: &str| document[list].as_array().map_or(0, Vec::len);
         if count("items") == 0 || count("errors") != 1 {
             return Err(format!("one item and one error are wanted\n{}", ran.page()));
         }
-        let ran = Trial::new().run(row.leaf, row.half, more);
-        let is_said = ran.stderr.lines().filter(|line| line.starts_with("error: ")).count() == 1;
-        if is_said && !ran.stdout.is_empty() { Ok(()) } else { Err(ran.page()) }
+        let ran = TestRun::new().run(row.leaf, row.half, more);
+        let is_reported = ran.stderr.lines().filter(|line| line.starts_with("error: ")).count() == 1;
+        if is_reported && !ran.stdout.is_empty() { Ok(()) } else { Err(ran.page()) }
     });
 }
 
 #[test]
 fn unmet_condition_exits_with_3() {
     for line in UNMET {
-        let ran = Trial::new().run(line, "", &[]);
+        let ran = TestRun::new().run(line, "", &[]);
         assert_eq!(ran.code, 3, "{line}: {}", ran.page());
     }
 }
@@ -391,9 +396,9 @@ fn unmet_condition_exits_with_3() {
 #[test]
 fn subscriptions_can_be_described_and_deleted_without_list_support() {
     for (verb, args) in [("describe", "latency"), ("delete", "latency --yes")] {
-        let trial = Trial::new();
-        trial.cluster.world().apis.remove(&74);
-        let ran = trial.run(&format!("client-metrics {verb}"), args, &[]);
+        let test = TestRun::new();
+        test.cluster.world().apis.remove(&74);
+        let ran = test.run(&format!("client-metrics {verb}"), args, &[]);
         assert_eq!(ran.code, 0, "{}", ran.page());
     }
 }

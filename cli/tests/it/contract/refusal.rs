@@ -4,7 +4,7 @@ use kr_wire::error_code::ErrorCode;
 use kr_wire::message::{RequestKind, ResponseKind};
 use kr_wire::messages::*;
 
-use super::estate;
+use super::fixture;
 
 const CLUSTER: i16 = ErrorCode::CLUSTER_AUTHORIZATION_FAILED.0;
 const TOPIC: i16 = ErrorCode::TOPIC_AUTHORIZATION_FAILED.0;
@@ -13,9 +13,9 @@ const GROUP: i16 = ErrorCode::GROUP_AUTHORIZATION_FAILED.0;
 /// Returns the response that denies a change, or `None` for other requests.
 pub fn of(request: &RequestKind) -> Option<ResponseKind> {
     Some(match request {
-        RequestKind::IncrementalAlterConfigs(asked) => estate::altered(asked, CLUSTER).into(),
-        RequestKind::AlterReplicaLogDirs(asked) => estate::moved(asked, CLUSTER).into(),
-        RequestKind::UpdateFeatures(asked) => estate::updated(asked, CLUSTER).into(),
+        RequestKind::IncrementalAlterConfigs(asked) => fixture::alter_configs_response(asked, CLUSTER).into(),
+        RequestKind::AlterReplicaLogDirs(asked) => fixture::move_replicas_response(asked, CLUSTER).into(),
+        RequestKind::UpdateFeatures(asked) => fixture::update_features_response(asked, CLUSTER).into(),
         RequestKind::UnregisterBroker(_) => {
             UnregisterBrokerResponse::default().with_error_code(CLUSTER).with_error_message(None).into()
         }
@@ -25,7 +25,7 @@ pub fn of(request: &RequestKind) -> Option<ResponseKind> {
         RequestKind::RemoveRaftVoter(_) => {
             RemoveRaftVoterResponse::default().with_error_code(CLUSTER).with_error_message(None).into()
         }
-        RequestKind::WriteTxnMarkers(asked) => estate::marked(asked, CLUSTER).into(),
+        RequestKind::WriteTxnMarkers(asked) => fixture::txn_markers_response(asked, CLUSTER).into(),
         RequestKind::CreateAcls(asked) => {
             let result = create_acls_response::AclCreationResult::default().with_error_code(CLUSTER);
             CreateAclsResponse::default().with_results(vec![result; asked.creations.len()]).into()
@@ -34,8 +34,8 @@ pub fn of(request: &RequestKind) -> Option<ResponseKind> {
             let result = delete_acls_response::DeleteAclsFilterResult::default().with_error_code(CLUSTER);
             DeleteAclsResponse::default().with_filter_results(vec![result; asked.filters.len()]).into()
         }
-        RequestKind::AlterClientQuotas(asked) => estate::quotas_altered(asked, CLUSTER).into(),
-        RequestKind::AlterUserScramCredentials(asked) => estate::users_altered(asked, CLUSTER).into(),
+        RequestKind::AlterClientQuotas(asked) => fixture::alter_quotas_response(asked, CLUSTER).into(),
+        RequestKind::AlterUserScramCredentials(asked) => fixture::alter_users_response(asked, CLUSTER).into(),
         RequestKind::CreateDelegationToken(_) => {
             // Kafka returns this code if the request is not allowed.
             let code = ErrorCode::DELEGATION_TOKEN_AUTHORIZATION_FAILED.0;

@@ -1,16 +1,17 @@
-//! Test cases of the contract: for each command, arguments that work with the cluster in [`super::estate`].
+//! Test cases of the contract: for each command, arguments that work with the cluster in [`super::fixture`].
 //!
-//! A new command needs a row here, or a reason in [`ELSEWHERE`]. `every_command_has_its_row` reports missing ones.
+//! A new command needs a row here, or a reason in [`TESTED_ELSEWHERE`]. `every_command_has_its_row` reports missing
+//! ones.
 
 /// Effect of a command on a cluster.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Does {
+pub enum Effect {
     /// Reads from a cluster.
     Reads,
     /// Changes something. Has `--dry-run` and needs no confirmation without a terminal.
     Changes,
-    /// Loses data. Like [`Does::Changes`], but requires `--yes` without a terminal.
-    Loses,
+    /// Loses data. Like [`Effect::Changes`], but requires `--yes` without a terminal.
+    LosesData,
     /// Writes records or joins a group, so there is no dry run.
     Streams,
     /// Does not connect to a cluster.
@@ -23,7 +24,7 @@ pub struct Row {
     /// Command without `kr`.
     pub leaf: &'static str,
     /// Effect on a cluster.
-    pub does: Does,
+    pub effect: Effect,
     /// Arguments, separated by blanks.
     pub args: &'static str,
     /// Arguments with an existing and a missing target; empty if the command has only one target.
@@ -34,18 +35,18 @@ pub struct Row {
 
 const fn row(
     leaf: &'static str,
-    does: Does,
+    effect: Effect,
     args: &'static str,
     half: &'static str,
     none: &'static str,
 ) -> Row {
-    Row { leaf, does, args, half, none }
+    Row { leaf, effect, args, half, none }
 }
 
-use Does::{Changes, Local, Loses, Reads, Streams};
+use Effect::{Changes, Local, LosesData, Reads, Streams};
 
 /// Commands that other tests cover, with the location of these tests.
-pub const ELSEWHERE: &[(&str, &str)] = &[
+pub const TESTED_ELSEWHERE: &[(&str, &str)] = &[
     ("dev down", "cli/tests/dev.rs"),
     ("dev env", "cli/tests/dev.rs"),
     ("dev heal", "cli/tests/dev.rs"),
@@ -101,7 +102,7 @@ pub const ROWS: &[Row] = &[
     row("acl can", Reads, "audit read topic:orders", "", ""),
     row("acl lint", Reads, "", "", ""),
     row("acl list", Reads, "", "", ""),
-    row("acl remove", Loses, "--principal audit -t orders", "", ""),
+    row("acl remove", LosesData, "--principal audit -t orders", "", ""),
     row("acl who-can", Reads, "read topic:orders", "", ""),
     row("broker config diff", Reads, "1", "", ""),
     row("broker config get", Reads, "1", "", ""),
@@ -112,7 +113,7 @@ pub const ROWS: &[Row] = &[
     row("broker logger list", Reads, "1", "", ""),
     row("broker logger reset", Changes, "1 kafka", "", ""),
     row("broker logger set", Changes, "1 kafka=DEBUG", "", ""),
-    row("broker unregister", Loses, "1 --even-active", "", ""),
+    row("broker unregister", LosesData, "1 --even-active", "", ""),
     row("client-metrics delete", Changes, "latency", "latency nope", "nope"),
     row("client-metrics describe", Reads, "latency", "latency nope", "nope"),
     row("client-metrics list", Reads, "", "", ""),
@@ -122,7 +123,7 @@ pub const ROWS: &[Row] = &[
     row("cluster id", Reads, "", "", ""),
     row("cluster info", Reads, "", "", ""),
     row("cluster nodes", Reads, "", "", ""),
-    row("config append", Loses, "topic/payments cleanup.policy=compact", "", "topic/nope cleanup.policy=compact"),
+    row("config append", LosesData, "topic/payments cleanup.policy=compact", "", "topic/nope cleanup.policy=compact"),
     row("config get", Reads, "topic/orders", "topic/orders topic/nope", "topic/nope"),
     row("config set", Changes, "topic/orders compression.type=zstd", "", "topic/nope retention.ms=5"),
     row("config subtract", Changes, "topic/orders cleanup.policy=compact", "", "topic/nope cleanup.policy=compact"),
@@ -143,7 +144,7 @@ pub const ROWS: &[Row] = &[
     row("doctor", Reads, "--fail-on error", "", ""),
     row("feature check", Reads, "--to 4.0", "", ""),
     row("feature deps", Local, "metadata.version=4.1", "", ""),
-    row("feature downgrade", Loses, "metadata.version=26", "", ""),
+    row("feature downgrade", LosesData, "metadata.version=26", "", ""),
     row("feature list", Reads, "", "", ""),
     row("feature mapping", Local, "4.1", "", ""),
     row("feature upgrade", Changes, "transaction.version=2", "", ""),
@@ -152,18 +153,18 @@ pub const ROWS: &[Row] = &[
     row("group config set", Changes, "billing consumer.session.timeout.ms=50000", "", ""),
     row("group config unset", Changes, "billing consumer.session.timeout.ms", "", ""),
     row("group create", Changes, "new -t orders --to earliest", "", "new -t nope --to earliest"),
-    row("group delete", Loses, "billing", "billing nope", "nope"),
+    row("group delete", LosesData, "billing", "billing nope", "nope"),
     row("group describe", Reads, "billing", "billing nope", "nope"),
     row("group explain", Reads, "billing --between 10ms", "billing nope --between 10ms", "nope --between 10ms"),
     row("group export", Reads, "billing", "billing nope", "nope"),
     row("group get", Reads, "billing", "billing nope", "nope"),
     row("group lag", Reads, "billing", "billing nope", "nope"),
     row("group list", Reads, "", "", ""),
-    row("group member remove", Loses, "shop --member member-1", "", "nope --member member-1"),
-    row("group offsets delete", Loses, "billing -t orders", "", "nope -t orders"),
+    row("group member remove", LosesData, "shop --member member-1", "", "nope --member member-1"),
+    row("group offsets delete", LosesData, "billing -t orders", "", "nope -t orders"),
     row("group peek", Reads, "billing", "", "nope"),
     row("group regex check", Local, "orders-.*", "orders-.* orders-(", ""),
-    row("group reset", Loses, "billing -t orders --to earliest", "", ""),
+    row("group reset", LosesData, "billing -t orders --to earliest", "", ""),
     row("journal", Local, "", "", ""),
     row("key partition", Reads, "k -t orders", "", "k -t nope"),
     row("logdir describe", Reads, "1", "", "9"),
@@ -178,7 +179,7 @@ pub const ROWS: &[Row] = &[
     row("produce", Streams, "orders -p 0", "", "nope"),
     row("pulse", Reads, "", "", ""),
     row("quorum add", Changes, "104", "", "9"),
-    row("quorum remove", Loses, "102", "", "9"),
+    row("quorum remove", LosesData, "102", "", "9"),
     row("quorum replication", Reads, "", "", ""),
     row("quorum status", Reads, "", "", ""),
     row("quota describe", Reads, "--user audit", "", ""),
@@ -186,25 +187,25 @@ pub const ROWS: &[Row] = &[
     row("quota list", Reads, "", "", ""),
     row("quota set", Changes, "--user audit producer_byte_rate=5", "", ""),
     row("quota unset", Changes, "--user audit producer_byte_rate", "", ""),
-    row("reassign cancel", Loses, "--all", "", ""),
+    row("reassign cancel", LosesData, "--all", "", ""),
     row("reassign plan add", Reads, "3", "", "9"),
     row("reassign plan drain", Reads, "1 -t small", "", "9"),
     row("reassign plan leaders", Reads, "", "", ""),
     row("reassign plan racks", Reads, "", "", ""),
     row("reassign plan rebalance", Reads, "", "", ""),
     row("reassign plan set-rf", Reads, "2 -t orders", "", "2 -t nope"),
-    row("reassign run", Loses, "{plan} --no-wait", "", ""),
+    row("reassign run", LosesData, "{plan} --no-wait", "", ""),
     row("reassign show", Reads, "{plan}", "", ""),
     row("reassign status", Reads, "", "", ""),
     row("tail", Reads, "orders -n 1", "", "nope"),
     row("throttle clear", Changes, "--all", "", ""),
     row("throttle list", Reads, "", "", ""),
     row("token create", Changes, "", "", ""),
-    row("token expire", Loses, "token-1", "", "nope"),
+    row("token expire", LosesData, "token-1", "", "nope"),
     row("token list", Reads, "", "", ""),
     row("token renew", Changes, "token-1", "", "nope"),
     row("topic add-partitions", Changes, "orders 5", "", "nope 5"),
-    row("topic config append", Loses, "payments cleanup.policy=compact", "payments nope cleanup.policy=compact", "nope cleanup.policy=compact"),
+    row("topic config append", LosesData, "payments cleanup.policy=compact", "payments nope cleanup.policy=compact", "nope cleanup.policy=compact"),
     row("topic config diff", Reads, "payments", "", "nope"),
     row("topic config get", Reads, "orders", "orders nope", "nope"),
     row("topic config set", Changes, "orders retention.ms=900000000", "orders nope retention.ms=900000000", "nope retention.ms=5"),
@@ -212,7 +213,7 @@ pub const ROWS: &[Row] = &[
     row("topic config subtract", Changes, "orders cleanup.policy=compact", "orders nope cleanup.policy=compact", "nope cleanup.policy=compact"),
     row("topic config unset", Changes, "orders cleanup.policy", "", "nope cleanup.policy"),
     row("topic create", Changes, "new", "new orders", ""),
-    row("topic delete", Loses, "orders", "orders nope", "nope"),
+    row("topic delete", LosesData, "orders", "orders nope", "nope"),
     row("topic describe", Reads, "orders", "orders nope", "nope"),
     row("topic get", Reads, "orders", "orders nope", "nope"),
     row("topic groups", Reads, "orders", "orders nope", "nope"),
@@ -221,15 +222,15 @@ pub const ROWS: &[Row] = &[
     row("topic produce", Streams, "orders -p 0", "", "nope"),
     row("topic producers", Reads, "orders", "orders nope", "nope"),
     row("topic set-rf", Changes, "orders 2", "", "nope 2"),
-    row("topic trim", Loses, "orders --to end", "orders nope --to end", "nope --to end"),
-    row("txn abort", Loses, "orders-0 --start-offset 1", "", "orders-0 --start-offset 0"),
+    row("topic trim", LosesData, "orders --to end", "orders nope --to end", "nope --to end"),
+    row("txn abort", LosesData, "orders-0 --start-offset 1", "", "orders-0 --start-offset 0"),
     row("txn describe", Reads, "import", "import nope", "nope"),
-    row("txn hung", Loses, "--abort", "", "-t nope"),
+    row("txn hung", LosesData, "--abort", "", "-t nope"),
     row("txn list", Reads, "", "", ""),
-    row("txn terminate", Loses, "import", "", "nope"),
+    row("txn terminate", LosesData, "import", "", "nope"),
     row("txn producers", Reads, "orders-0", "orders-0 orders-9", "orders-9"),
     row("undo list", Local, "", "", ""),
-    row("user delete", Loses, "audit", "audit nobody", "nobody"),
+    row("user delete", LosesData, "audit", "audit nobody", "nobody"),
     row("user describe", Reads, "audit", "audit nobody", "nobody"),
     row("user list", Reads, "", "", ""),
     row("user set", Changes, "bot --generate", "", ""),

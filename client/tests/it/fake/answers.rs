@@ -590,8 +590,8 @@ fn heartbeat(world: &World, request: &HeartbeatRequest) -> HeartbeatResponse {
 fn leave_group(world: &mut World, request: &LeaveGroupRequest) -> LeaveGroupResponse {
     let group = world.groups.get_mut(request.group_id.as_str()).unwrap();
     let left = |member: &leave_group_request::MemberIdentity| {
-        let is_there = group.member.as_deref() == Some(member.member_id.as_str());
-        let code = if is_there { ErrorCode::NONE } else { ErrorCode::UNKNOWN_MEMBER_ID };
+        let is_member = group.member.as_deref() == Some(member.member_id.as_str());
+        let code = if is_member { ErrorCode::NONE } else { ErrorCode::UNKNOWN_MEMBER_ID };
         leave_group_response::MemberResponse::default()
             .with_member_id(member.member_id.clone())
             .with_group_instance_id(member.group_instance_id.clone())

@@ -49,7 +49,7 @@ pub type Script = Box<dyn FnMut(&Seen<'_>, &mut World) -> Option<Reply> + Send>;
 /// Changes a response before it is sent.
 pub type Twist = Box<dyn FnMut(&Seen<'_>, Vec<u8>) -> Reply + Send>;
 
-struct Stage {
+struct SharedState {
     world: World,
     script: Option<Script>,
     twist: Option<Twist>,
@@ -59,7 +59,7 @@ struct Stage {
 
 /// Running fake cluster. Dropping it stops the brokers.
 pub struct FakeCluster {
-    stage: Arc<Mutex<Stage>>,
+    shared: Arc<Mutex<SharedState>>,
     addresses: Vec<SocketAddr>,
     stop: watch::Sender<bool>,
     thread: Option<JoinHandle<()>>,
@@ -71,30 +71,30 @@ impl FakeCluster {
         let listeners: Vec<std::net::TcpListener> =
             (0..count).map(|_| std::net::TcpListener::bind("127.0.0.1:0").unwrap()).collect();
         let addresses: Vec<SocketAddr> = listeners.iter().map(|l| l.local_addr().unwrap()).collect();
-        let stage = Stage {
+        let shared = SharedState {
             world: World::new(&addresses),
             script: None,
             twist: None,
             requests: Vec::new(),
             writes: Vec::new(),
         };
-        let stage = Arc::new(Mutex::new(stage));
+        let shared = Arc::new(Mutex::new(shared));
         let (stop, stopped) = watch::channel(false);
-        let shared = Arc::clone(&stage);
+        let for_thread = Arc::clone(&shared);
         let thread = std::thread::spawn(move || {
             let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
             runtime.block_on(async move {
                 for (node, listener) in (1..).zip(listeners) {
                     listener.set_nonblocking(true).unwrap();
                     let listener = TcpListener::from_std(listener).unwrap();
-                    tokio::spawn(accept(node, listener, Arc::clone(&shared)));
+                    tokio::spawn(accept(node, listener, Arc::clone(&for_thread)));
                 }
                 let mut stopped = stopped;
                 let _ = stopped.wait_for(|stopped| *stopped).await;
             });
             runtime.shutdown_background();
         });
-        Self { stage, addresses, stop, thread: Some(thread) }
+        Self { shared, addresses, stop, thread: Some(thread) }
     }
 
     /// Addresses of the brokers.
@@ -104,7 +104,7 @@ impl FakeCluster {
 
     /// Locks the state of the cluster, so that a test can read or change it.
     pub fn world(&self) -> impl std::ops::DerefMut<Target = World> + '_ {
-        struct Guard<'a>(MutexGuard<'a, Stage>);
+        struct Guard<'a>(MutexGuard<'a, SharedState>);
         impl std::ops::Deref for Guard<'_> {
             type Target = World;
             fn deref(&self) -> &World {
@@ -116,27 +116,27 @@ impl FakeCluster {
                 &mut self.0.world
             }
         }
-        Guard(self.stage.lock().unwrap())
+        Guard(self.shared.lock().unwrap())
     }
 
     /// Installs a script that overrides responses.
     pub fn script(&self, script: impl FnMut(&Seen<'_>, &mut World) -> Option<Reply> + Send + 'static) {
-        self.stage.lock().unwrap().script = Some(Box::new(script));
+        self.shared.lock().unwrap().script = Some(Box::new(script));
     }
 
     /// Changes every response, scripted or not, before it is sent.
     pub fn twist(&self, twist: impl FnMut(&Seen<'_>, Vec<u8>) -> Reply + Send + 'static) {
-        self.stage.lock().unwrap().twist = Some(Box::new(twist));
+        self.shared.lock().unwrap().twist = Some(Box::new(twist));
     }
 
     /// All requests so far: node, API key, version.
     pub fn requests(&self) -> Vec<(i32, i16, i16)> {
-        self.stage.lock().unwrap().requests.clone()
+        self.shared.lock().unwrap().requests.clone()
     }
 
     /// Operations of all requests so far, in order, regardless of their responses.
     pub fn writes(&self) -> Vec<Operation> {
-        self.stage.lock().unwrap().writes.clone()
+        self.shared.lock().unwrap().writes.clone()
     }
 
     /// Number of requests of an API so far.
@@ -154,23 +154,23 @@ impl Drop for FakeCluster {
     }
 }
 
-async fn accept(node: i32, listener: TcpListener, stage: Arc<Mutex<Stage>>) {
+async fn accept(node: i32, listener: TcpListener, shared: Arc<Mutex<SharedState>>) {
     while let Ok((stream, _)) = listener.accept().await {
-        tokio::spawn(serve(node, stream, Arc::clone(&stage)));
+        tokio::spawn(serve(node, stream, Arc::clone(&shared)));
     }
 }
 
-async fn serve(node: i32, mut stream: TcpStream, stage: Arc<Mutex<Stage>>) -> Option<()> {
+async fn serve(node: i32, mut stream: TcpStream, shared: Arc<Mutex<SharedState>>) -> Option<()> {
     let mut buffer = BytesMut::new();
     loop {
         while let Some(frame) = next_frame(&mut buffer) {
             let (header, length) = RequestHeader::decode(&frame).ok()?;
             let body = frame.slice(length..);
             let reply = {
-                let mut stage = stage.lock().unwrap();
-                stage.requests.push((node, header.api_key, header.api_version));
-                stage.writes.extend(writes(&header, &body));
-                let Stage { world, script, twist, .. } = &mut *stage;
+                let mut shared = shared.lock().unwrap();
+                shared.requests.push((node, header.api_key, header.api_version));
+                shared.writes.extend(writes(&header, &body));
+                let SharedState { world, script, twist, .. } = &mut *shared;
                 let seen = Seen { node, header: &header, body: &body };
                 let scripted = script.as_mut().and_then(|script| script(&seen, world));
                 let reply = match scripted {

@@ -72,7 +72,7 @@ impl Authority {
         self.issue_as(named(name, hosts))
     }
 
-    pub fn issue_for_later(&self, name: &str, hosts: &[&str]) -> Leaf {
+    pub fn issue_not_yet_valid(&self, name: &str, hosts: &[&str]) -> Leaf {
         let mut params = named(name, hosts);
         params.not_before = date_time_ymd(4001, 2, 3);
         params.not_after = date_time_ymd(4002, 1, 1);

@@ -1,8 +1,8 @@
 //! End-to-end tests of TLS and SASL, using a proxy with generated certificates in front of a fake broker.
 
 mod authority;
-mod front;
 mod old_certificates;
+mod proxy;
 mod sasl;
 mod tls;
 mod version_1;
@@ -10,11 +10,11 @@ mod version_1;
 use kr_client::{Client, Error, Options};
 
 use super::fake::FakeCluster;
-use front::Front;
+use proxy::Proxy;
 
 /// Options for the listener, with properties.
-fn options(front: &Front, properties: &[(&str, &str)]) -> Options {
-    options_for(&front.address.to_string(), properties)
+fn options(proxy: &Proxy, properties: &[(&str, &str)]) -> Options {
+    options_for(&proxy.address.to_string(), properties)
 }
 
 fn options_for(server: &str, properties: &[(&str, &str)]) -> Options {
@@ -32,20 +32,20 @@ fn options_for(server: &str, properties: &[(&str, &str)]) -> Options {
 }
 
 /// Connects and sends a request, so that a rejection after the handshake is also detected.
-async fn use_it(options: Options) -> Result<Client, Error> {
+async fn connect_and_list(options: Options) -> Result<Client, Error> {
     let client = Client::connect(options).await?;
     client.list_topics().await?;
     Ok(client)
 }
 
 /// Connects, which must fail. Returns the class of the error and its innermost message.
-async fn why(options: Options) -> (kr_client::ErrorClass, String) {
-    let error = use_it(options).await.expect_err("it must fail");
-    (error.class(), said(&error))
+async fn connect_error(options: Options) -> (kr_client::ErrorClass, String) {
+    let error = connect_and_list(options).await.expect_err("it must fail");
+    (error.class(), innermost_message(&error))
 }
 
 /// Message of the innermost error.
-fn said(error: &Error) -> String {
+fn innermost_message(error: &Error) -> String {
     let mut innermost: &dyn std::error::Error = error;
     while let Some(source) = innermost.source() {
         innermost = source;

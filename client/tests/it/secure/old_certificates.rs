@@ -6,9 +6,9 @@ use rcgen::{BasicConstraints, IsCa, Issuer, KeyPair};
 use rustls::pki_types::CertificateDer;
 
 use super::authority::{Authority, Leaf, named};
-use super::front::{Front, Wants};
+use super::proxy::{Proxy, Requirements};
 use super::version_1::version_1;
-use super::{FakeCluster, options_for, said};
+use super::{FakeCluster, innermost_message, options_for};
 
 /// Connects by the name `localhost`.
 async fn connect(
@@ -27,10 +27,10 @@ async fn connect_to(
     trusted: &str,
     more: &[(&str, &str)],
 ) -> Result<Client, Error> {
-    let wants = Wants { tls: Some(server.server(None)), ..Wants::default() };
-    let front = Front::before(cluster, wants).await;
+    let requirements = Requirements { tls: Some(server.server(None)), ..Requirements::default() };
+    let proxy = Proxy::start(cluster, requirements).await;
     let properties = [&[("security.protocol", "SSL"), ("ssl.ca.pem", trusted)], more].concat();
-    Client::connect(options_for(&format!("{host}:{}", front.address.port()), &properties)).await
+    Client::connect(options_for(&format!("{host}:{}", proxy.address.port()), &properties)).await
 }
 
 fn old(authority: &Authority, leaf: Leaf) -> Leaf {
@@ -94,7 +94,7 @@ async fn common_name_is_used_only_without_a_dns_name_and_never_for_an_address() 
     ] {
         let error = connect_to(host, &cluster, &server, &trusted, &[]).await.unwrap_err();
         assert_eq!(
-            said(&error),
+            innermost_message(&error),
             format!("TLS: the broker's certificate is valid for {names}, not for \"{host}\"")
         );
     }
@@ -115,7 +115,7 @@ async fn chain_dates_and_signature_of_version_1_are_verified() {
     let trusted = authority.pem();
     let refused = async |server: &Leaf| {
         let error = connect(&cluster, server, &trusted, &[]).await.expect_err("it must be refused");
-        said(&error)
+        innermost_message(&error)
     };
 
     let expired = old(&authority, authority.issue_expired("localhost", &[]));
@@ -130,8 +130,8 @@ async fn chain_dates_and_signature_of_version_1_are_verified() {
 
     // The certificate names the trusted authority as its issuer, but another one signed it.
     let forged = old(&stranger, authority.issue("localhost", &[]));
-    let said = refused(&forged).await;
-    assert!(said.contains("not signed by the authority with this name in ssl.ca.pem"), "{said}");
+    let message = refused(&forged).await;
+    assert!(message.contains("not signed by the authority with this name in ssl.ca.pem"), "{message}");
 
     // The issuer is not a certificate authority.
     let key = KeyPair::generate().unwrap();

@@ -1,7 +1,7 @@
 //! Fake cluster with an object of each type that commands can use.
 //!
-//! Depending on [`Mood`], changes are reported as successful or denied, but never made: the tests check the requests.
-//! Topics, groups and records come from the shared fake cluster.
+//! Depending on [`ChangePolicy`], changes are reported as successful or denied, but never made: the tests check the
+//! requests. Topics, groups and records come from the shared fake cluster.
 
 use std::sync::{Arc, Mutex};
 
@@ -15,28 +15,28 @@ use crate::acls::{request, respond};
 use crate::fake::{FakeCluster, World, batch};
 
 /// APIs that the shared fake cluster does not support.
-const SERVED: [i16; 21] =
+const EXTRA_APIS: [i16; 21] =
     [27, 29, 30, 31, 34, 38, 39, 40, 41, 46, 48, 49, 50, 51, 57, 64, 65, 66, 74, 80, 81];
 
 /// Response of the cluster to changes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Mood {
+pub enum ChangePolicy {
     /// Changes succeed.
-    Willing,
+    Accept,
     /// Changes are denied because of missing permission.
-    Forbidding,
+    Deny,
 }
 
 /// Starts the cluster.
-pub fn start(mood: Mood) -> FakeCluster {
+pub fn start(policy: ChangePolicy) -> FakeCluster {
     let cluster = FakeCluster::start(3);
     let port = cluster.bootstrap()[0].rsplit_once(':').unwrap().1.parse().unwrap();
     let mut world = cluster.world();
-    for key in SERVED {
+    for key in EXTRA_APIS {
         let row = kr_wire::api::row(key).unwrap();
         world.apis.insert(key, (row.min, row.max));
     }
-    furnish(&mut world);
+    populate(&mut world);
     drop(world);
     // Results of earlier changes, such as an elected leader or a removed voter, because commands wait for them.
     let done = Arc::new(Mutex::new(Vec::<i16>::new()));
@@ -47,7 +47,7 @@ pub fn start(mood: Mood) -> FakeCluster {
             return None;
         }
         let request = request(seen);
-        if mood == Mood::Forbidding
+        if policy == ChangePolicy::Deny
             && let Some(refusal) = super::refusal::of(&request)
         {
             return Some(respond(seen, refusal));
@@ -60,7 +60,7 @@ pub fn start(mood: Mood) -> FakeCluster {
     cluster
 }
 
-fn furnish(world: &mut World) {
+fn populate(world: &mut World) {
     world.add_topic("orders", 3);
     world.add_topic("payments", 1);
     world.add_topic("__consumer_offsets", 1);
@@ -106,10 +106,10 @@ fn answer(request: &RequestKind, port: u16, done: &[i16]) -> Option<ResponseKind
         RequestKind::IncrementalAlterConfigs(asked)
             if asked.resources.iter().any(|r| r.resource_type != 2) =>
         {
-            altered(asked, 0).into()
+            alter_configs_response(asked, 0).into()
         }
-        RequestKind::AlterReplicaLogDirs(asked) => moved(asked, 0).into(),
-        RequestKind::UpdateFeatures(asked) => updated(asked, 0).into(),
+        RequestKind::AlterReplicaLogDirs(asked) => move_replicas_response(asked, 0).into(),
+        RequestKind::UpdateFeatures(asked) => update_features_response(asked, 0).into(),
         RequestKind::UnregisterBroker(_) => {
             UnregisterBrokerResponse::default().with_error_message(None).into()
         }
@@ -124,7 +124,7 @@ fn answer(request: &RequestKind, port: u16, done: &[i16]) -> Option<ResponseKind
             ListTransactionsResponse::default().with_transaction_states(vec![state]).into()
         }
         RequestKind::DescribeTransactions(asked) => transactions(asked).into(),
-        RequestKind::WriteTxnMarkers(asked) => marked(asked, 0).into(),
+        RequestKind::WriteTxnMarkers(asked) => txn_markers_response(asked, 0).into(),
         RequestKind::ListConfigResources(_) => {
             let resource = list_config_resources_response::ConfigResource::default()
                 .with_resource_name(text("latency"))
@@ -156,9 +156,9 @@ fn security(request: &RequestKind) -> Option<ResponseKind> {
             let response = DescribeClientQuotasResponse::default().with_error_message(None);
             response.with_entries(Some(vec![entry])).into()
         }
-        RequestKind::AlterClientQuotas(asked) => quotas_altered(asked, 0).into(),
+        RequestKind::AlterClientQuotas(asked) => alter_quotas_response(asked, 0).into(),
         RequestKind::DescribeUserScramCredentials(asked) => users(asked).into(),
-        RequestKind::AlterUserScramCredentials(asked) => users_altered(asked, 0).into(),
+        RequestKind::AlterUserScramCredentials(asked) => alter_users_response(asked, 0).into(),
         RequestKind::DescribeDelegationToken(_) => {
             let token = describe_delegation_token_response::DescribedDelegationToken::default()
                 .with_principal_type(text("User"))
@@ -288,8 +288,8 @@ fn producers(asked: &DescribeProducersRequest) -> DescribeProducersResponse {
                 .with_last_timestamp(1000)
                 .with_coordinator_epoch(-1)
                 .with_current_txn_start_offset(1);
-            let is_there = topic.name.as_str() == "orders" && *index == 0;
-            let producers = if is_there { vec![producer] } else { Vec::new() };
+            let exists = topic.name.as_str() == "orders" && *index == 0;
+            let producers = if exists { vec![producer] } else { Vec::new() };
             let partition = PartitionResponse::default().with_partition_index(*index);
             partition.with_error_message(None).with_active_producers(producers)
         };
@@ -355,7 +355,10 @@ fn users(asked: &DescribeUserScramCredentialsRequest) -> DescribeUserScramCreden
 }
 
 /// Returns the result of a config change with this error code.
-pub fn altered(asked: &IncrementalAlterConfigsRequest, code: i16) -> IncrementalAlterConfigsResponse {
+pub fn alter_configs_response(
+    asked: &IncrementalAlterConfigsRequest,
+    code: i16,
+) -> IncrementalAlterConfigsResponse {
     use incremental_alter_configs_response::AlterConfigsResourceResponse;
     let result = |resource: &incremental_alter_configs_request::AlterConfigsResource| {
         AlterConfigsResourceResponse::default()
@@ -368,7 +371,7 @@ pub fn altered(asked: &IncrementalAlterConfigsRequest, code: i16) -> Incremental
 }
 
 /// Returns the result of a move between log directories with this error code.
-pub fn moved(asked: &AlterReplicaLogDirsRequest, code: i16) -> AlterReplicaLogDirsResponse {
+pub fn move_replicas_response(asked: &AlterReplicaLogDirsRequest, code: i16) -> AlterReplicaLogDirsResponse {
     use alter_replica_log_dirs_response::*;
     let mut results = Vec::new();
     for topic in asked.dirs.iter().flat_map(|dir| &dir.topics) {
@@ -385,7 +388,7 @@ pub fn moved(asked: &AlterReplicaLogDirsRequest, code: i16) -> AlterReplicaLogDi
 }
 
 /// Returns the result of a feature change with this error code.
-pub fn updated(asked: &UpdateFeaturesRequest, code: i16) -> UpdateFeaturesResponse {
+pub fn update_features_response(asked: &UpdateFeaturesRequest, code: i16) -> UpdateFeaturesResponse {
     let result = |update: &update_features_request::FeatureUpdateKey| {
         update_features_response::UpdatableFeatureResult::default()
             .with_feature(update.feature.clone())
@@ -398,7 +401,7 @@ pub fn updated(asked: &UpdateFeaturesRequest, code: i16) -> UpdateFeaturesRespon
 }
 
 /// Returns the result of a transaction marker with this error code.
-pub fn marked(asked: &WriteTxnMarkersRequest, code: i16) -> WriteTxnMarkersResponse {
+pub fn txn_markers_response(asked: &WriteTxnMarkersRequest, code: i16) -> WriteTxnMarkersResponse {
     use write_txn_markers_response::*;
     let marker = |marker: &write_txn_markers_request::WritableTxnMarker| {
         let topic = |topic: &write_txn_markers_request::WritableTxnMarkerTopic| {
@@ -417,7 +420,7 @@ pub fn marked(asked: &WriteTxnMarkersRequest, code: i16) -> WriteTxnMarkersRespo
 }
 
 /// Returns the result of a quota change with this error code.
-pub fn quotas_altered(asked: &AlterClientQuotasRequest, code: i16) -> AlterClientQuotasResponse {
+pub fn alter_quotas_response(asked: &AlterClientQuotasRequest, code: i16) -> AlterClientQuotasResponse {
     use alter_client_quotas_response::{EntityData, EntryData};
     let entry = |entry: &alter_client_quotas_request::EntryData| {
         let entity = |entity: &alter_client_quotas_request::EntityData| {
@@ -434,7 +437,7 @@ pub fn quotas_altered(asked: &AlterClientQuotasRequest, code: i16) -> AlterClien
 }
 
 /// Returns the result of a credential change with this error code.
-pub fn users_altered(
+pub fn alter_users_response(
     asked: &AlterUserScramCredentialsRequest,
     code: i16,
 ) -> AlterUserScramCredentialsResponse {

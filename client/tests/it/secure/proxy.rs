@@ -21,7 +21,7 @@ use crate::fake::FakeCluster;
 
 /// Requirements of the listener.
 #[derive(Clone, Default)]
-pub struct Wants {
+pub struct Requirements {
     pub tls: Option<Arc<ServerConfig>>,
     /// SASL mechanisms; empty to disable SASL.
     pub sasl: Vec<&'static str>,
@@ -37,7 +37,7 @@ pub const USER: &str = "audit";
 pub const PASSWORD: &str = "geheim";
 
 /// The listener; it ends with the runtime of the test.
-pub struct Front {
+pub struct Proxy {
     pub address: SocketAddr,
     /// Connections that were accepted.
     pub connections: Arc<AtomicUsize>,
@@ -45,9 +45,9 @@ pub struct Front {
     pub messages: Arc<Mutex<Vec<String>>>,
 }
 
-impl Front {
+impl Proxy {
     /// Starts a proxy for broker 1, which then advertises the address of the proxy.
-    pub async fn before(cluster: &FakeCluster, wants: Wants) -> Self {
+    pub async fn start(cluster: &FakeCluster, requirements: Requirements) -> Self {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = listener.local_addr().unwrap();
         let broker: SocketAddr = cluster.bootstrap()[0].parse().unwrap();
@@ -64,7 +64,7 @@ impl Front {
         tokio::spawn(async move {
             while let Ok((stream, _)) = listener.accept().await {
                 counted.fetch_add(1, Ordering::Relaxed);
-                tokio::spawn(serve(stream, broker, wants.clone(), Arc::clone(&seen)));
+                tokio::spawn(serve(stream, broker, requirements.clone(), Arc::clone(&seen)));
             }
         });
         Self { address, connections, messages }
@@ -78,29 +78,29 @@ impl Front {
 async fn serve(
     stream: TcpStream,
     broker: SocketAddr,
-    wants: Wants,
+    requirements: Requirements,
     seen: Arc<Mutex<Vec<String>>>,
 ) -> Option<()> {
     let behind = TcpStream::connect(broker).await.ok()?;
-    match &wants.tls {
+    match &requirements.tls {
         Some(tls) => {
             let stream = TlsAcceptor::from(Arc::clone(tls)).accept(stream).await.ok()?;
-            pass(stream, behind, wants, seen).await
+            pass(stream, behind, requirements, seen).await
         }
         // Like a broker, treat the start of a TLS handshake as an oversized frame.
-        None => pass(stream, behind, wants, seen).await,
+        None => pass(stream, behind, requirements, seen).await,
     }
 }
 
 async fn pass<S: AsyncRead + AsyncWrite + Unpin>(
     mut stream: S,
     mut behind: TcpStream,
-    wants: Wants,
+    requirements: Requirements,
     seen: Arc<Mutex<Vec<String>>>,
 ) -> Option<()> {
     let mut buffer = BytesMut::new();
-    if !wants.sasl.is_empty() {
-        let mut sasl = Sasl { wants, seen, mechanism: String::new(), step: 0, scram: None };
+    if !requirements.sasl.is_empty() {
+        let mut sasl = Sasl { requirements, seen, mechanism: String::new(), step: 0, scram: None };
         loop {
             let frame = next_frame(&mut stream, &mut buffer).await?;
             let (header, length) = RequestHeader::decode(&frame[4..]).ok()?;
@@ -150,7 +150,7 @@ async fn next_frame<S: AsyncRead + Unpin>(stream: &mut S, buffer: &mut BytesMut)
 }
 
 struct Sasl {
-    wants: Wants,
+    requirements: Requirements,
     seen: Arc<Mutex<Vec<String>>>,
     mechanism: String,
     step: u32,
@@ -163,9 +163,10 @@ impl Sasl {
         match request {
             RequestKind::SaslHandshake(request) => {
                 self.mechanism = request.mechanism.as_str().to_owned();
-                let is_offered = self.wants.sasl.iter().any(|offered| *offered == self.mechanism);
+                let is_offered = self.requirements.sasl.iter().any(|offered| *offered == self.mechanism);
                 let code = if is_offered { ErrorCode::NONE } else { ErrorCode::UNSUPPORTED_SASL_MECHANISM };
-                let offered = self.wants.sasl.iter().map(|name| StrBytes::from_static_str(name)).collect();
+                let offered =
+                    self.requirements.sasl.iter().map(|name| StrBytes::from_static_str(name)).collect();
                 let response =
                     SaslHandshakeResponse::default().with_error_code(code.0).with_mechanisms(offered);
                 Some((response.into(), false))
@@ -177,11 +178,11 @@ impl Sasl {
                 Some(match outcome {
                     Ok((bytes, is_done)) => {
                         let response = response.with_auth_bytes(bytes.into());
-                        (response.with_session_lifetime_ms(self.wants.lifetime_ms).into(), is_done)
+                        (response.with_session_lifetime_ms(self.requirements.lifetime_ms).into(), is_done)
                     }
-                    Err(said) => {
+                    Err(message) => {
                         let response = response.with_error_code(ErrorCode::SASL_AUTHENTICATION_FAILED.0);
-                        (response.with_error_message(Some(StrBytes::from_static_str(said))).into(), false)
+                        (response.with_error_message(Some(StrBytes::from_static_str(message))).into(), false)
                     }
                 })
             }
@@ -200,16 +201,19 @@ impl Sasl {
             "OAUTHBEARER" if text == "\u{1}" => Err("{\"status\":\"invalid_token\"}"),
             "OAUTHBEARER" => {
                 self.seen.lock().unwrap().push(text.clone());
-                let taken =
-                    self.wants.tokens.iter().any(|token| text.contains(&format!("Bearer {token}\u{1}")));
-                if taken || self.wants.tokens.is_empty() {
+                let taken = self
+                    .requirements
+                    .tokens
+                    .iter()
+                    .any(|token| text.contains(&format!("Bearer {token}\u{1}")));
+                if taken || self.requirements.tokens.is_empty() {
                     Ok((Vec::new(), true))
                 } else {
                     Ok((b"{\"status\":\"invalid_token\"}".to_vec(), false))
                 }
             }
             mechanism if self.step == 1 => {
-                let scram = ServerScram::begin(mechanism, &text, self.wants.iterations.max(4096))?;
+                let scram = ServerScram::begin(mechanism, &text, self.requirements.iterations.max(4096))?;
                 let first = scram.server_first.clone();
                 self.scram = Some(scram);
                 Ok((first.into_bytes(), false))
@@ -308,7 +312,7 @@ async fn answer<S: AsyncRead + AsyncWrite + Unpin>(
     body: String,
 ) -> Option<()> {
     let mut request = BytesMut::new();
-    while !is_whole(&String::from_utf8_lossy(&request)) {
+    while !is_complete(&String::from_utf8_lossy(&request)) {
         if stream.read_buf(&mut request).await.ok()? == 0 {
             return None;
         }
@@ -323,7 +327,7 @@ async fn answer<S: AsyncRead + AsyncWrite + Unpin>(
 }
 
 /// Returns true if the whole body of a request has arrived.
-fn is_whole(request: &str) -> bool {
+fn is_complete(request: &str) -> bool {
     let Some((head, body)) = request.split_once("\r\n\r\n") else { return false };
     let head = head.to_lowercase();
     let length = head.lines().find_map(|line| line.strip_prefix("content-length:")?.trim().parse().ok());
