@@ -88,7 +88,8 @@ impl Client {
                     _ = self.refresh(Topics::Named(&[]), self.options().request_timeout) => {}
                 }
                 if !is_listed() {
-                    let reason = "it does not answer, and the other brokers say that it is gone".to_owned();
+                    let reason =
+                        "it does not answer, and the other brokers report that it is gone".to_owned();
                     return Err(Error::Disconnected { address: address.clone(), reason });
                 }
             }

@@ -1,7 +1,7 @@
 //! Data for undoing a change, stored in the journal: the state before and after it.
 //!
 //! A change can be undone only if the state is still the same as after the change. Otherwise, the undo would also
-//! revert a later change of someone else. [`Undo::is_lossy`] tells if an undo loses data.
+//! revert a later change of someone else. [`UndoData::is_lossy`] is true if an undo loses data.
 
 use std::collections::BTreeMap;
 

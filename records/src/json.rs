@@ -266,7 +266,7 @@ fn present<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Option<D
 pub fn read(line: &[u8], topic: Option<&Arc<str>>) -> Result<NewRecord, String> {
     let line: In = serde_json::from_slice(line).map_err(|error| match line.trim_ascii_start().first() {
         Some(b'[') => {
-            "it begins a JSON array: write one record a line, for example with `jq -c '.[]'`".to_owned()
+            "it begins a JSON array: write one record per line, for example with `jq -c '.[]'`".to_owned()
         }
         _ => error.to_string(),
     })?;
@@ -414,7 +414,7 @@ mod tests {
             (r#"{"topic":"t","valeu":"x"}"#, "unknown field `valeu`"),
             (r#"{"topic":"t","value":{"base64":"*"}}"#, "`base64` is invalid"),
             (r#"{"topic":"t","value":{"a":"*"}}"#, "the object must have the field `base64` or `json`"),
-            ("[", "it begins a JSON array: write one record a line"),
+            ("[", "it begins a JSON array: write one record per line"),
             (r#"{"topic":"t","value":3}"#, "invalid type: integer `3`, expected a string"),
         ] {
             let error = read(line.as_bytes(), None).unwrap_err();

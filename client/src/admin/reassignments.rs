@@ -74,7 +74,7 @@ impl Client {
         let mut results: BTreeMap<_, _> = results.map(result).collect();
         for name in wanted.keys() {
             results.entry(name.clone()).or_insert_with(|| {
-                let reason = "the answer leaves it out".to_owned();
+                let reason = "the response does not contain it".to_owned();
                 Err(Error::Records { what: format!("reassign {name}"), reason })
             });
         }

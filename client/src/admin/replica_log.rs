@@ -90,7 +90,7 @@ impl Client {
             let response = FetchResponse::decode(version, &body).map_err(malformed)?;
             let Some(pause) = throttle_time(&response) else { break response };
             if tries.next().is_none() {
-                let reason = "a quota of the client holds it back; see `kr quota list`".to_owned();
+                let reason = "the client is throttled by a quota; see `kr quota list`".to_owned();
                 return Err(Error::Records { what, reason });
             }
             tokio::time::sleep(pause).await;

@@ -296,7 +296,7 @@ impl ShareConsumer {
             self.heartbeat_at = now + UNTIL_ASSIGNED;
         } else {
             let what = format!("get partitions of share group \"{}\"", self.options.group);
-            let reason = "its coordinator gives none".to_owned();
+            let reason = "its coordinator assigned none".to_owned();
             let source = Box::new(Error::Records { what: what.clone(), reason });
             return Err(Error::TimedOut { what, after: self.client.options().timeout, source });
         }

@@ -285,7 +285,7 @@ async fn member_reads_its_assignment_and_commits_only_on_request() {
                 read.extend(records.iter().map(|record| (record.partition.0, record.offset.0)));
                 positions.insert(chunk.place, chunk.next);
             }
-            GroupEvent::Revoking => panic!("nobody else joined"),
+            GroupEvent::Revoking => panic!("unexpected rebalance"),
             GroupEvent::Idle => {}
         }
     }

@@ -34,7 +34,7 @@ pub const CHECKS: &[Check] = &[
                 let leads = match leads(id) {
                     0 => String::new(),
                     count => {
-                        format!("; unavailable with it, as the others say: {}", counted(count, "partition"))
+                        format!("; other brokers report it as the leader of {}", counted(count, "partition"))
                     }
                 };
                 Symptom::of(format!("broker {id}"), format!("{why}{leads}"))

@@ -149,7 +149,7 @@ fn has_json_output(leaf: &str) -> bool {
 }
 
 fn expect_exit_code(ran: &Ran, code: u8) -> Result<(), String> {
-    if ran.code == code { Ok(()) } else { Err(format!("{code} is wanted\n{}", ran.page())) }
+    if ran.code == code { Ok(()) } else { Err(format!("expected exit code {code}\n{}", ran.page())) }
 }
 
 /// Checks that a failed command prints an error to standard error and nothing to standard output.
@@ -215,7 +215,7 @@ fn json_output_matches_its_published_schema() {
         let is_change = matches!(row.effect, Effect::Changes | Effect::LosesData);
         match document["applied"].as_bool() {
             _ if row.effect == Effect::Local => Ok(()),
-            Some(true) if is_change && items.is_empty() => Err("nothing is told of the change".to_owned()),
+            Some(true) if is_change && items.is_empty() => Err("the change is not reported".to_owned()),
             Some(true) if is_change => Ok(()),
             None if !is_change => Ok(()),
             _ => Err(format!("`applied` is wrong\n{}", ran.page())),
@@ -244,7 +244,7 @@ fn dry_run_shows_the_change_and_sends_no_write() {
         let document: Value =
             serde_json::from_str(&ran.stdout).map_err(|error| format!("{error}\n{}", ran.page()))?;
         if document["applied"] != false || document["items"].as_array().is_none_or(Vec::is_empty) {
-            return Err(format!("it tells too little\n{}", ran.page()));
+            return Err(format!("the dry run output is incomplete\n{}", ran.page()));
         }
         if !test.writes().is_empty() {
             return Err(format!("it sent {:?}", test.writes()));
@@ -285,7 +285,7 @@ fn read_only_context_rejects_every_change() {
         let ran = test.run(row.leaf, row.args, more);
         expect_failure(&ran, 6)?;
         if !ran.stderr.contains("read-only") {
-            return Err(format!("it does not say why\n{}", ran.page()));
+            return Err(format!("the error does not give the reason\n{}", ran.page()));
         }
         if test.writes().is_empty() { Ok(()) } else { Err(format!("it sent {:?}", test.writes())) }
     });
@@ -349,7 +349,7 @@ fn unauthorised_change_exits_with_5() {
         let ran = test.run(row.leaf, row.args, &["--yes"]);
         expect_exit_code(&ran, 5)?;
         let is_reported = ran.stderr.contains("AUTHORIZATION_FAILED");
-        if is_reported { Ok(()) } else { Err(format!("it does not say why\n{}", ran.page())) }
+        if is_reported { Ok(()) } else { Err(format!("the error does not give the reason\n{}", ran.page())) }
     });
 }
 
@@ -376,7 +376,7 @@ fn partial_failure_exits_with_1_and_reports_both_results() {
             serde_json::from_str(&ran.stdout).map_err(|error| format!("{error}\n{}", ran.page()))?;
         let count = |list: &str| document[list].as_array().map_or(0, Vec::len);
         if count("items") == 0 || count("errors") != 1 {
-            return Err(format!("one item and one error are wanted\n{}", ran.page()));
+            return Err(format!("expected one item and one error\n{}", ran.page()));
         }
         let ran = TestRun::new().run(row.leaf, row.half, more);
         let is_reported = ran.stderr.lines().filter(|line| line.starts_with("error: ")).count() == 1;

@@ -64,8 +64,8 @@ pub const TESTED_ELSEWHERE: &[(&str, &str)] = &[
     ("dev up", "cli/tests/dev.rs"),
     ("diff", "cli/tests/it/diff.rs: it asks two clusters"),
     ("context doctor", "cli/tests/it/contexts.rs: it reports what it cannot reach"),
-    ("undo show", "cli/tests/it/changes.rs: it needs a change before"),
-    ("undo apply", "cli/tests/it/changes.rs: it needs a change before"),
+    ("undo show", "cli/tests/it/changes.rs: it needs an earlier change"),
+    ("undo apply", "cli/tests/it/changes.rs: it needs an earlier change"),
     ("context trust", "cli/src/config/project.rs: it needs a project"),
     ("controller unregister", "cli/tests/it/streams_groups.rs: the codec does not have it"),
     ("group internal-topics delete", "cli/tests/it/streams_groups.rs: it needs a group of Kafka Streams"),
@@ -92,7 +92,7 @@ pub const TESTED_ELSEWHERE: &[(&str, &str)] = &[
     ("migrate rollback epoch", "cli/tests/it/migrate_files.rs: it reads files"),
     ("migrate rollback plan", "cli/tests/it/migrate_files.rs: it reads files"),
     ("tui", "tui/tests: it needs a terminal"),
-    ("watch", "cli/tests/it/watch.rs: it goes on until it is stopped"),
+    ("watch", "cli/tests/it/watch.rs: it runs until it is stopped"),
 ];
 
 /// All other commands. `{plan}`, `{offsets}` and `{client}` stand for files, `{servers}` for the brokers.

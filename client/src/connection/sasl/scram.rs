@@ -124,7 +124,7 @@ impl Scram {
     ) -> Result<ClientMessage, SecurityError> {
         let challenge = Challenge::parse(server_first).map_err(|why| self.broken(why))?;
         if !challenge.nonce.starts_with(&self.nonce) || challenge.nonce.len() == self.nonce.len() {
-            return Err(self.broken("the broker's nonce does not continue ours"));
+            return Err(self.broken("the broker's nonce does not start with ours"));
         }
         let salted = self.salted_password(&challenge).await?;
         let algorithm = self.hash.hmac();
@@ -245,8 +245,8 @@ mod tests {
     #[tokio::test]
     async fn invalid_messages_of_brokers_are_rejected() {
         for (challenge, why) in [
-            ("r=other,s=W22Z,i=4096", "the broker's nonce does not continue ours"),
-            ("r=abc,s=W22Z,i=4096", "the broker's nonce does not continue ours"),
+            ("r=other,s=W22Z,i=4096", "the broker's nonce does not start with ours"),
+            ("r=abc,s=W22Z,i=4096", "the broker's nonce does not start with ours"),
             ("r=abcd,s=!,i=4096", "the first message of the broker has no salt"),
             ("r=abcd,s=W22Z", "the first message of the broker has no iteration count"),
             (
