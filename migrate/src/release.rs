@@ -35,20 +35,20 @@ impl fmt::Display for Release {
 /// Error for a malformed release.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{0:?} is not a release such as 3.9.2")]
-pub struct NoRelease(String);
+pub struct ParseReleaseError(String);
 
 impl FromStr for Release {
-    type Err = NoRelease;
+    type Err = ParseReleaseError;
 
     /// Parses `3.9.2`, with an optional vendor suffix: `3.9.2-ccs`.
-    fn from_str(text: &str) -> Result<Self, NoRelease> {
+    fn from_str(text: &str) -> Result<Self, ParseReleaseError> {
         let digits = text.trim().split(['-', '_', ' ']).next().unwrap_or_default();
         let mut numbers = digits.split('.').map(|number| number.parse().ok());
         match (numbers.next(), numbers.next(), numbers.next(), numbers.next()) {
             (Some(Some(major)), Some(Some(minor)), Some(Some(patch)), None) => {
                 Ok(Self { major, minor, patch })
             }
-            _ => Err(NoRelease(text.to_owned())),
+            _ => Err(ParseReleaseError(text.to_owned())),
         }
     }
 }

@@ -14,14 +14,14 @@ use kr_metadata::image::{Image, Partition, ReplayError, ResourceType};
 use kr_wire::ids::{LeaderEpoch, NodeId, Offset};
 
 use crate::convert::{Outcome, Settings, convert};
-use crate::model::{Model, NodeProblem, acl_words};
+use crate::model::{Model, NodeProblem, describe_acl};
 use crate::password::is_password;
 use crate::secrets::Mask;
 use crate::source::metadata_log::MetadataLog;
 
 mod brokers;
 
-pub use brokers::Told;
+pub use brokers::BrokerMetadata;
 
 /// A point of the metadata log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -199,7 +199,7 @@ fn facts(image: &Image) -> BTreeMap<Key, String> {
         ((CREDENTIAL, user.clone(), self::mechanism(*mechanism).to_owned()), value)
     });
     let acls = image.acls().values().map(|acl| {
-        let (resource, entry) = acl_words(acl);
+        let (resource, entry) = describe_acl(acl);
         (("acl", resource, entry), "there".to_owned())
     });
     let tokens = image.tokens().values().flat_map(|token| {

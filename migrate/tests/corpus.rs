@@ -217,13 +217,13 @@ fn every_recorded_case_is_compared() {
 fn conversion_has_the_same_outcome_as_the_driver() {
     for (name, ended) in CASES {
         let case = unpack(name);
-        let said = |words: &str| case.driver.contains(words);
+        let logged = |words: &str| case.driver.contains(words);
         let outcome = converted(&case).outcome;
         let driver = [
-            said("Completed migration"),
-            said("Aborting the metadata migration"),
-            said("Unhandled error in WaitForZkBrokersEvent"),
-            said("error in SyncKRaftMetadataEvent") || said("error during event SyncKRaftMetadataEvent"),
+            logged("Completed migration"),
+            logged("Aborting the metadata migration"),
+            logged("Unhandled error in WaitForZkBrokersEvent"),
+            logged("error in SyncKRaftMetadataEvent") || logged("error during event SyncKRaftMetadataEvent"),
         ];
         let (stop, paths, expected) = match (ended, &outcome) {
             (Complete, Outcome::Complete) => (None, vec![], [true, false, false, false]),

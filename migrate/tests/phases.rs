@@ -7,7 +7,7 @@ use std::fs;
 use std::path::Path;
 
 use kr_migrate::model::Model;
-use kr_migrate::phase::{Facts, LogFacts, Phase, Urgency, ZooKeeper, stand};
+use kr_migrate::phase::{Facts, LogFacts, Phase, Urgency, ZooKeeper, assess};
 use kr_migrate::source::metadata_log::MetadataLog;
 use kr_migrate::source::zk_files::ZkFiles;
 
@@ -49,10 +49,10 @@ fn every_moment_of_a_real_migration_has_its_phase_and_no_alarm() {
             now_ms,
             ..Facts::default()
         };
-        let standing = stand(&facts);
-        let phase = standing.phase.unwrap_or_else(|| panic!("0x{zxid:x}: {:?}", standing.evidence));
+        let assessment = assess(&facts);
+        let phase = assessment.phase.unwrap_or_else(|| panic!("0x{zxid:x}: {:?}", assessment.evidence));
         let bad: Vec<_> =
-            standing.troubles.iter().filter(|trouble| trouble.urgency < Urgency::Notice).collect();
+            assessment.troubles.iter().filter(|trouble| trouble.urgency < Urgency::Notice).collect();
         assert!(bad.is_empty(), "0x{zxid:x}, {phase}: {bad:?}");
         if phases.last() != Some(&phase) {
             phases.push(phase);
@@ -61,7 +61,7 @@ fn every_moment_of_a_real_migration_has_its_phase_and_no_alarm() {
     assert_eq!(phases, Phase::ALL[..phases.len()], "in order, none missed");
     assert!(phases.contains(&Phase::DualWrite), "{phases:?}");
     assert_eq!(
-        stand(&Facts { log: Some(LogFacts::of(&whole)), ..Facts::default() }).phase,
+        assess(&Facts { log: Some(LogFacts::of(&whole)), ..Facts::default() }).phase,
         Some(Phase::Final)
     );
 }

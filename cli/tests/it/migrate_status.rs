@@ -105,18 +105,18 @@ const NO_ZOOKEEPER: [&str; 2] = ["--zookeeper", "127.0.0.1:1/kafka"];
 fn phase_is_read_from_the_log_during_a_zookeeper_outage() {
     let recorded = Recorded::of("phases", "corpus/config-number");
     let log = recorded.directory.path().join("log").display().to_string();
-    let look = |verb: &[&str]| kr(&[&["migrate"], verb, &NO_ZOOKEEPER, &["--metadata-dir", &log]].concat());
-    let ran = look(&["status"]);
+    let run = |verb: &[&str]| kr(&[&["migrate"], verb, &NO_ZOOKEEPER, &["--metadata-dir", &log]].concat());
+    let ran = run(&["status"]);
     assert_eq!(ran.code, 4, "{}", ran.page());
     for part in ["phase            D copy", "STUCK O02: cannot read ZooKeeper"] {
         assert!(ran.stdout.contains(part), "{part} in {}", ran.page());
     }
-    let ran = look(&["status", "--wait", "copy", "--timeout", "50ms", "--interval", "20ms"]);
+    let ran = run(&["status", "--wait", "copy", "--timeout", "50ms", "--interval", "20ms"]);
     assert_eq!(ran.code, 3, "{}", ran.page());
     assert!(ran.stderr.contains("is in phase D copy, but cannot read ZooKeeper"), "{}", ran.page());
-    let ran = look(&["watch", "--for", "50ms", "--interval", "20ms"]);
+    let ran = run(&["watch", "--for", "50ms", "--interval", "20ms"]);
     assert!(ran.code == 0 && ran.stdout.contains("stuck O02: cannot read ZooKeeper"), "{}", ran.page());
-    assert_eq!(look(&["gate", "finalize"]).code, 4);
+    assert_eq!(run(&["gate", "finalize"]).code, 4);
 }
 
 #[test]

@@ -103,7 +103,7 @@ pub(super) const CHECKS: &[Check] = &[
         needs: &[Input::DisksOrNodes],
         fix: "let moves between directories finish, and remove unused stray logs",
         reference: "KAFKA-16082, KAFKA-16297",
-        judge: under_way,
+        judge: transient_logs,
     },
 ];
 
@@ -179,12 +179,12 @@ fn unassigned(facts: &Facts<'_>) -> Vec<Symptom> {
         let id = disk.meta.as_ref().and_then(|meta| meta.node);
         dirs(disk, |dir| dir.used_as == Use::Replica && is_odd(id, &dir.name))
     });
-    let told = facts.nodes.iter().filter_map(|node| {
+    let reported = facts.nodes.iter().filter_map(|node| {
         let all = node.log_dirs.iter().flatten().flat_map(|dir| &dir.partitions);
         let odd: Vec<&String> = all.filter(|name| is_odd(node.id.map(|id| id.0), name)).collect();
         (!odd.is_empty()).then(|| Symptom::of(node.name(), some(odd)))
     });
-    on_disks.chain(told).collect()
+    on_disks.chain(reported).collect()
 }
 
 fn meta(facts: &Facts<'_>) -> Vec<Symptom> {
@@ -237,11 +237,11 @@ fn old_log(facts: &Facts<'_>) -> Vec<Symptom> {
         .collect()
 }
 
-fn under_way(facts: &Facts<'_>) -> Vec<Symptom> {
+fn transient_logs(facts: &Facts<'_>) -> Vec<Symptom> {
     let on_disks = brokers(facts).filter_map(|disk| dirs(disk, |dir| dir.used_as != Use::Replica));
-    let told = facts.nodes.iter().filter_map(|node| {
+    let reported = facts.nodes.iter().filter_map(|node| {
         let moved: Vec<&String> = node.log_dirs.iter().flatten().flat_map(|dir| &dir.future).collect();
         (!moved.is_empty()).then(|| Symptom::of(node.name(), format!("is moving {}", some(moved))))
     });
-    on_disks.chain(told).collect()
+    on_disks.chain(reported).collect()
 }

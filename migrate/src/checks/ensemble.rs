@@ -8,7 +8,7 @@ const SLOW_MS: f64 = 50.0;
 /// Limit for the outstanding requests of a healthy server.
 const MANY_WAITING: f64 = 100.0;
 /// Elections per hour above which an ensemble counts as unstable.
-const ELECTIONS_AN_HOUR: f64 = 1.0;
+const ELECTIONS_PER_HOUR: f64 = 1.0;
 const HOUR_MS: f64 = 3_600_000.0;
 
 pub(super) const CHECKS: &[Check] = &[
@@ -66,7 +66,7 @@ fn unhealthy(facts: &Facts<'_>) -> Vec<Symptom> {
         let (elections, up_ms) = (number("zk_cnt_election_time"), number("zk_uptime"));
         // The election at startup does not count.
         let hours = (up_ms / HOUR_MS).max(1.0);
-        if (elections - 1.0) / hours > ELECTIONS_AN_HOUR {
+        if (elections - 1.0) / hours > ELECTIONS_PER_HOUR {
             add(format!("{elections} elections in {hours:.0} hours"));
         }
     }

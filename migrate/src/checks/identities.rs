@@ -217,7 +217,7 @@ fn certificates(facts: &Facts<'_>) -> Vec<Symptom> {
             found.push(Symptom::of(&certificate.file, "does not allow client authentication"));
         }
         if certificate.names.is_empty()
-            || !hosts.is_empty() && !hosts.iter().any(|host| certificate.holds_for(host))
+            || !hosts.is_empty() && !hosts.iter().any(|host| certificate.is_valid_for(host))
         {
             let names = some(&certificate.names);
             let names = if names.is_empty() { "no host name".to_owned() } else { names };

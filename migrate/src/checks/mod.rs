@@ -345,7 +345,7 @@ impl Symptom {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Answer {
     /// The check ran. An empty list means that it passed.
-    Looked(Vec<Symptom>),
+    Checked(Vec<Symptom>),
     /// These inputs were not given.
     Missing(Vec<Input>),
 }
@@ -354,7 +354,7 @@ impl Check {
     /// Runs the check.
     pub fn run(&self, facts: &Facts<'_>) -> Answer {
         let missing: Vec<Input> = self.needs.iter().copied().filter(|input| !facts.has(*input)).collect();
-        if missing.is_empty() { Answer::Looked((self.judge)(facts)) } else { Answer::Missing(missing) }
+        if missing.is_empty() { Answer::Checked((self.judge)(facts)) } else { Answer::Missing(missing) }
     }
 }
 
@@ -399,7 +399,7 @@ pub fn blockers(facts: &Facts<'_>, last: Step) -> Vec<Finding> {
 pub fn findings(facts: &Facts<'_>, last: Step) -> Vec<Finding> {
     let mut found = Vec::new();
     for check in all().filter(|check| check.step <= last) {
-        if let Answer::Looked(symptoms) = check.run(facts) {
+        if let Answer::Checked(symptoms) = check.run(facts) {
             found.extend(symptoms.into_iter().map(|symptom| Finding { check, symptom }));
         }
     }

@@ -84,7 +84,7 @@ pub(super) const CHECKS: &[Check] = &[
         needs: &[Input::ZooKeeper],
         fix: "find these clients, and switch them to Kafka's protocol",
         reference: "ephemeral nodes outside /brokers/ids and /controller",
-        judge: strangers,
+        judge: foreign_sessions,
     },
     Check {
         id: "O05",
@@ -114,7 +114,7 @@ pub(super) const CHECKS: &[Check] = &[
         needs: &[Input::MetadataLog],
         fix: "do not change them until the migration is finished",
         reference: "KIP-866",
-        judge: unfrozen,
+        judge: changes_during_migration,
     },
     Check {
         id: "O09",
@@ -198,7 +198,7 @@ fn large(facts: &Facts<'_>) -> Vec<Symptom> {
     found
 }
 
-fn strangers(facts: &Facts<'_>) -> Vec<Symptom> {
+fn foreign_sessions(facts: &Facts<'_>) -> Vec<Symptom> {
     let tree = facts.tree();
     let ephemeral = || tree.walk().filter(|(_, node)| node.stat.ephemeral_owner != 0);
     let is_ours = |path: &str| path == "/controller" || path.starts_with("/brokers/ids/");
@@ -255,7 +255,7 @@ fn old_metrics(facts: &Facts<'_>) -> Vec<Symptom> {
     words(facts, &GONE_METRICS).into_iter().chain(moved).collect()
 }
 
-fn unfrozen(facts: &Facts<'_>) -> Vec<Symptom> {
+fn changes_during_migration(facts: &Facts<'_>) -> Vec<Symptom> {
     let log = facts.log();
     let mut brokers: BTreeSet<i32> = BTreeSet::new();
     let mut is_dual = false;

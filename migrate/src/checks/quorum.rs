@@ -31,7 +31,7 @@ pub(super) const CHECKS: &[Check] = &[
         needs: &[Input::MetadataLog],
         fix: "stop them, delete their directories, format them again, and start them with the flag",
         reference: "ZkMigrationState NONE is final",
-        judge: born_without,
+        judge: started_without_flag,
     },
     Check {
         id: "Q10",
@@ -112,7 +112,7 @@ fn dash(facts: &Facts<'_>) -> Vec<Symptom> {
     }
 }
 
-fn born_without(facts: &Facts<'_>) -> Vec<Symptom> {
+fn started_without_flag(facts: &Facts<'_>) -> Vec<Symptom> {
     let log = LogFacts::of(facts.log());
     match log.migration {
         Some(Migration::None) => vec![Symptom::of("metadata log", "its migration state is NONE")],

@@ -93,9 +93,9 @@ fn protocol_of_files(facts: &Facts<'_>) -> Vec<Symptom> {
     found
 }
 
-fn protocol_of<'a>(told: impl IntoIterator<Item = (String, Option<&'a str>)>) -> Vec<Symptom> {
+fn protocol_of<'a>(reported: impl IntoIterator<Item = (String, Option<&'a str>)>) -> Vec<Symptom> {
     let mut versions: BTreeMap<Option<&str>, Vec<String>> = BTreeMap::new();
-    for (name, version) in told {
+    for (name, version) in reported {
         // 3.9 is an alias for 3.9-IV0.
         let full = version.and_then(version_level).and_then(version_name);
         versions.entry(full.or(version)).or_default().push(name);

@@ -35,7 +35,7 @@ pub(super) fn migrating(broker: &Properties, id: i32, cluster: &Cluster) -> Draf
         "true",
         "registers the broker with the controllers; the copy starts with the last broker",
     );
-    know_controllers(&mut draft, cluster);
+    set_controllers(&mut draft, cluster);
     draft
 }
 
@@ -49,7 +49,7 @@ fn write_id(draft: &mut Draft, id: i32, why: &'static str) {
 }
 
 /// Sets the properties with which a node finds the controllers.
-pub(super) fn know_controllers(draft: &mut Draft, cluster: &Cluster) {
+pub(super) fn set_controllers(draft: &mut Draft, cluster: &Cluster) {
     let why = "addresses of the controllers, identical on every node";
     if cluster.bootstrap.is_none() {
         draft.set("controller.quorum.voters", &super::quorum::list(&cluster.voters), why);

@@ -1,7 +1,7 @@
 //! Settings of a controller. They are derived from a broker's, because most must match. If the controller has a file,
 //! only missing settings are added.
 
-use super::broker::{authorize, know_controllers, leave_zookeeper};
+use super::broker::{authorize, leave_zookeeper, set_controllers};
 use super::draft::Draft;
 use super::{Cluster, FLAG, Voter};
 use crate::source::properties::Properties;
@@ -59,7 +59,7 @@ pub(super) fn planned(broker: &Properties, voter: &Voter, cluster: &Cluster) -> 
     draft.set_beside("process.roles", "controller", Some("node.id"), why);
     draft.set(FLAG, "true", "must be set at the first start, otherwise the controllers can never migrate");
     listen(&mut draft, broker, voter, cluster);
-    know_controllers(&mut draft, cluster);
+    set_controllers(&mut draft, cluster);
     let directory = directory(broker, voter, cluster);
     for key in OF_BROKERS {
         draft.remove(key, "this is the id of a broker");
@@ -104,7 +104,7 @@ pub(super) fn completed(controller: &Properties, broker: &Properties, cluster: &
     for (key, value) in broker.entries().filter(|(key, _)| is_shared(key)) {
         draft.add(key, value, "must match the brokers");
     }
-    know_controllers(&mut draft, cluster);
+    set_controllers(&mut draft, cluster);
     authorize(&mut draft);
     draft
 }

@@ -29,7 +29,7 @@ use channel::Channel;
 pub(crate) use channel::option as login_option;
 pub use draft::Change;
 use draft::Draft;
-pub use quorum::{NoVoter, Voter, list};
+pub use quorum::{ParseVoterError, Voter, list};
 
 /// Setting that enables the migration.
 pub(crate) const FLAG: &str = "zookeeper.metadata.migration.enable";
@@ -93,7 +93,7 @@ impl Stage {
 
 /// Input for the new files besides the existing ones.
 #[derive(Clone, Debug, Default)]
-pub struct Wishes<'a> {
+pub struct ConfigOptions<'a> {
     /// The controllers; proposed when empty.
     pub controllers: Vec<Voter>,
     /// Directory of the controllers' log; `{id}` stands for the id. Defaults to a directory next to the broker's.
@@ -200,13 +200,13 @@ struct Cluster {
 ///
 /// # Errors
 /// The input does not allow a migration: see [`ConfigError`].
-pub fn files(given: &[Properties], wishes: &Wishes<'_>, mask: &Mask) -> Result<Files, ConfigError> {
-    let brokers = brokers(given, wishes)?;
+pub fn files(given: &[Properties], options: &ConfigOptions<'_>, mask: &Mask) -> Result<Files, ConfigError> {
+    let brokers = brokers(given, options)?;
     let nodes: Vec<&Properties> = brokers.values().copied().collect();
     let planned: Vec<&Properties> = given.iter().filter(|node| !node.is_broker()).collect();
-    let version = version(&nodes, &wishes.version)?;
-    let taken = taken(&brokers, wishes.model);
-    let mut voters = wishes.controllers.clone();
+    let version = version(&nodes, &options.version)?;
+    let taken = taken(&brokers, options.model);
+    let mut voters = options.controllers.clone();
     if voters.is_empty() {
         let lists = planned.iter().map(|node| node.list("controller.quorum.voters"));
         let named = lists.flat_map(|list| list.into_iter().filter_map(|voter| voter.parse().ok()));
@@ -224,7 +224,7 @@ pub fn files(given: &[Properties], wishes: &Wishes<'_>, mask: &Mask) -> Result<F
     }
     let channel = Channel::of(&nodes, &planned);
     let missing = channel.missing.clone();
-    let directory = wishes.directory.clone();
+    let directory = options.directory.clone();
     let cluster = Cluster { voters, bootstrap, channel, version, directory };
     let mut files = of_controllers(&nodes, &planned, &cluster, mask);
     for (id, broker) in &brokers {
@@ -289,7 +289,7 @@ fn finish(stage: Stage, is_controller: bool, id: i32, base: &Properties, draft: 
 /// The brokers' files by id.
 fn brokers<'a>(
     given: &'a [Properties],
-    wishes: &Wishes<'_>,
+    options: &ConfigOptions<'_>,
 ) -> Result<BTreeMap<i32, &'a Properties>, ConfigError> {
     let mut brokers: BTreeMap<i32, &Properties> = BTreeMap::new();
     for node in given.iter().filter(|node| node.is_broker()) {
@@ -300,7 +300,7 @@ fn brokers<'a>(
         if node.get("zookeeper.connect").is_none() {
             return Err(ConfigError::NoZooKeeper(name()));
         }
-        let id = node.node_id().or_else(|| registered(node, wishes.model?));
+        let id = node.node_id().or_else(|| registered(node, options.model?));
         let id = id.ok_or_else(|| ConfigError::NoId(name()))?;
         if let Some(other) = brokers.insert(id, node) {
             return Err(ConfigError::SameId(other.name.clone(), name(), id));

@@ -33,12 +33,12 @@ impl fmt::Display for Voter {
 /// Error for a malformed voter.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{0:?} is not ID@HOST:PORT")]
-pub struct NoVoter(String);
+pub struct ParseVoterError(String);
 
 impl FromStr for Voter {
-    type Err = NoVoter;
+    type Err = ParseVoterError;
 
-    fn from_str(text: &str) -> Result<Self, NoVoter> {
+    fn from_str(text: &str) -> Result<Self, ParseVoterError> {
         let read = || {
             let (id, address) = text.trim().split_once('@')?;
             let (host, port) = address.rsplit_once(':')?;
@@ -46,7 +46,7 @@ impl FromStr for Voter {
             let port = port.parse().ok().filter(|port| *port > 0)?;
             (!host.is_empty()).then(|| Self { id, host: host.to_owned(), port })
         };
-        read().ok_or_else(|| NoVoter(text.to_owned()))
+        read().ok_or_else(|| ParseVoterError(text.to_owned()))
     }
 }
 

@@ -23,7 +23,7 @@ fn broker(text: &str) -> Properties {
 }
 
 fn made(given: &[Properties]) -> Result<Files, ConfigError> {
-    files(given, &Wishes { version: "3.9".to_owned(), ..Wishes::default() }, &Mask::default())
+    files(given, &ConfigOptions { version: "3.9".to_owned(), ..ConfigOptions::default() }, &Mask::default())
 }
 
 /// Changes of a file, key by key.
@@ -142,8 +142,9 @@ fn generated_broker_ids_become_explicit() {
         tree.create(path, Some(data.into()), crate::tree::Acl::open(), stat).expect("its parent exists");
     }
     let model = Model::read(&tree);
-    let wishes = Wishes { version: "3.9".to_owned(), model: Some(&model), ..Wishes::default() };
-    let files = files(&[generated], &wishes, &Mask::default()).expect("files");
+    let options =
+        ConfigOptions { version: "3.9".to_owned(), model: Some(&model), ..ConfigOptions::default() };
+    let files = files(&[generated], &options, &Mask::default()).expect("files");
     let migrating = &files
         .files
         .iter()
@@ -164,8 +165,8 @@ fn files_that_cannot_be_migrated_are_rejected() {
     let older = of("broker.id=2\ninter.broker.protocol.version=3.8");
     assert_eq!(refused(&[of(""), older]), "brokers have different inter.broker.protocol.version: 3.8, 3.9");
     let controllers = vec!["1@a:1".parse().expect("a voter")];
-    let wishes = Wishes { controllers, version: "3.9".to_owned(), ..Wishes::default() };
-    assert_eq!(files(&[of("")], &wishes, &Mask::default()).err(), Some(ConfigError::TakenId(1)));
+    let options = ConfigOptions { controllers, version: "3.9".to_owned(), ..ConfigOptions::default() };
+    assert_eq!(files(&[of("")], &options, &Mask::default()).err(), Some(ConfigError::TakenId(1)));
 }
 
 #[test]

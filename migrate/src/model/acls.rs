@@ -134,7 +134,7 @@ pub(super) fn read(tree: &Tree) -> (Vec<AclNode>, Vec<LostAcls>) {
 
 /// Formats the resource and entry of an ACL with the names used in ZooKeeper: `Topic orders`, `User:a Allow Read from
 /// *`.
-pub(crate) fn words(acl: &AccessControlEntryRecord) -> (String, String) {
+pub(crate) fn describe(acl: &AccessControlEntryRecord) -> (String, String) {
     let name = |table: &[&'static str], number: i8| {
         let name = usize::try_from(number).ok().and_then(|number| table.get(number));
         name.copied().unwrap_or("Unknown")

@@ -16,7 +16,7 @@ mod json;
 mod tokens;
 mod topics;
 
-pub(crate) use acls::words as acl_words;
+pub(crate) use acls::describe as describe_acl;
 pub use acls::{AclBinding, AclEntries, AclNode, LostAcls};
 pub(crate) use cluster::MIGRATION;
 pub use cluster::{BrokerNode, Controller, MigrationNode, ProducerIdBlock, Registrations};

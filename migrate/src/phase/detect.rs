@@ -11,13 +11,13 @@ use crate::source::kafka::{KafkaNode, Mode};
 
 /// Time without a write after which dual write counts as stopped. It normally writes to ZooKeeper twice per second,
 /// even without changes.
-pub(crate) const STILL_MS: i64 = 30_000;
+pub(crate) const MAX_IDLE_MS: i64 = 30_000;
 
 /// Current controller according to ZooKeeper.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Power {
+enum ControllerKind {
     Unknown,
-    Nobody,
+    Absent,
     Broker,
     Kraft,
 }
@@ -27,7 +27,7 @@ pub(super) fn phase(facts: &Facts) -> (Option<Phase>, Vec<String>) {
     let mut evidence = evidence(facts);
     match decide(facts) {
         Ok(phase) => {
-            if phase == Phase::Controllers && !knows_entered(facts) {
+            if phase == Phase::Controllers && !knows_broker_modes(facts) {
                 let unknown =
                     "ZooKeeper does not show which brokers are in migration mode: add a broker with -b";
                 evidence.push(unknown.to_owned());
@@ -42,35 +42,35 @@ pub(super) fn phase(facts: &Facts) -> (Option<Phase>, Vec<String>) {
 }
 
 fn decide(facts: &Facts) -> Result<Phase, &'static str> {
-    let power = power(facts.zookeeper.as_ref());
+    let controller_kind = controller_kind(facts.zookeeper.as_ref());
     let state = facts.log.as_ref().and_then(super::LogFacts::committed);
     let is_copying = facts.log.as_ref().is_some_and(|log| log.is_copying);
     let is_synchronised = migration_offset(facts).is_none_or(|offset| offset > 0);
-    match (power, state) {
-        (Power::Broker, _) if !controllers_wait(facts) => Ok(Phase::ZooKeeper),
-        (Power::Broker, _) => Ok(before_copy(facts)),
+    match (controller_kind, state) {
+        (ControllerKind::Broker, _) if !controllers_wait(facts) => Ok(Phase::ZooKeeper),
+        (ControllerKind::Broker, _) => Ok(before_copy(facts)),
         (_, Some(Migration::Post)) => Ok(Phase::Final),
         (_, Some(Migration::Under)) if !is_synchronised => Ok(Phase::Copy),
         (_, Some(Migration::Under)) => Ok(after_copy(facts)),
-        (Power::Kraft, Some(Migration::Pre)) => Ok(Phase::Copy),
+        (ControllerKind::Kraft, Some(Migration::Pre)) => Ok(Phase::Copy),
         (_, Some(Migration::Pre)) if is_copying => Ok(Phase::Copy),
         (_, Some(Migration::Pre)) => Ok(before_copy(facts)),
-        (Power::Kraft, _) if !is_synchronised => Ok(Phase::Copy),
-        (Power::Kraft, _) => without_log(facts),
+        (ControllerKind::Kraft, _) if !is_synchronised => Ok(Phase::Copy),
+        (ControllerKind::Kraft, _) => without_log(facts),
         (_, Some(Migration::None)) => {
             Err("the controllers started without ZooKeeper: there is nothing to migrate")
         }
-        (Power::Nobody, None) => Err("ZooKeeper has no controller"),
-        (Power::Unknown, None) => of_nodes(facts),
+        (ControllerKind::Absent, None) => Err("ZooKeeper has no controller"),
+        (ControllerKind::Unknown, None) => of_nodes(facts),
     }
 }
 
-fn power(zookeeper: Option<&ZooKeeper>) -> Power {
+fn controller_kind(zookeeper: Option<&ZooKeeper>) -> ControllerKind {
     match zookeeper {
-        None => Power::Unknown,
-        Some(zookeeper) if zookeeper.is_in_charge() => Power::Broker,
-        Some(zookeeper) if zookeeper.is_taken_over() => Power::Kraft,
-        Some(_) => Power::Nobody,
+        None => ControllerKind::Unknown,
+        Some(zookeeper) if zookeeper.is_led_by_broker() => ControllerKind::Broker,
+        Some(zookeeper) if zookeeper.is_taken_over() => ControllerKind::Kraft,
+        Some(_) => ControllerKind::Absent,
     }
 }
 
@@ -86,7 +86,7 @@ fn controllers_wait(facts: &Facts) -> bool {
 }
 
 fn before_copy(facts: &Facts) -> Phase {
-    if entered(facts).is_empty() { Phase::Controllers } else { Phase::Brokers }
+    if in_migration_mode(facts).is_empty() { Phase::Controllers } else { Phase::Brokers }
 }
 
 fn after_copy(facts: &Facts) -> Phase {
@@ -102,7 +102,7 @@ fn without_log(facts: &Facts) -> Result<Phase, &'static str> {
     let flags: Vec<bool> = controllers(facts).into_iter().map(|(_, is_ready)| is_ready).collect();
     let idle = facts.zookeeper.as_ref().and_then(|zk| Some(facts.now_ms - zk.migration()?.modified_ms));
     match flags.as_slice() {
-        [] if idle.is_some_and(|idle| idle < STILL_MS) => Ok(Phase::DualWrite),
+        [] if idle.is_some_and(|idle| idle < MAX_IDLE_MS) => Ok(Phase::DualWrite),
         [] => {
             Err("either the migration is finalized or the controllers are down: add them with --controllers")
         }
@@ -118,14 +118,14 @@ fn of_nodes(facts: &Facts) -> Result<Phase, &'static str> {
     let controllers = controllers(facts);
     let has_controllers = !controllers.is_empty();
     let is_migrating = controllers.iter().any(|(_, is_ready)| *is_ready);
-    let entered = entered(facts);
+    let in_migration_mode = in_migration_mode(facts);
     match (old.is_empty(), has_kraft) {
         (true, false) => Err("no broker answers"),
         (false, true) => Ok(Phase::Hybrid),
         (true, true) if is_migrating => Ok(Phase::DualWrite),
         (true, true) => Err("all brokers run in KRaft mode: add the controllers with --controllers"),
-        (false, false) if entered.is_empty() && !has_controllers => Ok(Phase::ZooKeeper),
-        (false, false) if entered != old => Ok(before_copy(facts)),
+        (false, false) if in_migration_mode.is_empty() && !has_controllers => Ok(Phase::ZooKeeper),
+        (false, false) if in_migration_mode != old => Ok(before_copy(facts)),
         (false, false) => {
             Err("all brokers are in migration mode: only ZooKeeper shows whether the metadata was copied")
         }
@@ -146,13 +146,13 @@ pub(super) fn controllers(facts: &Facts) -> Vec<(String, bool)> {
     if !registered.is_empty() {
         return registered;
     }
-    let said = facts.nodes.iter().filter_map(|node| Some((node.name(), node.seen.as_ref().ok()?)));
-    let controllers = said.filter(|(_, seen)| seen.mode() == Mode::Controller);
+    let observed = facts.nodes.iter().filter_map(|node| Some((node.name(), node.seen.as_ref().ok()?)));
+    let controllers = observed.filter(|(_, seen)| seen.mode() == Mode::Controller);
     controllers.map(|(name, seen)| (name, seen.is_migration_ready)).collect()
 }
 
 /// Brokers in ZooKeeper mode that the controllers know, or that run with the flag when the log was not read.
-pub(super) fn entered(facts: &Facts) -> BTreeSet<i32> {
+pub(super) fn in_migration_mode(facts: &Facts) -> BTreeSet<i32> {
     match &facts.log {
         Some(log) => {
             log.brokers.iter().filter(|(_, broker)| broker.is_migrating).map(|(id, _)| *id).collect()
@@ -165,7 +165,7 @@ pub(super) fn entered(facts: &Facts) -> BTreeSet<i32> {
 }
 
 /// Returns true if the controllers or any broker reported which brokers are in migration mode.
-fn knows_entered(facts: &Facts) -> bool {
+fn knows_broker_modes(facts: &Facts) -> bool {
     facts.log.is_some() || nodes(facts, Mode::ZooKeeper).next().is_some()
 }
 
@@ -174,19 +174,19 @@ pub(super) fn in_zookeeper_mode(facts: &Facts) -> BTreeSet<i32> {
     let registered = facts.zookeeper.iter().flat_map(|zookeeper| zookeeper.brokers.keys().copied());
     let answering = nodes(facts, Mode::ZooKeeper).filter_map(|(id, _)| id);
     let mut old: BTreeSet<i32> = registered.chain(answering).collect();
-    old.extend(entered(facts));
+    old.extend(in_migration_mode(facts));
     old
 }
 
 /// Brokers that the phase waits for.
-pub(super) fn to_come(facts: &Facts, phase: Option<Phase>) -> BTreeSet<i32> {
+pub(super) fn pending_brokers(facts: &Facts, phase: Option<Phase>) -> BTreeSet<i32> {
     match phase {
         Some(Phase::Controllers | Phase::Brokers) => {
             let assigned =
                 facts.zookeeper.iter().filter_map(|zookeeper| zookeeper.assigned.as_ref()).flatten();
             let mut wanted = in_zookeeper_mode(facts);
             wanted.extend(assigned);
-            &wanted - &entered(facts)
+            &wanted - &in_migration_mode(facts)
         }
         Some(Phase::Hybrid) => in_zookeeper_mode(facts),
         _ => BTreeSet::new(),
@@ -194,8 +194,8 @@ pub(super) fn to_come(facts: &Facts, phase: Option<Phase>) -> BTreeSet<i32> {
 }
 
 /// Next step for the operator.
-pub(super) fn next(facts: &Facts, phase: Option<Phase>, to_come: &BTreeSet<i32>) -> String {
-    let brokers = list(to_come);
+pub(super) fn next(facts: &Facts, phase: Option<Phase>, pending_brokers: &BTreeSet<i32>) -> String {
+    let brokers = list(pending_brokers);
     match phase {
         None => String::new(),
         Some(Phase::ZooKeeper) if facts.blockers.as_ref().is_some_and(|blockers| !blockers.is_empty()) => {
@@ -205,10 +205,10 @@ pub(super) fn next(facts: &Facts, phase: Option<Phase>, to_come: &BTreeSet<i32>)
             "run `kr migrate check`, then start controllers with zookeeper.metadata.migration.enable=true"
                 .to_owned()
         }
-        Some(Phase::Controllers | Phase::Brokers) if to_come.is_empty() => {
+        Some(Phase::Controllers | Phase::Brokers) if pending_brokers.is_empty() => {
             "wait: all brokers are in migration mode, and the copy starts within a minute".to_owned()
         }
-        Some(Phase::Controllers) if !knows_entered(facts) => {
+        Some(Phase::Controllers) if !knows_broker_modes(facts) => {
             format!("restart the remaining brokers in migration mode, one at a time: {brokers}")
         }
         Some(Phase::Controllers | Phase::Brokers) => {
@@ -245,14 +245,14 @@ fn migration_offset(facts: &Facts) -> Option<i64> {
 
 /// Observations, one sentence per source.
 fn evidence(facts: &Facts) -> Vec<String> {
-    let mut said: Vec<String> = facts.outage.iter().cloned().collect();
+    let mut observed: Vec<String> = facts.outage.iter().cloned().collect();
     if let Some(zookeeper) = &facts.zookeeper {
-        said.extend(of_zookeeper(zookeeper, facts.now_ms));
+        observed.extend(of_zookeeper(zookeeper, facts.now_ms));
     }
     if let Some(log) = &facts.log {
         let state = log.committed().map_or("no state", Migration::name);
         let copying = if log.is_copying { ", a copy is running" } else { "" };
-        said.push(format!(
+        observed.push(format!(
             "metadata log: {state}{copying}, ends at offset {} in epoch {}",
             log.end, log.epoch
         ));
@@ -262,13 +262,13 @@ fn evidence(facts: &Facts) -> Vec<String> {
         };
         for (is_migrating, kind) in [(true, "in ZooKeeper mode"), (false, "in KRaft mode")] {
             if !of(is_migrating).is_empty() {
-                said.push(format!("registered with the controllers {kind}: {}", list(of(is_migrating))));
+                observed.push(format!("registered with the controllers {kind}: {}", list(of(is_migrating))));
             }
         }
     }
     let silent = facts.nodes.iter().filter_map(|node| Some((node.name(), node.seen.as_ref().err()?)));
-    said.extend(silent.map(|(name, why)| format!("node {name} does not answer: {why}")));
-    said
+    observed.extend(silent.map(|(name, why)| format!("node {name} does not answer: {why}")));
+    observed
 }
 
 fn of_zookeeper(zookeeper: &ZooKeeper, now_ms: i64) -> Vec<String> {

@@ -78,7 +78,7 @@ impl ZooKeeper {
     }
 
     /// Returns true if a broker is the controller.
-    pub fn is_in_charge(&self) -> bool {
+    pub fn is_led_by_broker(&self) -> bool {
         self.controller().is_some_and(|controller| !controller.is_kraft())
     }
 

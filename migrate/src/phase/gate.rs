@@ -3,8 +3,8 @@
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::detect::{STILL_MS, controllers, in_zookeeper_mode};
-use super::{Facts, Phase, Standing, Urgency, lack, list};
+use super::detect::{MAX_IDLE_MS, controllers, in_zookeeper_mode};
+use super::{Assessment, Facts, Phase, Urgency, list, wait};
 use crate::checks::{Finding, Step};
 use crate::source::kafka::Mode;
 
@@ -89,25 +89,25 @@ impl Condition {
 }
 
 /// Evaluates all conditions of a step.
-pub fn gate(facts: &Facts, standing: &Standing, goal: Goal) -> Vec<Condition> {
-    let mut all = vec![phase(standing, goal), findings(facts, goal)];
+pub fn gate(facts: &Facts, assessment: &Assessment, goal: Goal) -> Vec<Condition> {
+    let mut all = vec![phase(assessment, goal), findings(facts, goal)];
     if goal == Goal::Final {
         all.extend([registrations(facts), ephemerals(facts), nodes(facts)]);
     }
     if matches!(goal, Goal::DualWrite | Goal::Final) {
-        all.extend([in_service(facts), dual_write(facts, standing)]);
+        all.extend([in_service(facts), dual_write(facts, assessment)]);
     }
     if goal != Goal::Controllers {
         all.extend([flags(facts), quorum(facts)]);
     }
-    all.extend([partitions(facts), troubles(standing)]);
+    all.extend([partitions(facts), troubles(assessment)]);
     all
 }
 
-fn phase(standing: &Standing, goal: Goal) -> Condition {
+fn phase(assessment: &Assessment, goal: Goal) -> Condition {
     let (phases, what) = goal.begins_in();
-    let seen = standing.phase.map_or_else(|| "it is unknown".to_owned(), |phase| phase.to_string());
-    Condition::new("O01", what, standing.phase.map(|phase| phases.contains(&phase)), seen)
+    let seen = assessment.phase.map_or_else(|| "it is unknown".to_owned(), |phase| phase.to_string());
+    Condition::new("O01", what, assessment.phase.map(|phase| phases.contains(&phase)), seen)
 }
 
 fn findings(facts: &Facts, goal: Goal) -> Condition {
@@ -132,8 +132,8 @@ fn quorum(facts: &Facts) -> Condition {
     let Some(leader) = facts.quorum.as_ref().map(|quorum| quorum.leader) else {
         return Condition::new("Q07", WHAT, None, "needs the controllers: use --controllers");
     };
-    match (lack::quorum(facts), leader) {
-        (Some(lack), _) => Condition::new("Q07", WHAT, Some(false), lack),
+    match (wait::quorum(facts), leader) {
+        (Some(unmet_condition), _) => Condition::new("Q07", WHAT, Some(false), unmet_condition),
         (None, Some(leader)) => Condition::new("Q07", WHAT, Some(true), format!("{leader} leads")),
         (None, None) => Condition::new("Q07", WHAT, Some(false), "there is no leader"),
     }
@@ -206,9 +206,9 @@ fn flags(facts: &Facts) -> Condition {
     Condition::new("Q07", WHAT, Some(bad.is_empty()), seen)
 }
 
-fn dual_write(facts: &Facts, standing: &Standing) -> Condition {
+fn dual_write(facts: &Facts, assessment: &Assessment) -> Condition {
     const WHAT: &str = "ZooKeeper contains everything that the controllers have";
-    let Some((dual, behind)) = standing.dual_write.and_then(|dual| Some((dual, dual.behind?))) else {
+    let Some((dual, behind)) = assessment.dual_write.and_then(|dual| Some((dual, dual.behind?))) else {
         return Condition::new("S03", WHAT, None, "needs ZooKeeper and the metadata log, in phase F");
     };
     if let Some(old) = old_log(facts) {
@@ -216,7 +216,7 @@ fn dual_write(facts: &Facts, standing: &Standing) -> Condition {
     }
     let seen = format!("written {} s ago, the log is {behind} offsets ahead", dual.idle_ms / 1000);
     // Old copies taken together match each other, but prove nothing about the current state.
-    let is_current = dual.idle_ms <= STILL_MS;
+    let is_current = dual.idle_ms <= MAX_IDLE_MS;
     Condition::new("S03", WHAT, Some(is_current && behind <= BEHIND_MAX), seen)
 }
 
@@ -244,8 +244,8 @@ fn partitions(facts: &Facts) -> Condition {
     Condition::new("T08", WHAT, Some(bad.is_empty()), seen)
 }
 
-fn troubles(standing: &Standing) -> Condition {
-    let bad: Vec<&str> = standing
+fn troubles(assessment: &Assessment) -> Condition {
+    let bad: Vec<&str> = assessment
         .troubles
         .iter()
         .filter(|trouble| trouble.urgency < Urgency::Notice)

@@ -3,7 +3,7 @@
 //! New controllers trust the node (`KRaftMigrationDriver`, BECOME_CONTROLLER): they skip the copy, and delete what they
 //! do not know from ZooKeeper (strimzi-kafka-operator#11262).
 
-use super::detect::STILL_MS;
+use super::detect::MAX_IDLE_MS;
 use super::{LogFacts, Migration};
 use crate::model::{Controller, MigrationNode};
 
@@ -36,11 +36,11 @@ impl Mark {
         let has_it = (log.epoch, log.end - 1) >= (node.metadata_epoch, node.metadata_offset);
         Some(match log.committed() {
             // The log may have been copied a moment before the node was written.
-            _ if is_older && !has_it && node.modified_ms - log.appended_ms <= STILL_MS => Self::Unknown,
+            _ if is_older && !has_it && node.modified_ms - log.appended_ms <= MAX_IDLE_MS => Self::Unknown,
             Some(Migration::Pre) => Self::Leftover,
             _ if has_it => Self::UnderWay,
             // A follower's log may be a moment behind.
-            _ if now_ms - node.modified_ms <= STILL_MS => Self::Unknown,
+            _ if now_ms - node.modified_ms <= MAX_IDLE_MS => Self::Unknown,
             _ => Self::Leftover,
         })
     }

@@ -3,22 +3,22 @@
 //!
 //! ```text
 //!  ZooKeeper ─┐
-//!  nodes ─────┼─► Facts ─► stand() ─► Standing: phase, evidence, to come, troubles ─► news(): what changed
-//!  quorum ────┤                                                                   └─► gate(): may it be finalised
+//!  nodes ─────┼─► Facts ─► assess() ─► Assessment ─┬─► events(): changes since the last poll
+//!  quorum ────┤                                    └─► gate(): conditions for the next phase
 //!  log ───────┘
 //! ```
 //!
 //! Everything here is a pure function of [`Facts`]. Facts that were not read are `None` and are never guessed.
 
 mod detect;
+mod events;
 mod facts;
 mod gate;
-mod lack;
 mod log;
 mod mark;
-mod news;
-mod telling;
+mod phase_nodes;
 mod trouble;
+mod wait;
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -29,15 +29,15 @@ use serde::Serialize;
 
 use crate::checks::Step;
 
-pub(crate) use detect::STILL_MS;
+pub(crate) use detect::MAX_IDLE_MS;
+pub use events::{MigrationEvent, events};
 pub use facts::{Facts, Health, Node, Quorum, ZooKeeper};
 pub use gate::{Condition, Goal, IMPOSSIBLE_AFTERWARDS, gate};
-pub use lack::lack;
 pub use log::{LogFacts, Migration, Registration};
 pub(crate) use mark::Mark;
-pub use news::{News, news};
-pub use telling::Telling;
+pub use phase_nodes::PhaseNodes;
 pub use trouble::{Trouble, Urgency};
+pub use wait::unmet_condition;
 
 /// The phases of a migration, in order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -147,7 +147,7 @@ pub struct DualWrite {
 
 /// State of a migration.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Standing {
+pub struct Assessment {
     /// The phase; `None` when the facts are insufficient.
     pub phase: Option<Phase>,
     /// Supporting observations as sentences; without a phase, the reason why it is unknown.
@@ -163,17 +163,18 @@ pub struct Standing {
 }
 
 /// Determines the state of the migration.
-pub fn stand(facts: &Facts) -> Standing {
+pub fn assess(facts: &Facts) -> Assessment {
     let (phase, evidence) = detect::phase(facts);
-    let brokers_to_come = detect::to_come(facts, phase);
+    let brokers_to_come = detect::pending_brokers(facts, phase);
     let next = detect::next(facts, phase, &brokers_to_come);
     let dual_write = detect::dual_write(facts, phase);
-    let mut standing = Standing { phase, evidence, brokers_to_come, next, dual_write, troubles: Vec::new() };
-    standing.troubles = trouble::all(facts, &standing);
-    if standing.troubles.first().is_some_and(|worst| worst.urgency == Urgency::Alarm) {
-        "solve the alarm first".clone_into(&mut standing.next);
+    let mut assessment =
+        Assessment { phase, evidence, brokers_to_come, next, dual_write, troubles: Vec::new() };
+    assessment.troubles = trouble::all(facts, &assessment);
+    if assessment.troubles.first().is_some_and(|worst| worst.urgency == Urgency::Alarm) {
+        "solve the alarm first".clone_into(&mut assessment.next);
     }
-    standing
+    assessment
 }
 
 /// Formats a list as `1, 2, 3`, truncated after a few items.

@@ -96,16 +96,16 @@ fn healthy(phase: Phase) -> Facts {
 }
 
 fn causes(facts: &Facts) -> Vec<(Urgency, Option<&'static str>)> {
-    stand(facts).troubles.iter().map(|trouble| (trouble.urgency, trouble.check)).collect()
+    assess(facts).troubles.iter().map(|trouble| (trouble.urgency, trouble.check)).collect()
 }
 
 #[test]
 fn each_phase_of_a_healthy_migration_is_detected_without_problems() {
     for phase in Phase::ALL {
-        let standing = stand(&healthy(phase));
-        assert_eq!(standing.phase, Some(phase), "{:?}", standing.evidence);
-        assert_eq!(standing.troubles, [], "{phase}");
-        assert!(!standing.next.is_empty(), "{phase}");
+        let assessment = assess(&healthy(phase));
+        assert_eq!(assessment.phase, Some(phase), "{:?}", assessment.evidence);
+        assert_eq!(assessment.troubles, [], "{phase}");
+        assert!(!assessment.next.is_empty(), "{phase}");
     }
 }
 
@@ -119,14 +119,14 @@ fn phase_is_detected_without_the_metadata_log() {
         if phase >= Phase::Brokers && phase <= Phase::Hybrid {
             facts.nodes.push(node(2, Mode::ZooKeeper, true));
         }
-        assert_eq!(stand(&facts).phase, Some(phase), "{phase}");
+        assert_eq!(assess(&facts).phase, Some(phase), "{phase}");
     }
 }
 
 /// A broker in migration mode registers in ZooKeeper as it did before.
 #[test]
 fn migration_mode_of_brokers_is_unknown_from_zookeeper_alone() {
-    let alone = stand(&Facts { log: None, ..healthy(Phase::Brokers) });
+    let alone = assess(&Facts { log: None, ..healthy(Phase::Brokers) });
     assert_eq!(alone.phase, Some(Phase::Controllers));
     assert!(alone.evidence.last().is_some_and(|last| last.contains("add a broker")), "{:?}", alone.evidence);
     assert!(alone.next.contains("restart the remaining brokers"), "{}", alone.next);
@@ -147,9 +147,9 @@ fn nodes_alone_yield_a_phase_or_name_the_missing_source() {
         (vec![new(1), new(2), controller(false)], None),
         (vec![], None),
     ] {
-        let standing = stand(&facts(None, None, nodes.clone()));
-        assert_eq!(standing.phase, expected, "{nodes:?}");
-        assert!(expected.is_some() || !standing.evidence.is_empty());
+        let assessment = assess(&facts(None, None, nodes.clone()));
+        assert_eq!(assessment.phase, expected, "{nodes:?}");
+        assert!(expected.is_some() || !assessment.evidence.is_empty());
     }
 }
 
@@ -157,16 +157,16 @@ fn nodes_alone_yield_a_phase_or_name_the_missing_source() {
 fn phase_is_unknown_if_the_migration_node_is_idle_without_controllers() {
     let mut frozen = Facts { log: None, ..healthy(Phase::DualWrite) };
     frozen.now_ms += 600_000;
-    let standing = stand(&frozen);
-    assert_eq!(standing.phase, None);
-    assert!(standing.evidence.last().unwrap().contains("--controllers"));
+    let assessment = assess(&frozen);
+    assert_eq!(assessment.phase, None);
+    assert!(assessment.evidence.last().unwrap().contains("--controllers"));
 }
 
 #[test]
 fn phase_after_a_rollback_is_zookeeper_despite_the_old_log() {
     let mut back = healthy(Phase::DualWrite);
     back.zookeeper = zookeeper(by_broker(1), None, &[1, 2, 3]);
-    assert_eq!(stand(&back).phase, Some(Phase::ZooKeeper));
+    assert_eq!(assess(&back).phase, Some(Phase::ZooKeeper));
     assert_eq!(causes(&back), []);
 }
 
@@ -174,24 +174,24 @@ fn phase_after_a_rollback_is_zookeeper_despite_the_old_log() {
 fn unregistered_brokers_are_pending_if_they_run_or_have_replicas() {
     let mut waiting = healthy(Phase::Brokers);
     waiting.zookeeper.as_mut().unwrap().assigned.as_mut().unwrap().insert(9);
-    let standing = stand(&waiting);
-    assert_eq!(standing.brokers_to_come, [1, 3, 9].into());
-    assert!(standing.next.contains("1, 3, 9"), "{}", standing.next);
+    let assessment = assess(&waiting);
+    assert_eq!(assessment.brokers_to_come, [1, 3, 9].into());
+    assert!(assessment.next.contains("1, 3, 9"), "{}", assessment.next);
     assert_eq!(causes(&waiting), [(Urgency::Notice, Some("T04"))]);
     waiting.log = log(Migration::Pre, &[1, 2, 3], &[]);
     waiting.now_ms += 200_000;
     assert_eq!(causes(&waiting), [(Urgency::Stuck, Some("T04"))]);
-    assert_eq!(stand(&healthy(Phase::Hybrid)).brokers_to_come, [2, 3].into());
+    assert_eq!(assess(&healthy(Phase::Hybrid)).brokers_to_come, [2, 3].into());
 }
 
 /// strimzi-kafka-operator#11262: the copy is skipped, and the synchronisation empties ZooKeeper.
 #[test]
 fn a_stale_migration_node_with_new_controllers_is_the_first_alarm() {
-    for power in [by_broker(1), by_kraft(2)] {
+    for active in [by_broker(1), by_kraft(2)] {
         let mut stale = healthy(Phase::Controllers);
-        stale.zookeeper = zookeeper(power, Some(5000), &[1, 2, 3]);
-        let standing = stand(&stale);
-        let first = &standing.troubles[0];
+        stale.zookeeper = zookeeper(active, Some(5000), &[1, 2, 3]);
+        let assessment = assess(&stale);
+        let first = &assessment.troubles[0];
         assert_eq!((first.urgency, first.check), (Urgency::Alarm, Some("Q10")));
         assert!(first.remedy.starts_with("stop all controllers NOW"));
     }
@@ -233,7 +233,7 @@ fn missing_quorum_leader_takes_priority_over_the_next_step() {
         assert_eq!(causes(&facts), []);
         facts.quorum = Some(Quorum::default());
         assert_eq!(causes(&facts), [(urgency, None)]);
-        assert_eq!(stand(&facts).next.starts_with("solve the alarm first"), urgency == Urgency::Alarm);
+        assert_eq!(assess(&facts).next.starts_with("solve the alarm first"), urgency == Urgency::Alarm);
     }
 }
 
@@ -246,7 +246,7 @@ fn stopped_controllers_during_a_rollback_are_not_an_alarm() {
     back.nodes
         .push(Node { seen: Err("connection refused".to_owned()), ..node(3001, Mode::Controller, true) });
     assert_eq!(causes(&back), [(Urgency::Stuck, None)]);
-    assert!(stand(&back).troubles[0].remedy.contains("in a rollback, delete /controller now"));
+    assert!(assess(&back).troubles[0].remedy.contains("in a rollback, delete /controller now"));
     // A KRaft broker cannot work without the controllers.
     back.nodes[2] = node(3, Mode::Broker, false);
     assert_eq!(causes(&back), [(Urgency::Alarm, None)]);
@@ -258,7 +258,7 @@ fn registrations_without_a_broker_are_not_waited_for_but_reported() {
         let mut left = healthy(phase);
         left.zookeeper.as_mut().unwrap().leftover_brokers.push("42".to_owned());
         assert_eq!(causes(&left), [(Urgency::Stuck, Some("B27"))], "{phase}");
-        assert!(!stand(&left).brokers_to_come.contains(&42));
+        assert!(!assess(&left).brokers_to_come.contains(&42));
     }
 }
 
@@ -267,39 +267,42 @@ fn waiting_for_a_phase_requires_a_leader_and_responsive_followers() {
     let mut facts = healthy(Phase::Hybrid);
     facts.quorum = led();
     facts.nodes = vec![node(3001, Mode::Controller, true), node(3003, Mode::Controller, true)];
-    let lack = |facts: &Facts| lack(Phase::Hybrid, facts).unwrap_or_default();
-    assert_eq!(lack(&facts), "");
+    let unmet_condition = |facts: &Facts| unmet_condition(Phase::Hybrid, facts).unwrap_or_default();
+    assert_eq!(unmet_condition(&facts), "");
     facts.quorum.as_mut().unwrap().absent.push(3002);
-    assert_eq!(lack(&facts), "controllers 3002 do not follow");
+    assert_eq!(unmet_condition(&facts), "controllers 3002 do not follow");
     facts.nodes[1].seen = Err("connection refused".to_owned());
-    assert_eq!(lack(&facts), "controllers 3002, 3003 do not follow");
+    assert_eq!(unmet_condition(&facts), "controllers 3002, 3003 do not follow");
     facts.quorum = Some(Quorum::default());
-    assert_eq!(lack(&facts), "there is no active controller");
+    assert_eq!(unmet_condition(&facts), "there is no active controller");
 }
 
 /// Controllers with another chroot wait for brokers that never register.
 #[test]
 fn controllers_with_another_chroot_are_detected() {
     let mut facts = healthy(Phase::Controllers);
-    assert_eq!(lack(Phase::Controllers, &facts), None);
+    assert_eq!(unmet_condition(Phase::Controllers, &facts), None);
     facts.zookeeper.as_mut().unwrap().migration = None;
-    assert_eq!(stand(&facts).phase, Some(Phase::Controllers));
-    assert!(lack(Phase::Controllers, &facts).unwrap().contains("(Q09)"));
-    assert_eq!(lack(Phase::ZooKeeper, &facts), None, "after a rollback there must be none");
+    assert_eq!(assess(&facts).phase, Some(Phase::Controllers));
+    assert!(unmet_condition(Phase::Controllers, &facts).unwrap().contains("(Q09)"));
+    assert_eq!(unmet_condition(Phase::ZooKeeper, &facts), None, "after a rollback there must be none");
 }
 
 #[test]
 fn zookeeper_outage_keeps_the_phase_but_blocks_the_next_step() {
     let mut facts = Facts { zookeeper: None, ..healthy(Phase::DualWrite) };
     facts.outage = Some("cannot read ZooKeeper".to_owned());
-    let standing = stand(&facts);
-    assert_eq!((standing.phase, &*standing.evidence[0]), (Some(Phase::DualWrite), "cannot read ZooKeeper"));
+    let assessment = assess(&facts);
+    assert_eq!(
+        (assessment.phase, &*assessment.evidence[0]),
+        (Some(Phase::DualWrite), "cannot read ZooKeeper")
+    );
     assert_eq!(causes(&facts), [(Urgency::Stuck, Some("O02"))]);
-    assert_eq!(lack(Phase::DualWrite, &facts).as_deref(), Some("cannot read ZooKeeper"));
-    assert_eq!(lack(Phase::Final, &facts), None, "ZooKeeper is no longer needed");
-    let (before, now) = (healthy(Phase::DualWrite), stand(&healthy(Phase::DualWrite)));
+    assert_eq!(unmet_condition(Phase::DualWrite, &facts).as_deref(), Some("cannot read ZooKeeper"));
+    assert_eq!(unmet_condition(Phase::Final, &facts), None, "ZooKeeper is no longer needed");
+    let (before, now) = (healthy(Phase::DualWrite), assess(&healthy(Phase::DualWrite)));
     let back: Vec<_> =
-        news(Some((&facts, &standing)), (&before, &now)).iter().map(|news| news.kind).collect();
+        events(Some((&facts, &assessment)), (&before, &now)).iter().map(|events| events.kind).collect();
     assert_eq!(back, ["over"]);
 }
 
@@ -333,7 +336,7 @@ fn stalled_dual_write_is_an_alarm() {
     let mut still = healthy(Phase::DualWrite);
     still.now_ms += 60_000;
     assert_eq!(causes(&still), [(Urgency::Alarm, Some("S03"))]);
-    let dual = stand(&still).dual_write.unwrap();
+    let dual = assess(&still).dual_write.unwrap();
     assert_eq!((dual.offset, dual.behind, dual.idle_ms), (98, Some(1), 60_400));
 }
 
@@ -403,7 +406,7 @@ fn aborted_copy_restores_the_previous_state() {
 #[test]
 fn gate_opens_only_if_all_conditions_were_checked_and_hold() {
     let closed = |facts: &Facts| {
-        let conditions = gate(facts, &stand(facts), Goal::Final);
+        let conditions = gate(facts, &assess(facts), Goal::Final);
         conditions
             .into_iter()
             .filter(|c| c.holds != Some(true))
@@ -449,22 +452,22 @@ fn gate_opens_only_if_all_conditions_were_checked_and_hold() {
 
 #[test]
 fn changes_and_resolved_problems_are_reported_once() {
-    let told = |before: Option<&Facts>, now: &Facts| {
-        let (was, is) = (before.map(stand), stand(now));
+    let event_kinds = |before: Option<&Facts>, now: &Facts| {
+        let (was, is) = (before.map(assess), assess(now));
         let before = before.zip(was.as_ref());
-        news(before, (now, &is)).into_iter().map(|news| news.kind).collect::<Vec<_>>()
+        events(before, (now, &is)).into_iter().map(|events| events.kind).collect::<Vec<_>>()
     };
     let mut hybrid = healthy(Phase::Hybrid);
     hybrid.nodes.push(node(2, Mode::ZooKeeper, true));
-    assert_eq!(told(None, &hybrid), ["phase", "node", "to-come", "dual-write"]);
+    assert_eq!(event_kinds(None, &hybrid), ["phase", "node", "to-come", "dual-write"]);
     let mut later = hybrid.clone();
     later.now_ms += 500;
-    assert_eq!(told(Some(&hybrid), &later), [""; 0]);
+    assert_eq!(event_kinds(Some(&hybrid), &later), [""; 0]);
     later.now_ms += 60_000;
-    assert_eq!(told(Some(&hybrid), &later), ["alarm"]);
-    assert_eq!(told(Some(&later), &hybrid), ["over"]);
+    assert_eq!(event_kinds(Some(&hybrid), &later), ["alarm"]);
+    assert_eq!(event_kinds(Some(&later), &hybrid), ["over"]);
     later.nodes[0] = node(2, Mode::Broker, false);
-    assert!(told(Some(&hybrid), &later).contains(&"node"));
+    assert!(event_kinds(Some(&hybrid), &later).contains(&"node"));
 }
 
 #[test]
@@ -479,23 +482,23 @@ fn a_phase_is_read_by_letter_and_by_name() {
 /// The checks and the gates judge the same findings.
 #[test]
 fn a_gate_opens_in_its_phase_and_without_blockers() {
-    let look = |phase: Phase| {
+    let facts_in = |phase: Phase| {
         let nodes = [3001, 3002, 3003].map(|id| node(id, Mode::Controller, true)).into();
         let (health, quorum, blockers) = (Some(Health::default()), led(), Some(Vec::new()));
         Facts { nodes, health, quorum, blockers, ..healthy(phase) }
     };
     let is_open =
-        |facts: &Facts, goal| gate(facts, &stand(facts), goal).iter().all(|c| c.holds == Some(true));
+        |facts: &Facts, goal| gate(facts, &assess(facts), goal).iter().all(|c| c.holds == Some(true));
     for (goal, phases) in
         [(Goal::Brokers, &[Phase::Controllers, Phase::Brokers][..]), (Goal::DualWrite, &[Phase::Hybrid])]
     {
         // Once controllers respond, the first phase is over.
         for phase in &Phase::ALL[1..] {
             let phase = *phase;
-            assert_eq!(is_open(&look(phase), goal), phases.contains(&phase), "{goal:?} in {phase}");
+            assert_eq!(is_open(&facts_in(phase), goal), phases.contains(&phase), "{goal:?} in {phase}");
         }
     }
-    let before = Facts { nodes: vec![], quorum: None, ..look(Phase::ZooKeeper) };
+    let before = Facts { nodes: vec![], quorum: None, ..facts_in(Phase::ZooKeeper) };
     assert!(is_open(&before, Goal::Controllers));
     let check = crate::checks::all().find(|check| check.id == "C14").expect("it exists");
     let symptom = crate::checks::Symptom {
@@ -514,5 +517,5 @@ fn a_gate_opens_in_its_phase_and_without_blockers() {
         severity: None,
     };
     let blockers = Some(vec![crate::checks::Finding { check, symptom }]);
-    assert!(is_open(&Facts { blockers, ..look(Phase::Controllers) }, Goal::Brokers));
+    assert!(is_open(&Facts { blockers, ..facts_in(Phase::Controllers) }, Goal::Brokers));
 }

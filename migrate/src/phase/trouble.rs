@@ -5,13 +5,13 @@ use kr_metadata::features::{version_level, version_name};
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::detect::{STILL_MS, controllers, in_zookeeper_mode};
-use super::{Facts, Mark, Migration, Phase, Standing, ZooKeeper, list};
+use super::detect::{MAX_IDLE_MS, controllers, in_zookeeper_mode};
+use super::{Assessment, Facts, Mark, Migration, Phase, ZooKeeper, list};
 use crate::checks::Finding;
 use crate::source::kafka::{KafkaNode, Mode};
 
 /// Time without progress after which a migration counts as stuck. Kafka's driver retries at least once per minute.
-const PATIENCE_MS: i64 = 90_000;
+const STUCK_AFTER_MS: i64 = 90_000;
 
 /// Urgency of a problem.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
@@ -57,31 +57,31 @@ impl Trouble {
     }
 }
 
-type Rule = fn(&Facts, &Standing) -> Option<Trouble>;
+type Rule = fn(&Facts, &Assessment) -> Option<Trouble>;
 
 const RULES: &[Rule] = &[
     stale_migration,
     leftover_brokers,
     cut_off,
-    nobody_in_charge,
+    no_controller,
     leaderless,
-    zookeeper_silent,
+    zookeeper_unreachable,
     flag_missing,
-    dual_write_stands,
-    born_without,
-    elsewhere,
+    dual_write_stalled,
+    started_without_flag,
+    wrong_chroot,
     newer_controller,
     aborted,
-    never_comes,
+    absent_brokers,
     not_registered,
-    does_not_begin,
+    copy_not_started,
     fenced,
 ];
 
 /// Returns all problems, most urgent first.
-pub(super) fn all(facts: &Facts, standing: &Standing) -> Vec<Trouble> {
-    let mut found: Vec<Trouble> = RULES.iter().filter_map(|rule| rule(facts, standing)).collect();
-    for trouble in blockers(facts, standing) {
+pub(super) fn all(facts: &Facts, assessment: &Assessment) -> Vec<Trouble> {
+    let mut found: Vec<Trouble> = RULES.iter().filter_map(|rule| rule(facts, assessment)).collect();
+    for trouble in blockers(facts, assessment) {
         // A rule's result is more specific than the blocker of the same check and wins, unless it is only a notice.
         found.retain(|other| other.check != trouble.check || other.urgency < Urgency::Notice);
         if found.iter().all(|other| other.check != trouble.check) {
@@ -93,8 +93,8 @@ pub(super) fn all(facts: &Facts, standing: &Standing) -> Vec<Trouble> {
 }
 
 /// Returns the findings that block the remaining steps, as one problem per check.
-fn blockers(facts: &Facts, standing: &Standing) -> Vec<Trouble> {
-    let Some(last) = standing.phase.and_then(Phase::last_step) else { return Vec::new() };
+fn blockers(facts: &Facts, assessment: &Assessment) -> Vec<Trouble> {
+    let Some(last) = assessment.phase.and_then(Phase::last_step) else { return Vec::new() };
     let mut found: Vec<(Trouble, usize)> = Vec::new();
     for finding in facts.blockers.iter().flatten().filter(|finding| finding.check.step <= last) {
         let id = Some(finding.check.id);
@@ -114,7 +114,7 @@ fn blockers(facts: &Facts, standing: &Standing) -> Vec<Trouble> {
 }
 
 /// A `/migration` from an earlier attempt makes new controllers skip the copy and empty ZooKeeper.
-fn stale_migration(facts: &Facts, _: &Standing) -> Option<Trouble> {
+fn stale_migration(facts: &Facts, _: &Assessment) -> Option<Trouble> {
     let zookeeper = facts.zookeeper.as_ref()?;
     let node = zookeeper.migration()?;
     let mark = Mark::of(Some(node), zookeeper.controller(), facts.log.as_ref(), facts.now_ms);
@@ -124,7 +124,7 @@ fn stale_migration(facts: &Facts, _: &Standing) -> Option<Trouble> {
     let seen = format!("/migration has offset {} of epoch {}", node.metadata_offset, node.metadata_epoch);
     let is_answering = facts.nodes.iter().any(|node| node.is_controller && node.seen.is_ok());
     let waits = facts.log.as_ref().is_some_and(|log| log.committed() == Some(Migration::Pre));
-    if zookeeper.is_in_charge() && !waits && !is_answering {
+    if zookeeper.is_led_by_broker() && !waits && !is_answering {
         let what = format!(
             "{seen}: it is left over from an earlier attempt, and would make the next one delete all metadata"
         );
@@ -144,9 +144,9 @@ fn stale_migration(facts: &Facts, _: &Standing) -> Option<Trouble> {
 }
 
 /// Controllers wait for every node in `/brokers/ids`.
-fn leftover_brokers(facts: &Facts, standing: &Standing) -> Option<Trouble> {
+fn leftover_brokers(facts: &Facts, assessment: &Assessment) -> Option<Trouble> {
     let left = &facts.zookeeper.as_ref()?.leftover_brokers;
-    (!left.is_empty() && standing.phase.is_some_and(|phase| phase < Phase::Copy)).then(|| {
+    (!left.is_empty() && assessment.phase.is_some_and(|phase| phase < Phase::Copy)).then(|| {
         let what = format!(
             "/brokers/ids contains {}, where no broker runs: the copy waits for them forever",
             list(left)
@@ -155,9 +155,9 @@ fn leftover_brokers(facts: &Facts, standing: &Standing) -> Option<Trouble> {
     })
 }
 
-fn cut_off(facts: &Facts, standing: &Standing) -> Option<Trouble> {
+fn cut_off(facts: &Facts, assessment: &Assessment) -> Option<Trouble> {
     let left = in_zookeeper_mode(facts);
-    (standing.phase == Some(Phase::Final) && !left.is_empty()).then(|| {
+    (assessment.phase == Some(Phase::Final) && !left.is_empty()).then(|| {
         let what = format!(
             "the migration is finalized, and brokers {} are disconnected: they run in ZooKeeper mode",
             list(left)
@@ -166,9 +166,9 @@ fn cut_off(facts: &Facts, standing: &Standing) -> Option<Trouble> {
     })
 }
 
-fn nobody_in_charge(facts: &Facts, standing: &Standing) -> Option<Trouble> {
+fn no_controller(facts: &Facts, assessment: &Assessment) -> Option<Trouble> {
     let zookeeper = facts.zookeeper.as_ref()?;
-    let is_over = standing.phase == Some(Phase::Final);
+    let is_over = assessment.phase == Some(Phase::Final);
     (zookeeper.controller.is_none() && !zookeeper.brokers.is_empty() && !is_over).then(|| {
         if zookeeper.is_copy {
             // The node is briefly missing during a failover, and the tree may have been copied at that moment.
@@ -184,11 +184,11 @@ fn nobody_in_charge(facts: &Facts, standing: &Standing) -> Option<Trouble> {
 }
 
 /// From the copy on the controllers' quorum leads the cluster; before it, a broker does.
-fn leaderless(facts: &Facts, standing: &Standing) -> Option<Trouble> {
+fn leaderless(facts: &Facts, assessment: &Assessment) -> Option<Trouble> {
     facts.quorum.as_ref().filter(|quorum| quorum.leader.is_none())?;
     let controllers = || facts.nodes.iter().filter(|node| node.is_controller);
     let is_silent = controllers().all(|node| node.seen.is_err());
-    let (urgency, what, remedy) = match standing.phase? {
+    let (urgency, what, remedy) = match assessment.phase? {
         Phase::ZooKeeper => return None,
         Phase::Controllers | Phase::Brokers => (
             Urgency::Stuck,
@@ -221,21 +221,21 @@ fn no_broker_is_kraft(facts: &Facts) -> bool {
         && facts.zookeeper.as_ref().is_some_and(|zookeeper| !zookeeper.brokers.is_empty())
 }
 
-fn zookeeper_silent(facts: &Facts, standing: &Standing) -> Option<Trouble> {
-    let outage = facts.outage.as_ref().filter(|_| standing.phase != Some(Phase::Final))?;
+fn zookeeper_unreachable(facts: &Facts, assessment: &Assessment) -> Option<Trouble> {
+    let outage = facts.outage.as_ref().filter(|_| assessment.phase != Some(Phase::Final))?;
     let remedy = "start a majority of its servers before you restart anything else";
     Some(Trouble::new(Urgency::Stuck, "O02", outage, remedy))
 }
 
 /// The first controller without the flag that becomes active ends the migration, regardless of the brokers' mode.
-fn flag_missing(facts: &Facts, standing: &Standing) -> Option<Trouble> {
+fn flag_missing(facts: &Facts, assessment: &Assessment) -> Option<Trouble> {
     let without: Vec<String> =
         controllers(facts).into_iter().filter(|(_, is_ready)| !is_ready).map(|(name, _)| name).collect();
     if without.is_empty() {
         return None;
     }
     let names = list(without);
-    match standing.phase? {
+    match assessment.phase? {
         Phase::Controllers | Phase::Brokers => {
             let what = format!("controllers {names} run without the migration flag: the copy waits for them");
             let remedy = "set zookeeper.metadata.migration.enable=true on every controller and restart it";
@@ -258,8 +258,8 @@ fn flag_missing(facts: &Facts, standing: &Standing) -> Option<Trouble> {
     }
 }
 
-fn dual_write_stands(_: &Facts, standing: &Standing) -> Option<Trouble> {
-    let dual = standing.dual_write.filter(|dual| dual.idle_ms > STILL_MS && dual.behind != Some(0))?;
+fn dual_write_stalled(_: &Facts, assessment: &Assessment) -> Option<Trouble> {
+    let dual = assessment.dual_write.filter(|dual| dual.idle_ms > MAX_IDLE_MS && dual.behind != Some(0))?;
     let behind =
         dual.behind.map_or_else(String::new, |behind| format!(", the log is {behind} offsets ahead"));
     let seconds = dual.idle_ms / 1000;
@@ -271,9 +271,9 @@ fn dual_write_stands(_: &Facts, standing: &Standing) -> Option<Trouble> {
     Some(Trouble::new(Urgency::Alarm, "S03", what, remedy))
 }
 
-fn born_without(facts: &Facts, standing: &Standing) -> Option<Trouble> {
+fn started_without_flag(facts: &Facts, assessment: &Assessment) -> Option<Trouble> {
     let log = facts.log.as_ref()?;
-    (log.committed() == Some(Migration::None) && standing.phase.is_some_and(|phase| phase < Phase::Copy))
+    (log.committed() == Some(Migration::None) && assessment.phase.is_some_and(|phase| phase < Phase::Copy))
         .then(|| {
             let what = "the controllers were first started without the migration flag, and can never migrate";
             let remedy =
@@ -283,9 +283,9 @@ fn born_without(facts: &Facts, standing: &Standing) -> Option<Trouble> {
 }
 
 /// At startup, controllers create `/migration` in the chroot of their own `zookeeper.connect`.
-fn elsewhere(facts: &Facts, _: &Standing) -> Option<Trouble> {
+fn wrong_chroot(facts: &Facts, _: &Assessment) -> Option<Trouble> {
     let (zookeeper, log) = (facts.zookeeper.as_ref()?, facts.log.as_ref()?);
-    let waits = log.committed() == Some(Migration::Pre) && facts.now_ms - log.changed_ms > STILL_MS;
+    let waits = log.committed() == Some(Migration::Pre) && facts.now_ms - log.changed_ms > MAX_IDLE_MS;
     (waits && zookeeper.migration.is_none()).then(|| {
         let what = "the controllers wait for brokers, but not here: /migration does not exist";
         let remedy = "set the same zookeeper.connect on controllers and brokers, including the chroot";
@@ -293,7 +293,7 @@ fn elsewhere(facts: &Facts, _: &Standing) -> Option<Trouble> {
     })
 }
 
-fn newer_controller(facts: &Facts, _: &Standing) -> Option<Trouble> {
+fn newer_controller(facts: &Facts, _: &Assessment) -> Option<Trouble> {
     let (controller, log) = (facts.zookeeper.as_ref()?.controller()?, facts.log.as_ref()?);
     let is_old = log.committed() == Some(Migration::Pre) && controller.kraft_epoch > log.epoch;
     is_old.then(|| {
@@ -306,9 +306,9 @@ fn newer_controller(facts: &Facts, _: &Standing) -> Option<Trouble> {
     })
 }
 
-fn aborted(facts: &Facts, standing: &Standing) -> Option<Trouble> {
+fn aborted(facts: &Facts, assessment: &Assessment) -> Option<Trouble> {
     let aborted = facts.log.as_ref()?.aborted_copies;
-    (aborted > 0 && standing.phase.is_some_and(|phase| phase <= Phase::Copy)).then(|| {
+    (aborted > 0 && assessment.phase.is_some_and(|phase| phase <= Phase::Copy)).then(|| {
         let what = format!("the copy started and was rolled back {aborted} times so far");
         let remedy = "`kr migrate dry-run` finds the node that stops it; repair that node";
         Trouble { check: None, urgency: Urgency::Stuck, what, remedy }
@@ -317,16 +317,16 @@ fn aborted(facts: &Facts, standing: &Standing) -> Option<Trouble> {
 
 /// The driver waits for every broker in an assignment, even a decommissioned one. An absent broker may be restarting,
 /// so the migration is only stuck once it has waited a while for absent brokers alone.
-fn never_comes(facts: &Facts, standing: &Standing) -> Option<Trouble> {
+fn absent_brokers(facts: &Facts, assessment: &Assessment) -> Option<Trouble> {
     let (zookeeper, log) = (facts.zookeeper.as_ref()?, facts.log.as_ref());
-    let is_waiting = matches!(standing.phase, Some(Phase::Controllers | Phase::Brokers));
+    let is_waiting = matches!(assessment.phase, Some(Phase::Controllers | Phase::Brokers));
     let is_gone = |id: &&i32| !zookeeper.brokers.contains_key(id);
     let gone: Vec<&i32> = zookeeper.assigned.as_ref()?.iter().filter(is_gone).collect();
     if !is_waiting || gone.is_empty() {
         return None;
     }
-    let waits_long = log.is_some_and(|log| facts.now_ms - log.changed_ms > PATIENCE_MS);
-    let is_last = standing.brokers_to_come.iter().all(|id| gone.contains(&id));
+    let waits_long = log.is_some_and(|log| facts.now_ms - log.changed_ms > STUCK_AFTER_MS);
+    let is_last = assessment.brokers_to_come.iter().all(|id| gone.contains(&id));
     let urgency = if is_last && waits_long { Urgency::Stuck } else { Urgency::Notice };
     let what = format!("brokers {} hold replicas and are not running: the copy waits for them", list(gone));
     let remedy = "start them, or move their replicas with `kr reassign`";
@@ -334,11 +334,11 @@ fn never_comes(facts: &Facts, standing: &Standing) -> Option<Trouble> {
 }
 
 /// Detects brokers that have run with the flag for a while but are not registered with the controllers.
-fn not_registered(facts: &Facts, _: &Standing) -> Option<Trouble> {
+fn not_registered(facts: &Facts, _: &Assessment) -> Option<Trouble> {
     let (zookeeper, log) = (facts.zookeeper.as_ref()?, facts.log.as_ref()?);
     let is_waiting = |id: &i32| {
         let since = zookeeper.brokers.get(id);
-        since.is_some_and(|since| facts.now_ms - since > STILL_MS) && !log.brokers.contains_key(id)
+        since.is_some_and(|since| facts.now_ms - since > MAX_IDLE_MS) && !log.brokers.contains_key(id)
     };
     let seen = facts.nodes.iter().filter_map(|node| Some((node.id?, node.seen.as_ref().ok()?)));
     let tried = seen.filter(|(_, seen)| seen.mode() == Mode::ZooKeeper && seen.is_migration_ready);
@@ -367,10 +367,10 @@ fn not_registered(facts: &Facts, _: &Standing) -> Option<Trouble> {
 }
 
 /// Detects a copy that does not start although all brokers are registered.
-fn does_not_begin(facts: &Facts, standing: &Standing) -> Option<Trouble> {
+fn copy_not_started(facts: &Facts, assessment: &Assessment) -> Option<Trouble> {
     let (zookeeper, log) = (facts.zookeeper.as_ref()?, facts.log.as_ref()?);
-    let is_complete = standing.phase == Some(Phase::Brokers) && standing.brokers_to_come.is_empty();
-    if !is_complete || facts.now_ms - log.changed_ms < PATIENCE_MS {
+    let is_complete = assessment.phase == Some(Phase::Brokers) && assessment.brokers_to_come.is_empty();
+    if !is_complete || facts.now_ms - log.changed_ms < STUCK_AFTER_MS {
         return None;
     }
     Some(cause_of_waiting(zookeeper))
@@ -397,15 +397,15 @@ fn cause_of_waiting(zookeeper: &ZooKeeper) -> Trouble {
     Trouble::new(Urgency::Stuck, "V05", what, remedy)
 }
 
-fn fenced(facts: &Facts, standing: &Standing) -> Option<Trouble> {
+fn fenced(facts: &Facts, assessment: &Assessment) -> Option<Trouble> {
     let log = facts.log.as_ref()?;
-    let is_long = |since: i64| since > 0 && facts.now_ms - since > PATIENCE_MS;
+    let is_long = |since: i64| since > 0 && facts.now_ms - since > STUCK_AFTER_MS;
     let of_kraft = log.brokers.iter().filter(|(_, broker)| !broker.is_migrating);
     let fenced: Vec<&i32> = of_kraft
         .filter(|(_, broker)| broker.is_fenced && is_long(broker.since_ms))
         .map(|(id, _)| id)
         .collect();
-    let urgency = if standing.phase == Some(Phase::Hybrid) { Urgency::Stuck } else { Urgency::Notice };
+    let urgency = if assessment.phase == Some(Phase::Hybrid) { Urgency::Stuck } else { Urgency::Notice };
     (!fenced.is_empty()).then(|| {
         let what = format!("KRaft brokers {} are fenced: they lead no partitions", list(fenced));
         let remedy =

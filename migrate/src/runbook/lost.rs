@@ -40,7 +40,7 @@ pub fn only_in_kraft(log: &MetadataLog, model: &Model, settings: &Settings) -> L
             difference.kind == "partition" && !["", "replicas"].contains(&difference.field.as_str());
         difference.kraft.is_some() && !is_passing && topic.is_none_or(|topic| !new_topics.contains(topic))
     };
-    let mut found: Vec<String> = comparison.differences.iter().filter(is_counted).map(words).collect();
+    let mut found: Vec<String> = comparison.differences.iter().filter(is_counted).map(describe).collect();
     for (kind, name) in
         [(ResourceType::ClientMetrics, "client metrics"), (ResourceType::Group, "configuration of group")]
     {
@@ -49,7 +49,7 @@ pub fn only_in_kraft(log: &MetadataLog, model: &Model, settings: &Settings) -> L
     Lost { things: found, open: comparison.open }
 }
 
-fn words(difference: &Difference) -> String {
+fn describe(difference: &Difference) -> String {
     let Difference { kind, name, field, .. } = difference;
     match (*kind, field.as_str()) {
         ("topic", _) | (_, "") => format!("{kind} {name}"),

@@ -33,9 +33,9 @@ pub use rollback::{Impossible, needed_epoch, reached, rollback};
 /// Minutes that a node needs to stop and to start again, without its logs.
 const RESTART_MINUTES: usize = 3;
 /// Partitions on a broker that make a restart a minute longer.
-const PARTITIONS_A_MINUTE: usize = 2_000;
+const PARTITIONS_PER_MINUTE: usize = 2_000;
 /// Conservative estimate of the partitions copied per minute.
-const COPIED_A_MINUTE: usize = 20_000;
+const COPIED_PER_MINUTE: usize = 20_000;
 
 /// Action in a step: a note or a command.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, JsonSchema)]
@@ -208,13 +208,13 @@ impl<'a> Cluster<'a> {
             return (brokers * usize::try_from(seconds).unwrap_or_default()).div_ceil(60);
         }
         let replicas = self.model.map_or(0, |model| model.replicas().count());
-        brokers * RESTART_MINUTES + replicas / PARTITIONS_A_MINUTE
+        brokers * RESTART_MINUTES + replicas / PARTITIONS_PER_MINUTE
     }
 }
 
 /// The command that waits until the migration is in a phase, and fails on timeout.
-fn phase(phase: Phase, patience: &str) -> String {
-    format!("migrate status --wait {} --timeout {patience}", phase.name())
+fn phase(phase: Phase, timeout: &str) -> String {
+    format!("migrate status --wait {} --timeout {timeout}", phase.name())
 }
 
 /// The command that fails unless ZooKeeper, the metadata log and the brokers match.
@@ -226,7 +226,7 @@ fn name(file: &File) -> String {
     format!("{role}-{}", file.id)
 }
 
-fn say(text: impl Into<String>) -> Instruction {
+fn remark(text: impl Into<String>) -> Instruction {
     Instruction { note: Some(text.into()), ..Instruction::default() }
 }
 

@@ -2,7 +2,9 @@
 
 use kr_text::shell::quoted;
 
-use super::{COPIED_A_MINUTE, Cluster, Instruction, RESTART_MINUTES, Runbook, Step, VERIFY, phase, run, say};
+use super::{
+    COPIED_PER_MINUTE, Cluster, Instruction, RESTART_MINUTES, Runbook, Step, VERIFY, phase, remark, run,
+};
 use crate::checks;
 use crate::config::Stage;
 use crate::phase::Phase;
@@ -29,7 +31,7 @@ pub fn plan(cluster: &Cluster<'_>) -> Runbook {
         None => format!("{RESTART_MINUTES} minutes per restart"),
     };
     notes.push(format!(
-        "times are estimates, based on {restart} and {COPIED_A_MINUTE} copied partitions per minute"
+        "times are estimates, based on {restart} and {COPIED_PER_MINUTE} copied partitions per minute"
     ));
     let mut steps = vec![
         prepare(cluster),
@@ -78,18 +80,20 @@ fn prepare(cluster: &Cluster<'_>) -> Step {
     let planned =
         [Stage::Controllers, Stage::Migrate].map(|stage| quoted(&format!("{}/*", cluster.folder(stage))));
     let actions = vec![
-        say("all brokers run Kafka 3.9.2 or a newer 3.9, with the same inter.broker.protocol.version"),
-        say(
+        remark("all brokers run Kafka 3.9.2 or a newer 3.9, with the same inter.broker.protocol.version"),
+        remark(
             "stop everything that changes topics, ACLs, quotas and brokers: operators, GitOps, Cruise Control, autoscaling",
         ),
-        say(
+        remark(
             "back up the data directory of one ZooKeeper server, and every server.properties, JAAS file and meta.properties",
         ),
-        say(format!(
+        remark(format!(
             "write the files of all phases: `kr migrate config --out {}` with the options of this plan",
             cluster.directory
         )),
-        say("set org.apache.kafka.metadata.migration=TRACE in the logging configuration of the controllers"),
+        remark(
+            "set org.apache.kafka.metadata.migration=TRACE in the logging configuration of the controllers",
+        ),
         run(format!("migrate_zk check --properties {}", planned.join(" "))),
         run("migrate_zk dry-run"),
     ];
@@ -108,7 +112,7 @@ fn controllers(cluster: &Cluster<'_>) -> Step {
     let id = cluster.model.and_then(|model| model.cluster_id.as_ref()?.as_ref().ok());
     let id = id.map_or_else(|| "\"$(cluster_id)\"".to_owned(), |id| quoted(id));
     let mut actions = vec![run("gate controllers")];
-    actions.push(say(
+    actions.push(remark(
         "controllers also need the JAAS file of the brokers if ZooKeeper or the listeners use one",
     ));
     for file in cluster.of(Stage::Controllers) {
@@ -139,7 +143,7 @@ fn roll(cluster: &Cluster<'_>, gate: &str, stage: Stage) -> Vec<Instruction> {
 
 fn brokers(cluster: &Cluster<'_>) -> Step {
     let partitions = cluster.model.map_or(0, |model| model.assignments().count());
-    let minutes = Some(cluster.roll_minutes() + partitions / COPIED_A_MINUTE + 1);
+    let minutes = Some(cluster.roll_minutes() + partitions / COPIED_PER_MINUTE + 1);
     let title = "Restart brokers in migration mode: the last one starts the copy (D copy, then E hybrid)";
     Step {
         signals: vec![
@@ -157,7 +161,7 @@ fn brokers(cluster: &Cluster<'_>) -> Step {
 
 fn dual_write(cluster: &Cluster<'_>) -> Step {
     let mut actions = roll(cluster, "gate dual-write", Stage::Kraft);
-    actions.insert(0, say("do not format the storage of the brokers: it is used as it is"));
+    actions.insert(0, remark("do not format the storage of the brokers: it is used as it is"));
     let minutes = Some(cluster.roll_minutes());
     Step {
         signals: vec![
@@ -173,16 +177,18 @@ fn dual_write(cluster: &Cluster<'_>) -> Step {
 
 fn finalize(cluster: &Cluster<'_>) -> Step {
     let mut actions = vec![
-        say(
+        remark(
             "observe the cluster for some days first: ZooKeeper must stay healthy; do not change versions or brokers, and \
         do not create client metrics subscriptions or group configurations",
         ),
-        say(
+        remark(
             "the gate stays closed after a controller has left the migration: after an interruption, continue with the \
         others manually",
         ),
         run("gate finalize"),
-        say("POINT OF NO RETURN: after the first of these controllers becomes active, there is no way back"),
+        remark(
+            "POINT OF NO RETURN: after the first of these controllers becomes active, there is no way back",
+        ),
     ];
     actions.extend(cluster.of(Stage::Finalize).map(|file| cluster.put(file)));
     let nodes: Vec<String> = cluster.of(Stage::Finalize).map(|file| cluster.node(file)).collect();
@@ -205,8 +211,8 @@ fn clean_up() -> Step {
     let actions = vec![
         run("zk delete /controller"),
         run("zk delete /migration"),
-        say("stop ZooKeeper if no one else uses it"),
-        say("upgrade metadata.version, and check what Kafka 4.0 no longer supports: `kr migrate post`"),
+        remark("stop ZooKeeper if no one else uses it"),
+        remark("upgrade metadata.version, and check what Kafka 4.0 no longer supports: `kr migrate post`"),
     ];
     Step {
         name: NAME.to_owned(),

@@ -29,10 +29,10 @@ fn block(step: &Step) -> String {
     let tags: Vec<String> = step.names().iter().map(|name| word(name)).collect();
     let title = word(&format!("{}: {}", step.label, step.title));
     let mut text = format!("    - name: {title}\n      tags: [never, {}]\n      block:\n", tags.join(", "));
-    let blockers = step.blockers.iter().map(|blocker| told(&format!("solve first: {blocker}")));
+    let blockers = step.blockers.iter().map(|blocker| message_task(&format!("solve first: {blocker}")));
     let actions = step.actions.iter().map(|action| match &action.command {
         Some(command) => task(command),
-        None => told(action.note.as_deref().unwrap_or_default()),
+        None => message_task(action.note.as_deref().unwrap_or_default()),
     });
     let gate = step.gate.iter().map(|command| task(command));
     blockers.chain(actions).chain(gate).for_each(|task| text.push_str(&task));
@@ -40,7 +40,7 @@ fn block(step: &Step) -> String {
 }
 
 /// A task that prints a message.
-fn told(words: &str) -> String {
+fn message_task(words: &str) -> String {
     format!(
         "        - name: Note\n          ansible.builtin.debug:\n            msg: !unsafe {}\n",
         word(words)

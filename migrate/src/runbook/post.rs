@@ -10,7 +10,7 @@ use serde::Serialize;
 use super::lost::image;
 use crate::checks::{Answer, Facts, Severity, Step, all, is_removed};
 use crate::model::Model;
-use crate::phase::{LogFacts, Migration, STILL_MS};
+use crate::phase::{LogFacts, MAX_IDLE_MS, Migration};
 use crate::source::kafka::Mode;
 use crate::source::metadata_log::MetadataLog;
 use crate::source::properties::Properties;
@@ -67,7 +67,7 @@ pub fn left(facts: &Facts<'_>) -> Vec<CleanupStep> {
     }
     // Clients and Java, from the nodes' logs.
     for check in all().filter(|check| check.step == Step::Later && ["V08", "V10"].contains(&check.id)) {
-        if let Answer::Looked(symptoms) = check.run(facts) {
+        if let Answer::Checked(symptoms) = check.run(facts) {
             let severity = |own: Option<Severity>| own.unwrap_or(check.severity);
             found.extend(symptoms.into_iter().map(|symptom| {
                 to_do(severity(symptom.severity), symptom.subject, symptom.evidence, check.fix)
@@ -99,7 +99,7 @@ impl End {
             (Some(Ok(controller)), _) if controller.kraft_epoch < 0 => {
                 Self::Open(format!("broker {} is the controller", controller.id))
             }
-            (_, Some(Ok(migration))) if facts.now_ms - migration.modified_ms < STILL_MS => {
+            (_, Some(Ok(migration))) if facts.now_ms - migration.modified_ms < MAX_IDLE_MS => {
                 Self::Open("ZooKeeper still receives changes".to_owned())
             }
             _ => Self::Unknown,

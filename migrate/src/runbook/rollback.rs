@@ -8,7 +8,7 @@
 
 use kr_text::shell::quoted;
 
-use super::{Cluster, Instruction, RESTART_MINUTES, Runbook, Step, VERIFY, phase, run, say};
+use super::{Cluster, Instruction, RESTART_MINUTES, Runbook, Step, VERIFY, phase, remark, run};
 use crate::config::{File, Stage};
 use crate::model::Model;
 use crate::phase::{LogFacts, Migration, Phase};
@@ -97,7 +97,7 @@ fn give_up(cluster: &Cluster<'_>) -> Step {
 
 /// Brokers leave KRaft mode while the controllers run.
 fn to_migration_mode(cluster: &Cluster<'_>) -> Step {
-    let mut actions = vec![say("the controllers keep running")];
+    let mut actions = vec![remark("the controllers keep running")];
     actions.extend(roll(cluster, Stage::Migrate, "migration"));
     let signals = vec!["every broker is in /brokers/ids again".to_owned()];
     let gate = vec![phase(Phase::Hybrid, "5m"), VERIFY.to_owned(), cluster.wait()];
@@ -108,11 +108,13 @@ fn to_migration_mode(cluster: &Cluster<'_>) -> Step {
 fn hand_over(cluster: &Cluster<'_>) -> Step {
     let mut actions = vec![
         run(cluster.wait()),
-        say("every broker must be in /brokers/ids: any other runs in KRaft mode and would be disconnected"),
+        remark(
+            "every broker must be in /brokers/ids: any other runs in KRaft mode and would be disconnected",
+        ),
     ];
     actions.extend(cluster.of(Stage::Migrate).map(|file| run(format!("zk get /brokers/ids/{}", file.id))));
     actions.extend(stop_controllers(cluster));
-    actions.push(say(
+    actions.push(remark(
         "partitions elect no leaders under a controller with a lower epoch than theirs: /controller_epoch is increased if \
         necessary",
     ));
@@ -141,8 +143,8 @@ fn to_zookeeper(cluster: &Cluster<'_>) -> Step {
     // With a KRaft controller in charge they would be cut off.
     let mut actions = vec![run(phase(Phase::ZooKeeper, "5m"))];
     actions.extend(roll(cluster, Stage::Rollback, "zookeeper"));
-    actions.push(say("below Kafka 3.7.1: delete __cluster_metadata-0 on each broker while it is stopped"));
-    actions.push(say(
+    actions.push(remark("below Kafka 3.7.1: delete __cluster_metadata-0 on each broker while it is stopped"));
+    actions.push(remark(
         "delete the directories of the controllers: the next attempt must start with freshly formatted ones",
     ));
     let signals = vec!["the logs of the brokers no longer mention the migration".to_owned()];

@@ -142,12 +142,12 @@ impl Site {
     fn wait(&self, more: &str) -> String {
         let brokers = self.brokers.keys().map(|id| format!("--for broker={id}:unfenced "));
         let brokers: String = brokers.collect();
-        format!("kr wait {brokers}{more} --timeout {PATIENCE} -b {}\n", self.bootstrap())
+        format!("kr wait {brokers}{more} --timeout {WAIT_TIMEOUT} -b {}\n", self.bootstrap())
     }
 }
 
 /// Timeout for each wait in a rehearsal. It is short because there is no data to copy.
-const PATIENCE: &str = "3m";
+const WAIT_TIMEOUT: &str = "3m";
 
 /// Shell functions that run small nodes, each in its own directory.
 const FUNCTIONS: &str = r#"export KAFKA_HEAP_OPTS='-Xms64m -Xmx384m'
@@ -180,7 +180,7 @@ pub fn rehearsed(runbook: &Runbook) -> Runbook {
     let is_verdict = |command: &String| command.starts_with("gate ") || command.starts_with("migrate_zk ");
     let hurried = |command: &str| {
         let words = command.replace("--timeout 30m", "--timeout 5m");
-        words.replace("--timeout 5m", &format!("--timeout {PATIENCE}"))
+        words.replace("--timeout 5m", &format!("--timeout {WAIT_TIMEOUT}"))
     };
     let mut rehearsed = runbook.clone();
     for step in &mut rehearsed.steps {

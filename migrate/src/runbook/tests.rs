@@ -6,7 +6,7 @@ use kr_wire::metadata_records::{
 };
 
 use super::*;
-use crate::config::{Wishes, files};
+use crate::config::{ConfigOptions, files};
 use crate::convert::{Settings, convert};
 use crate::secrets::Mask;
 use crate::source::metadata_log::MetadataLog;
@@ -17,8 +17,8 @@ fn made(text: &str) -> Files {
     let broker =
         "broker.id=1\nadvertised.listeners=PLAINTEXT://north:9092\nzookeeper.connect=zk:2181/kafka\n";
     let broker = Properties::parse("b1.properties", format!("{broker}{text}").as_bytes());
-    let wishes = Wishes { version: "3.9".to_owned(), ..Wishes::default() };
-    files(&[broker], &wishes, &Mask::default()).expect("files")
+    let options = ConfigOptions { version: "3.9".to_owned(), ..ConfigOptions::default() };
+    files(&[broker], &options, &Mask::default()).expect("files")
 }
 
 /// Nodes of a migration in dual write whose partitions were written in epoch 9.
@@ -133,8 +133,8 @@ fn rollback_checks_broker_modes_at_run_time() {
         shell.args(["-c", &script, "sh", "1"]).env("FUNCTIONS", &site).env("MODE", mode);
         let ran = shell.output().expect("there is a shell");
         assert!(ran.status.success(), "{}", String::from_utf8_lossy(&ran.stderr));
-        let said = String::from_utf8(ran.stdout).expect("text");
-        said.lines().filter(|line| !line.contains(": ")).map(str::to_owned).collect::<Vec<_>>()
+        let output = String::from_utf8(ran.stdout).expect("text");
+        output.lines().filter(|line| !line.contains(": ")).map(str::to_owned).collect::<Vec<_>>()
     };
     assert_eq!(run("kraft"), ["put m/C-brokers/broker-1.properties", "restart broker-1"]);
     assert_eq!(run("migration"), [""; 0]);
@@ -212,8 +212,8 @@ fn controllers_leave_the_migration_one_by_one_and_the_active_one_last() {
         let mut shell = std::process::Command::new("sh");
         shell.args(["-c", &script, "sh", "5"]).env("LEADER", &leader).env("GATE", gate);
         let ran = shell.output().expect("there is a shell");
-        let said = String::from_utf8(ran.stdout).expect("text");
-        let done = said.lines().filter(|line| line.starts_with("controller") || *line == "wait");
+        let output = String::from_utf8(ran.stdout).expect("text");
+        let done = output.lines().filter(|line| line.starts_with("controller") || *line == "wait");
         (ran.status.success(), done.map(str::to_owned).collect::<Vec<_>>())
     };
     assert_eq!(run("closed"), (false, vec![]));
@@ -227,8 +227,8 @@ fn controllers_leave_the_migration_one_by_one_and_the_active_one_last() {
 fn a_broker_whose_file_names_no_host_is_found_in_zookeeper() {
     let broker = "broker.id=1\nlisteners=PLAINTEXT://:9092\nzookeeper.connect=zk:2181/kafka\n";
     let broker = Properties::parse("b1.properties", broker.as_bytes());
-    let wishes = Wishes { version: "3.9".to_owned(), ..Wishes::default() };
-    let files = files(&[broker], &wishes, &Mask::default()).expect("files");
+    let options = ConfigOptions { version: "3.9".to_owned(), ..ConfigOptions::default() };
+    let files = files(&[broker], &options, &Mask::default()).expect("files");
     let model = model(&[]);
     let restart = |model| {
         let cluster = Cluster {

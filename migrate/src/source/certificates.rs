@@ -59,7 +59,7 @@ impl Certificate {
     }
 
     /// Returns true if the certificate is valid for a host. A `*` matches one part of a name.
-    pub fn holds_for(&self, host: &str) -> bool {
+    pub fn is_valid_for(&self, host: &str) -> bool {
         self.names.iter().any(|name| is_name_of(name, host))
     }
 }
@@ -72,8 +72,8 @@ mod tests {
     fn certificate_is_valid_for_its_names() {
         let names = vec!["*.kafka.example".to_owned(), "10.0.0.1".to_owned()];
         let certificate = Certificate { file: String::new(), is_for_clients: true, names };
-        assert!(certificate.holds_for("c1.kafka.example") && certificate.holds_for("10.0.0.1"));
-        assert!(!certificate.holds_for("a.b.kafka.example") && !certificate.holds_for("kafka.example"));
+        assert!(certificate.is_valid_for("c1.kafka.example") && certificate.is_valid_for("10.0.0.1"));
+        assert!(!certificate.is_valid_for("a.b.kafka.example") && !certificate.is_valid_for("kafka.example"));
     }
 
     /// The certificate was created as in Kafka's documentation at that time: `openssl x509 -req` without extensions.
@@ -82,7 +82,7 @@ mod tests {
         let pem = include_bytes!("../../testdata/version-1.pem");
         let certificate = Certificate::parse("f", pem).expect("the file can be read");
         assert_eq!(certificate.names, ["broker-1.example"]);
-        assert!(certificate.holds_for("broker-1.example") && certificate.is_for_clients);
+        assert!(certificate.is_valid_for("broker-1.example") && certificate.is_for_clients);
     }
 
     #[test]

@@ -30,14 +30,14 @@ impl ZkServer {
     /// # Errors
     /// Returns an error if the server cannot be reached or does not answer `srvr`.
     pub fn ask(address: &str, timeout: Duration) -> io::Result<Self> {
-        let word = |word: &str| say(address, word, timeout);
+        let word = |word: &str| send_command(address, word, timeout);
         let srvr = word("srvr")?;
         // For words that are not allowed, the server returns a sentence, which contains no values.
         let (mntr, cons) = (word("mntr").unwrap_or_default(), word("cons").unwrap_or_default());
         let server = Self::read(address, &srvr, &mntr, &cons);
         if server.version.is_empty() {
-            let said = srvr.lines().next().unwrap_or("nothing").to_owned();
-            return Err(io::Error::other(format!("unexpected answer {said:?} to srvr")));
+            let reply = srvr.lines().next().unwrap_or("nothing").to_owned();
+            return Err(io::Error::other(format!("unexpected answer {reply:?} to srvr")));
         }
         Ok(server)
     }
@@ -64,8 +64,8 @@ impl ZkServer {
             .for_each(|(name, value)| server.number(name, value));
         // ` /10.0.0.1:41202[1](queued=0,recved=5,sent=5,sid=0x1000a,lop=PING,...)`
         let sessions = cons.lines().filter_map(|line| {
-            let (client, said) = line.split_once("sid=0x")?;
-            let digits = said.split(|c: char| !c.is_ascii_hexdigit()).next()?;
+            let (client, reply) = line.split_once("sid=0x")?;
+            let digits = reply.split(|c: char| !c.is_ascii_hexdigit()).next()?;
             let id = u64::from_str_radix(digits, 16).ok()?.cast_signed();
             let host = client.trim_start().trim_start_matches('/').split('[').next()?.rsplit_once(':')?.0;
             Some((id, host.to_owned()))
@@ -81,7 +81,7 @@ impl ZkServer {
     }
 }
 
-fn say(address: &str, word: &str, timeout: Duration) -> io::Result<String> {
+fn send_command(address: &str, word: &str, timeout: Duration) -> io::Result<String> {
     let mut last = io::Error::other("no address found");
     for address in address.to_socket_addrs()? {
         match TcpStream::connect_timeout(&address, timeout) {

@@ -15,12 +15,12 @@ use kr_wire::ids::NodeId;
 use kr_wire::metadata_records::AccessControlEntryRecord;
 
 use super::{CREDENTIAL, Comparison, Difference, Key, facts, quota_entity};
-use crate::model::acl_words;
+use crate::model::describe_acl;
 use crate::password::is_password;
 
 /// Answers of the brokers; `None` for values that they did not report.
 #[derive(Clone, Debug, Default)]
-pub struct Told {
+pub struct BrokerMetadata {
     /// The cluster's id.
     pub cluster_id: Option<String>,
     /// All topics.
@@ -40,13 +40,13 @@ pub struct Told {
 impl Comparison {
     /// Adds the differences between the brokers and the end of the log. Also compares their cluster id with that of the
     /// controllers.
-    pub fn with_brokers(&mut self, told: &Told, log: &Image, cluster_id: Option<&str>) {
-        if let (Some(theirs), Some(ours)) = (&told.cluster_id, cluster_id)
+    pub fn with_brokers(&mut self, reported: &BrokerMetadata, log: &Image, cluster_id: Option<&str>) {
+        if let (Some(theirs), Some(ours)) = (&reported.cluster_id, cluster_id)
             && theirs != ours
         {
             self.brokers.insert(Difference::of_cluster(theirs, ours));
         }
-        let (ours, theirs) = (of_log(log, told), of_brokers(told));
+        let (ours, theirs) = (of_log(log, reported), of_brokers(reported));
         for key in ours.keys().chain(theirs.keys()).collect::<BTreeSet<_>>() {
             let (left, right) = (theirs.get(key), ours.get(key));
             // Brokers list only some of their own settings.
@@ -56,21 +56,21 @@ impl Comparison {
             self.brokers.insert(Difference::new(key.clone(), left.cloned(), right.cloned()));
         }
         self.compared.insert("facts of brokers", theirs.len());
-        self.open.extend(told.missing.iter().cloned());
+        self.open.extend(reported.missing.iter().cloned());
     }
 }
 
 const BROKER_CONFIG: &str = "broker config";
 
-fn of_brokers(told: &Told) -> BTreeMap<Key, String> {
-    let topics = told.topics.iter().flat_map(|topic| {
+fn of_brokers(reported: &BrokerMetadata) -> BTreeMap<Key, String> {
+    let topics = reported.topics.iter().flat_map(|topic| {
         let id = topic.id.map(|id| (("topic", topic.name.clone(), "id".to_owned()), id.to_string()));
         let partitions = topic.partitions.iter().flat_map(move |partition| {
             of_partition(&format!("{}-{}", topic.name, partition.id), &partition.replicas, partition.leader)
         });
         id.into_iter().chain(partitions)
     });
-    let configs = told.configs.iter().flat_map(|(target, entries)| {
+    let configs = reported.configs.iter().flat_map(|(target, entries)| {
         let (kind, name) = configured(target);
         let source = match target {
             ConfigTarget::Topic(_) => ConfigSource::Topic,
@@ -80,12 +80,12 @@ fn of_brokers(told: &Told) -> BTreeMap<Key, String> {
         let own = entries.iter().filter(move |entry| entry.source == source && !is_password(&entry.name));
         own.filter_map(move |entry| Some(((kind, name.clone(), entry.name.clone()), entry.value.clone()?)))
     });
-    let quotas = told.quotas.iter().flatten().flat_map(|(entity, values)| {
+    let quotas = reported.quotas.iter().flatten().flat_map(|(entity, values)| {
         let name = quota_entity(entity.0.iter());
         values.iter().map(move |(key, value)| (("quota", name.clone(), key.clone()), value.to_string()))
     });
-    let acls = told.acls.iter().flatten().map(|acl| {
-        let (resource, entry) = acl_words(&AccessControlEntryRecord {
+    let acls = reported.acls.iter().flatten().map(|acl| {
+        let (resource, entry) = describe_acl(&AccessControlEntryRecord {
             resource_type: acl.resource_type.to_wire(),
             resource_name: acl.resource_name.clone(),
             pattern_type: acl.pattern.to_wire(),
@@ -97,7 +97,7 @@ fn of_brokers(told: &Told) -> BTreeMap<Key, String> {
         });
         (("acl", resource, entry), "there".to_owned())
     });
-    let users = told.users.iter().flatten().flat_map(|(name, credentials)| {
+    let users = reported.users.iter().flatten().flat_map(|(name, credentials)| {
         let key = move |credential: &ScramCredential| {
             (CREDENTIAL, name.clone(), credential.mechanism.name().to_owned())
         };
@@ -116,10 +116,10 @@ fn configured(target: &ConfigTarget) -> (&'static str, String) {
 }
 
 /// Returns the facts of the log, limited to the parts that brokers reported.
-fn of_log(log: &Image, told: &Told) -> BTreeMap<Key, String> {
+fn of_log(log: &Image, reported: &BrokerMetadata) -> BTreeMap<Key, String> {
     let configs: BTreeSet<(&str, String)> =
-        told.configs.iter().map(|(target, _)| configured(target)).collect();
-    let secret: BTreeSet<Key> = told
+        reported.configs.iter().map(|(target, _)| configured(target)).collect();
+    let secret: BTreeSet<Key> = reported
         .configs
         .iter()
         .flat_map(|(target, entries)| {
@@ -133,8 +133,8 @@ fn of_log(log: &Image, told: &Told) -> BTreeMap<Key, String> {
         "topic config" | BROKER_CONFIG => {
             !is_password(field) && configs.contains(&(*kind, name.clone())) && !secret.contains(key)
         }
-        "quota" => told.quotas.is_some(),
-        "acl" => told.acls.is_some(),
+        "quota" => reported.quotas.is_some(),
+        "acl" => reported.acls.is_some(),
         _ => false,
     };
     let plain = facts(log).into_iter().filter(|(key, _)| is_told(key));
@@ -144,7 +144,7 @@ fn of_log(log: &Image, told: &Told) -> BTreeMap<Key, String> {
         })
     });
     let credentials =
-        log.scram().iter().filter(|_| told.users.is_some()).map(|((mechanism, user), credential)| {
+        log.scram().iter().filter(|_| reported.users.is_some()).map(|((mechanism, user), credential)| {
             let key = (CREDENTIAL, user.clone(), super::mechanism(*mechanism).to_owned());
             (key, credential.iterations.to_string())
         });
@@ -186,7 +186,7 @@ mod tests {
         image
     }
 
-    fn told(leader: i32, retention: &str) -> Told {
+    fn reported(leader: i32, retention: &str) -> BrokerMetadata {
         let partition = Partition {
             id: PartitionId(0),
             leader: Some(NodeId(leader)),
@@ -209,7 +209,7 @@ mod tests {
             entry("retention.ms", retention, ConfigSource::Topic),
             entry("segment.bytes", "9", ConfigSource::Default),
         ];
-        Told {
+        BrokerMetadata {
             cluster_id: Some("a".to_owned()),
             topics: vec![Topic {
                 name: "t".to_owned(),
@@ -218,13 +218,13 @@ mod tests {
                 partitions: vec![partition],
             }],
             configs: vec![(ConfigTarget::Topic("t".to_owned()), entries)],
-            ..Told::default()
+            ..BrokerMetadata::default()
         }
     }
 
-    fn differences(told: &Told) -> Vec<String> {
+    fn differences(reported: &BrokerMetadata) -> Vec<String> {
         let mut comparison = Comparison::default();
-        comparison.with_brokers(told, &log(), Some("a"));
+        comparison.with_brokers(reported, &log(), Some("a"));
         let shown = |side: Option<String>| side.unwrap_or_else(|| "-".to_owned());
         let rows = comparison.brokers.into_iter();
         rows.map(|row| format!("{} {}: {} {}", row.name, row.field, shown(row.other), shown(row.kraft)))
@@ -233,26 +233,26 @@ mod tests {
 
     #[test]
     fn differences_between_brokers_and_the_log_are_found() {
-        assert_eq!(differences(&told(1, "5")), Vec::<String>::new());
-        assert_eq!(differences(&told(2, "6")), ["t-0 leader: 2 1", "t retention.ms: 6 5"]);
-        let other = Told { cluster_id: Some("b".to_owned()), ..told(1, "5") };
+        assert_eq!(differences(&reported(1, "5")), Vec::<String>::new());
+        assert_eq!(differences(&reported(2, "6")), ["t-0 leader: 2 1", "t retention.ms: 6 5"]);
+        let other = BrokerMetadata { cluster_id: Some("b".to_owned()), ..reported(1, "5") };
         assert_eq!(differences(&other), ["id : b a"]);
     }
 
     #[test]
     fn topic_config_of_an_unknown_name_is_no_difference() {
         // Kafka returns these as sensitive, without a value.
-        let mut told = told(1, "5");
-        let (_, entries) = &mut told.configs[0];
+        let mut reported = reported(1, "5");
+        let (_, entries) = &mut reported.configs[0];
         (entries[0].value, entries[0].is_sensitive) = (None, true);
-        assert_eq!(differences(&told), Vec::<String>::new());
+        assert_eq!(differences(&reported), Vec::<String>::new());
     }
 
     #[test]
     fn data_that_brokers_did_not_report_is_not_compared() {
-        let silent = Told { configs: Vec::new(), ..told(1, "5") };
+        let silent = BrokerMetadata { configs: Vec::new(), ..reported(1, "5") };
         assert_eq!(differences(&silent), Vec::<String>::new());
-        let empty = Told { topics: Vec::new(), ..told(1, "5") };
+        let empty = BrokerMetadata { topics: Vec::new(), ..reported(1, "5") };
         assert_eq!(differences(&empty).len(), 3, "a topic with a partition, which has a leader and replicas");
     }
 }

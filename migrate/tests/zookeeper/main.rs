@@ -5,7 +5,7 @@ mod server;
 use std::time::Duration;
 
 use kr_migrate::source::zookeeper::{IN_FLIGHT, Options, Reading, ZooKeeper, ZooKeeperError, parse_connect};
-use server::{Manner, Nodes, Server};
+use server::{Behaviour, Nodes, Server};
 
 /// A small cluster below `/k`, and another application beside it.
 fn nodes() -> Nodes {
@@ -26,11 +26,11 @@ fn nodes() -> Nodes {
 }
 
 /// Request timeout for a correct server.
-const PATIENCE: Duration = Duration::from_secs(30);
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(30);
 
 fn options(servers: &str) -> Options {
     let (servers, chroot) = parse_connect(servers).expect("good addresses");
-    let connection = kr_client::Options { request_timeout: PATIENCE, ..kr_client::Options::default() };
+    let connection = kr_client::Options { request_timeout: REQUEST_TIMEOUT, ..kr_client::Options::default() };
     Options { servers, chroot, connection, login: None, auth: Vec::new(), in_flight: IN_FLIGHT.into() }
 }
 
@@ -107,7 +107,7 @@ async fn other_applications_are_left_alone_without_a_chroot() {
 
 #[tokio::test]
 async fn nodes_that_change_during_the_read_are_read_again() {
-    let server = Server::start(nodes(), Manner::Honest, |answered, nodes| match answered {
+    let server = Server::start(nodes(), Behaviour::Correct, |answered, nodes| match answered {
         // Late enough that all of them were read before.
         17 => {
             nodes.insert("/k/brokers/topics/a".to_owned(), Some(b"new".to_vec()));
@@ -127,7 +127,7 @@ async fn nodes_that_change_during_the_read_are_read_again() {
 
 #[tokio::test]
 async fn inconsistent_read_is_detected_without_recursive_watches() {
-    let server = Server::start(nodes(), Manner::Old, |_, _| Vec::new());
+    let server = Server::start(nodes(), Behaviour::Old, |_, _| Vec::new());
     let reading = read(&format!("{}/k", server.address)).await.expect("the server works");
     assert_eq!(reading.tree.len(), 8);
     assert!(!reading.is_consistent, "zxids differ, and no event reported the change");
@@ -135,30 +135,30 @@ async fn inconsistent_read_is_detected_without_recursive_watches() {
 
 #[tokio::test]
 async fn faulty_server_causes_an_error() {
-    for (manner, words) in [
-        (Manner::Length(i32::MAX), "it sent a response of 2147483647 bytes"),
-        (Manner::Length(-5), "it sent a response of -5 bytes"),
-        (Manner::Length(3), "ends inside a value"),
-        (Manner::Drips, "it did not respond within 2s"),
-        (Manner::Chatters, "it did not respond within 2s"),
-        (Manner::Confused, "out of order"),
-        (Manner::Endless, "cannot read \"/k\""),
+    for (behaviour, words) in [
+        (Behaviour::Length(i32::MAX), "it sent a response of 2147483647 bytes"),
+        (Behaviour::Length(-5), "it sent a response of -5 bytes"),
+        (Behaviour::Length(3), "ends inside a value"),
+        (Behaviour::SlowResponse, "it did not respond within 2s"),
+        (Behaviour::OnlyEvents, "it did not respond within 2s"),
+        (Behaviour::WrongXid, "out of order"),
+        (Behaviour::EndlessTree, "cannot read \"/k\""),
     ] {
-        let server = Server::start(nodes(), manner, |_, _| Vec::new());
+        let server = Server::start(nodes(), behaviour, |_, _| Vec::new());
         let mut options = options(&format!("{}/k", server.address));
         options.connection.request_timeout = Duration::from_secs(2);
         let error = ZooKeeper::new(options).tree(|_| {}).await.expect_err("a lie");
-        assert!(error.to_string().contains(words), "{manner:?}: {error}");
+        assert!(error.to_string().contains(words), "{behaviour:?}: {error}");
     }
 }
 
 #[tokio::test]
 async fn the_next_server_is_asked_when_one_fails() {
-    let liar = Server::start(nodes(), Manner::Confused, |_, _| Vec::new());
-    let (honest, closed) = (Server::of(nodes()), "127.0.0.1:1");
+    let faulty = Server::start(nodes(), Behaviour::WrongXid, |_, _| Vec::new());
+    let (working, closed) = (Server::of(nodes()), "127.0.0.1:1");
     let reading =
-        read(&format!("{closed},{},{}/k", liar.address, honest.address)).await.expect("one server works");
-    assert_eq!(reading.server.to_string(), honest.address);
+        read(&format!("{closed},{},{}/k", faulty.address, working.address)).await.expect("one server works");
+    assert_eq!(reading.server.to_string(), working.address);
     let error = read(closed).await.expect_err("nobody listens");
     assert!(matches!(error, ZooKeeperError::Connect(_)), "{error}");
 }

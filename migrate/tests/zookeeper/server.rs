@@ -17,21 +17,21 @@ pub type Nodes = BTreeMap<String, Option<Vec<u8>>>;
 
 /// Behaviour of a server.
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub enum Manner {
+pub enum Behaviour {
     /// Follows the protocol.
-    Honest,
+    Correct,
     /// Closes the connection on a request for a recursive watch, like servers before 3.6.
     Old,
     /// Claims this length for the answer to the fifth request.
     Length(i32),
     /// Answers the fifth request byte by byte and never finishes.
-    Drips,
+    SlowResponse,
     /// Answers the fifth request with the wrong xid.
-    Confused,
+    WrongXid,
     /// Reports a child for every node.
-    Endless,
+    EndlessTree,
     /// Sends nothing but events from the fifth request on.
-    Chatters,
+    OnlyEvents,
 }
 
 /// Changes nodes after a number of responses, and returns the paths to send events for.
@@ -46,16 +46,16 @@ pub struct Server {
 
 struct State {
     nodes: Mutex<Nodes>,
-    manner: Manner,
+    behaviour: Behaviour,
     change: Change,
     asked: Mutex<Vec<i32>>,
 }
 
 impl Server {
-    pub fn start(nodes: Nodes, manner: Manner, change: Change) -> Self {
+    pub fn start(nodes: Nodes, behaviour: Behaviour, change: Change) -> Self {
         let listener = TcpListener::bind("127.0.0.1:0").expect("a free port");
         let address = listener.local_addr().expect("it listens").to_string();
-        let state = Arc::new(State { nodes: Mutex::new(nodes), manner, change, asked: Mutex::default() });
+        let state = Arc::new(State { nodes: Mutex::new(nodes), behaviour, change, asked: Mutex::default() });
         let shared = Arc::clone(&state);
         thread::spawn(move || {
             for stream in listener.incoming().map_while(Result::ok) {
@@ -68,7 +68,7 @@ impl Server {
 
     /// A correct server whose nodes do not change.
     pub fn of(nodes: Nodes) -> Self {
-        Self::start(nodes, Manner::Honest, |_, _| Vec::new())
+        Self::start(nodes, Behaviour::Correct, |_, _| Vec::new())
     }
 
     /// Kinds of all requests so far.
@@ -94,7 +94,7 @@ fn serve(mut stream: TcpStream, state: &State) -> Option<()> {
         let request = frame(&mut stream)?;
         let (xid, kind) = (int_at(&request, 0)?, int_at(&request, 4)?);
         state.asked.lock().ok()?.push(kind);
-        if kind == 106 && state.manner == Manner::Old {
+        if kind == 106 && state.behaviour == Behaviour::Old {
             send(&mut stream, &[int(xid), long(9), int(-6)].concat())?;
             return None;
         }
@@ -108,27 +108,27 @@ fn serve(mut stream: TcpStream, state: &State) -> Option<()> {
         let (code, body) = answer(state, kind, &request)?;
         let mut whole = [int(xid), long(9 + i64::try_from(answered).ok()?), int(code), body].concat();
         if answered == 5 {
-            match state.manner {
-                Manner::Length(length) => {
+            match state.behaviour {
+                Behaviour::Length(length) => {
                     stream.write_all(&length.to_be_bytes()).ok()?;
                     stream.write_all(&whole).ok()?;
                     // The other side hangs up.
                     frame(&mut stream)?;
                 }
-                Manner::Drips => {
+                Behaviour::SlowResponse => {
                     stream.write_all(&int(1000)).ok()?;
                     loop {
                         stream.write_all(&[0]).ok()?;
                         thread::sleep(Duration::from_millis(20));
                     }
                 }
-                Manner::Chatters => loop {
+                Behaviour::OnlyEvents => loop {
                     let event = [int(-1), long(-1), int(0), int(3), int(3), bytes(Some(b"/brokers"))];
                     send(&mut stream, &event.concat())?;
                     thread::sleep(Duration::from_millis(20));
                 },
-                Manner::Confused => whole[..4].copy_from_slice(&(xid + 1).to_be_bytes()),
-                Manner::Honest | Manner::Old | Manner::Endless => {}
+                Behaviour::WrongXid => whole[..4].copy_from_slice(&(xid + 1).to_be_bytes()),
+                Behaviour::Correct | Behaviour::Old | Behaviour::EndlessTree => {}
             }
         }
         send(&mut stream, &whole)?;
@@ -147,7 +147,7 @@ fn answer(state: &State, kind: i32, request: &[u8]) -> Option<(i32, Vec<u8>)> {
     if path.ends_with("/secret") {
         return Some((-102, Vec::new()));
     }
-    let is_endless = state.manner == Manner::Endless;
+    let is_endless = state.behaviour == Behaviour::EndlessTree;
     let data = match nodes.get(&path) {
         Some(data) => data.as_deref(),
         None if is_endless => None,

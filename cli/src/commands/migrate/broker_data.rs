@@ -2,7 +2,7 @@
 
 use kr_client::admin::{AclFilter, ConfigDetail, ConfigTarget};
 use kr_client::{Client, Error};
-use kr_migrate::verify::Told;
+use kr_migrate::verify::BrokerMetadata;
 use kr_wire::error_code::ErrorCode;
 
 use crate::error::with_causes;
@@ -14,35 +14,35 @@ const CONFIGS_AT_ONCE: usize = 1_000;
 ///
 /// # Errors
 /// No broker responds.
-pub(super) async fn request_all(client: &Client) -> Result<Told, Error> {
+pub(super) async fn request_all(client: &Client) -> Result<BrokerMetadata, Error> {
     let cluster = client.describe_cluster().await?;
     let topics = client.list_topics().await?;
-    let mut told = Told { cluster_id: cluster.cluster_id, ..Told::default() };
+    let mut reported = BrokerMetadata { cluster_id: cluster.cluster_id, ..BrokerMetadata::default() };
     let mut targets: Vec<ConfigTarget> =
         cluster.brokers.iter().map(|broker| ConfigTarget::Broker(broker.id)).collect();
     targets.push(ConfigTarget::BrokerDefault);
     targets.extend(topics.iter().map(|topic| ConfigTarget::Topic(topic.name.clone())));
-    told.topics = topics;
+    reported.topics = topics;
     for targets in targets.chunks(CONFIGS_AT_ONCE) {
         for (target, entries) in client.describe_all_configs(targets, ConfigDetail::default()).await? {
             match entries {
-                Ok(entries) => told.configs.push((target, entries)),
+                Ok(entries) => reported.configs.push((target, entries)),
                 Err(error) => {
-                    told.missing.push(describe_gap(&format!("the configuration of {target}"), &error))
+                    reported.missing.push(describe_gap(&format!("the configuration of {target}"), &error))
                 }
             }
         }
     }
-    told.quotas = response_or_gap("quotas", client.list_quotas().await, &mut told.missing);
-    told.acls = match client.list_acls(&AclFilter::default()).await {
+    reported.quotas = response_or_gap("quotas", client.list_quotas().await, &mut reported.missing);
+    reported.acls = match client.list_acls(&AclFilter::default()).await {
         // Without an authorizer there are no ACLs, and those in the log are ignored.
         Err(error) if error.code() == Some(ErrorCode::SECURITY_DISABLED) => None,
-        answer => response_or_gap("ACLs", answer, &mut told.missing),
+        answer => response_or_gap("ACLs", answer, &mut reported.missing),
     };
-    let users = response_or_gap("users", client.describe_users(None).await, &mut told.missing);
-    told.users =
-        users.map(|users| users.into_iter().filter_map(|(name, told)| Some((name, told.ok()?))).collect());
-    Ok(told)
+    let users = response_or_gap("users", client.describe_users(None).await, &mut reported.missing);
+    reported.users = users
+        .map(|users| users.into_iter().filter_map(|(name, reported)| Some((name, reported.ok()?))).collect());
+    Ok(reported)
 }
 
 /// Returns the response, or adds the failed request to the missing data.

@@ -33,7 +33,7 @@ const PAUSE: Duration = Duration::from_millis(300);
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Depth {
     /// Only the ZooKeeper nodes that determine the phase, for frequent polling.
-    Signs,
+    PhaseOnly,
     /// All of ZooKeeper and of the metadata log, with the findings of the checks.
     Findings,
     /// The state of every partition, too.
@@ -42,7 +42,7 @@ pub enum Depth {
 
 /// Sources to read.
 #[derive(Debug, Args)]
-pub struct LookArgs {
+pub struct StateArgs {
     #[command(flatten)]
     pub(super) source: SourceArgs,
     #[command(flatten)]
@@ -67,13 +67,13 @@ impl CheckCache {
     }
 }
 
-impl LookArgs {
+impl StateArgs {
     /// Reads all specified sources.
     ///
     /// Returns an error if nothing was specified or a source is invalid. Unresponsive servers are not an error.
-    pub async fn look(
+    pub async fn read(
         &self,
-        looks: &mut CheckCache,
+        cache: &mut CheckCache,
         context: &mut Context,
         depth: Depth,
     ) -> Result<Facts, CliError> {
@@ -90,7 +90,7 @@ impl LookArgs {
         let mut facts = Facts::default();
         // Read ZooKeeper first, so that the log is at least as recent.
         let mut whole = CompleteData {
-            tree: self.look_at_zookeeper(looks, context, depth, &mut facts).await?,
+            tree: self.read_zookeeper(cache, context, depth, &mut facts).await?,
             ..CompleteData::default()
         };
         let quorum = match self.metadata.client(context)? {
@@ -101,10 +101,10 @@ impl LookArgs {
         if self.metadata.is_live() && !is_led {
             context.warn("warning: the controllers report no leader, and their metadata log was not read");
         } else if self.metadata.is_given() {
-            whole.log = self.look_at_log(looks, context, depth, &mut facts).await?;
+            whole.log = self.read_log(cache, context, depth, &mut facts).await?;
         }
         if has_brokers {
-            self.look_at_brokers(context, &mut facts, whole.cluster(), depth).await?;
+            self.query_brokers(context, &mut facts, whole.cluster(), depth).await?;
         }
         if let Some((quorum, nodes)) = quorum {
             facts.quorum = Some(quorum);
@@ -114,25 +114,25 @@ impl LookArgs {
             || self.metadata.is_live() && facts.log.is_some()
             || facts.nodes.iter().any(|node| node.seen.is_ok());
         facts.now_ms = if is_live { Timestamp::now().as_millisecond() } else { newest_ms(&facts) };
-        if depth > Depth::Signs {
-            facts.blockers = whole.blockers(self.source.settings()?, &facts, looks.logs.as_ref());
+        if depth > Depth::PhaseOnly {
+            facts.blockers = whole.blockers(self.source.settings()?, &facts, cache.logs.as_ref());
         }
         Ok(facts)
     }
 
-    async fn look_at_zookeeper(
+    async fn read_zookeeper(
         &self,
-        looks: &mut CheckCache,
+        cache: &mut CheckCache,
         context: &mut Context,
         depth: Depth,
         facts: &mut Facts,
     ) -> Result<Option<(Tree, Model)>, CliError> {
-        looks.outage = None;
+        cache.outage = None;
         if !self.source.has_tree() {
             return Ok(None);
         }
         let read = match depth {
-            Depth::Signs => self.source.telling(&mut looks.tree, context).await,
+            Depth::PhaseOnly => self.source.phase_nodes(&mut cache.tree, context).await,
             Depth::Findings | Depth::Partitions => self.source.tree(context).await.map(|source| source.tree),
         };
         match read {
@@ -144,29 +144,31 @@ impl LookArgs {
             }
             Err(error) if error.kind == Kind::Unreachable => {
                 facts.outage = Some(with_causes(&error));
-                looks.outage = Some(error);
+                cache.outage = Some(error);
                 Ok(None)
             }
             Err(error) => Err(error),
         }
     }
 
-    async fn look_at_log(
+    async fn read_log(
         &self,
-        looks: &mut CheckCache,
+        cache: &mut CheckCache,
         context: &mut Context,
         depth: Depth,
         facts: &mut Facts,
     ) -> Result<Option<MetadataLog>, CliError> {
         let read = match depth {
-            Depth::Signs => self.metadata.facts(&mut looks.log, context).await.map(|told| (told, None)),
+            Depth::PhaseOnly => {
+                self.metadata.facts(&mut cache.log, context).await.map(|log_facts| (log_facts, None))
+            }
             Depth::Findings | Depth::Partitions => {
                 self.metadata.read(None, context).await.map(|log| (LogFacts::of(&log), Some(log)))
             }
         };
         match read {
-            Ok((told, log)) => {
-                facts.log = Some(told);
+            Ok((log_facts, log)) => {
+                facts.log = Some(log_facts);
                 Ok(log)
             }
             // Controllers that are down or deny access are part of the state. A wrong path is an error.
@@ -178,20 +180,20 @@ impl LookArgs {
         }
     }
 
-    async fn look_at_brokers(
+    async fn query_brokers(
         &self,
         context: &mut Context,
         facts: &mut Facts,
         cluster: Option<&str>,
         depth: Depth,
     ) -> Result<(), CliError> {
-        let looked = match context.client().await {
+        let responses = match context.client().await {
             Ok(client) => brokers(&client, depth == Depth::Partitions).await.map_err(CliError::from),
             Err(error) => Err(error),
         };
-        match looked {
-            Ok(looked) => {
-                if let (Some(ours), Some(theirs)) = (cluster, &looked.cluster)
+        match responses {
+            Ok(responses) => {
+                if let (Some(ours), Some(theirs)) = (cluster, &responses.cluster)
                     && ours != theirs
                 {
                     let source = &context.config.bootstrap.source;
@@ -202,7 +204,7 @@ impl LookArgs {
                         "the brokers were set by {source}; select a broker of {ours} with -b HOST:PORT"
                     )));
                 }
-                (facts.nodes, facts.health) = (looked.nodes, looked.health);
+                (facts.nodes, facts.health) = (responses.nodes, responses.health);
             }
             Err(error) if error.kind == Kind::Unreachable => {
                 let address = context.config.bootstrap.value.join(",");

@@ -81,7 +81,7 @@ impl InputArgs {
 fn answers(facts: &Facts<'_>, wanted: impl Iterator<Item = &'static Check>) -> Vec<CheckResult> {
     let ask = |check: &'static Check| match check.run(facts) {
         Answer::Missing(inputs) => CheckResult { check, missing: inputs, findings: Vec::new() },
-        Answer::Looked(symptoms) => {
+        Answer::Checked(symptoms) => {
             let findings = symptoms.into_iter().map(|symptom| Finding::of(check, symptom)).collect();
             CheckResult { check, missing: Vec::new(), findings }
         }

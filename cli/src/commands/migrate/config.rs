@@ -3,7 +3,7 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use kr_migrate::config::{self, ConfigError, File, Files, Stage, Voter, Wishes, files};
+use kr_migrate::config::{self, ConfigError, ConfigOptions, File, Files, Stage, Voter, files};
 use kr_migrate::model::Model;
 use kr_migrate::secrets::Mask;
 
@@ -38,7 +38,7 @@ pub struct ConfigArgs {
     #[command(flatten)]
     target: TargetArgs,
     #[command(flatten)]
-    wishes: ControllerLayoutArgs,
+    layout: ControllerLayoutArgs,
     /// Write the files to this new directory [default: only show them]
     #[arg(long, value_name = "DIR")]
     out: Option<PathBuf>,
@@ -158,8 +158,8 @@ pub async fn run(args: &ConfigArgs, context: &mut Context) -> Result<Exit, CliEr
     let source = if args.source.has_tree() { Some(args.source.tree(context).await?) } else { None };
     let model = source.as_ref().map(|source| Model::read(&source.tree));
     let mask = Mask::default();
-    let voters = args.wishes.voters.clone();
-    let made = create_files(&args.properties, &args.target, &args.wishes, voters, model.as_ref(), &mask)?;
+    let voters = args.layout.voters.clone();
+    let made = create_files(&args.properties, &args.target, &args.layout, voters, model.as_ref(), &mask)?;
     if let Some(directory) = &args.out {
         write_files(directory, &made)?;
     }
@@ -185,7 +185,7 @@ pub async fn run(args: &ConfigArgs, context: &mut Context) -> Result<Exit, CliEr
 pub(super) fn create_files(
     properties: &PropertiesArgs,
     target: &TargetArgs,
-    wishes: &ControllerLayoutArgs,
+    layout: &ControllerLayoutArgs,
     voters: Vec<Voter>,
     model: Option<&Model>,
     mask: &Mask,
@@ -194,13 +194,13 @@ pub(super) fn create_files(
         return Err(CliError::usage("no settings to convert")
             .hint("specify the server.properties of every broker with --properties FILES"));
     }
-    let wishes = Wishes {
+    let options = ConfigOptions {
         controllers: voters,
-        directory: wishes.controller_dir.clone(),
+        directory: layout.controller_dir.clone(),
         version: target.name().to_owned(),
         model,
     };
-    files(&properties.read()?, &wishes, mask).map_err(|error| {
+    files(&properties.read()?, &options, mask).map_err(|error| {
         let hint = hint_for_error(&error);
         CliError::failed("cannot create the files for the migration").caused_by(error).hint(hint)
     })

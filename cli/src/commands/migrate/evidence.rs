@@ -20,7 +20,7 @@ use crate::context::Context;
 use crate::error::{CliError, with_causes};
 
 /// Maximum time to wait for a ZooKeeper server.
-const PATIENCE: Duration = Duration::from_secs(5);
+const ZK_TIMEOUT: Duration = Duration::from_secs(5);
 /// List of mounted file systems on Linux.
 const MOUNTS: &str = "/proc/mounts";
 
@@ -133,7 +133,7 @@ pub(super) fn logs(names: &[String]) -> Result<Option<Logs>, CliError> {
 /// Queries a ZooKeeper server. If it does not respond, the result has no version.
 async fn ask(address: String, context: &mut Context) -> ZkServer {
     let asked = address.clone();
-    let answer = tokio::task::spawn_blocking(move || ZkServer::ask(&asked, PATIENCE)).await;
+    let answer = tokio::task::spawn_blocking(move || ZkServer::ask(&asked, ZK_TIMEOUT)).await;
     match answer {
         Ok(Ok(server)) => server,
         Ok(Err(error)) => {

@@ -1,8 +1,8 @@
 //! `kr migrate gate`: checks whether the migration can proceed to the next phase.
 
-use kr_migrate::phase::{self, Condition, Facts, Goal, IMPOSSIBLE_AFTERWARDS, stand};
+use kr_migrate::phase::{self, Condition, Facts, Goal, IMPOSSIBLE_AFTERWARDS, assess};
 
-use super::cache::{CheckCache, Depth, LookArgs};
+use super::cache::{CheckCache, Depth, StateArgs};
 use super::evidence::logs;
 use super::source::{HEADING, TargetArgs};
 use super::verify::{ComparisonArgs, verify};
@@ -50,7 +50,7 @@ impl GateCommand {
 #[command(after_help = HELP)]
 pub struct GateArgs {
     #[command(flatten)]
-    look: LookArgs,
+    state: StateArgs,
     #[command(flatten)]
     target: TargetArgs,
     /// server.log files of nodes, to find faults that Kafka reports nowhere else
@@ -138,15 +138,15 @@ published!(
 /// Runs a subcommand of `kr migrate gate`.
 pub async fn run(command: &GateCommand, context: &mut Context) -> Result<Exit, CliError> {
     let (goal, args) = command.parts();
-    let mut looks = CheckCache::default();
-    looks.logs = logs(&args.logs)?;
-    let facts = args.look.look(&mut looks, context, Depth::Partitions).await?;
-    let outage = looks.outage.take();
-    looks.close().await;
+    let mut cache = CheckCache::default();
+    cache.logs = logs(&args.logs)?;
+    let facts = args.state.read(&mut cache, context, Depth::Partitions).await?;
+    let outage = cache.outage.take();
+    cache.close().await;
     if let Some(outage) = outage {
         return Err(outage);
     }
-    let mut conditions = phase::gate(&facts, &stand(&facts), goal);
+    let mut conditions = phase::gate(&facts, &assess(&facts), goal);
     // Before the copy there is nothing to compare.
     if matches!(goal, Goal::DualWrite | Goal::Final) {
         conditions.push(sides_are_equal(args, &facts, context).await);
@@ -167,7 +167,7 @@ async fn sides_are_equal(args: &GateArgs, facts: &Facts, context: &mut Context) 
     let (holds, seen) = if facts.zookeeper.is_none() || facts.log.is_none() {
         (None, "needs ZooKeeper and the metadata log".to_owned())
     } else {
-        let LookArgs { source, metadata } = &args.look;
+        let StateArgs { source, metadata } = &args.state;
         match verify(&ComparisonArgs { source, target: &args.target, metadata }, context).await {
             Ok(verification) => (Some(verification.is_equal()), verification.summary()),
             Err(error) => (Some(false), with_causes(&error)),

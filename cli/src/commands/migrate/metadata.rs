@@ -33,17 +33,17 @@ struct LiveLog {
 
 impl LiveLog {
     /// Reads the committed records after this part; `None` if the log does not continue here or no controller answers.
-    async fn gained(&mut self) -> Option<Vec<LogBatch>> {
-        let mut gained = Vec::new();
+    async fn new_batches(&mut self) -> Option<Vec<LogBatch>> {
+        let mut new_batches = Vec::new();
         for _ in 0..MAX_ANSWERS {
             let wanted = MetadataLogRequest { max_wait: Duration::ZERO, ..self.follow.wanted() };
             let answer = self.client.read_metadata_log(&self.leader.address, &wanted).await.ok()?;
             match self.follow.take(answer) {
                 FollowResult::Committed(batches) => {
                     let is_all = batches.is_empty() || self.follow.is_at_head();
-                    gained.extend(batches);
+                    new_batches.extend(batches);
                     if is_all {
-                        return Some(gained);
+                        return Some(new_batches);
                     }
                 }
                 FollowResult::Moved(answer) => {
@@ -146,19 +146,19 @@ impl MetadataArgs {
 
     /// Processes new records. Returns false if the log does not continue at the same position.
     async fn follow(&self, facts: &mut LogFacts, kept: &mut CachedLog) -> bool {
-        let gained = match (&self.metadata_dir, &mut kept.tail) {
+        let new_batches = match (&self.metadata_dir, &mut kept.tail) {
             (Some(path), _) => {
                 let (end, epoch) = (Offset(facts.end), LeaderEpoch(facts.epoch));
                 MetadataLog::open_after(path, end, epoch).ok().flatten()
             }
-            (None, Some(tail)) => match tail.gained().await {
+            (None, Some(tail)) => match tail.new_batches().await {
                 Some(batches) if batches.is_empty() => return true,
                 Some(batches) => MetadataLog::of_copy(&MetadataCopy { snapshot: None, batches }).ok(),
                 None => None,
             },
             (None, None) => None,
         };
-        gained.map(|log| facts.follow(&log)).is_some()
+        new_batches.map(|log| facts.follow(&log)).is_some()
     }
 
     /// Returns the id of the cluster from the file next to the log's directory, or from the controllers. `None` if it

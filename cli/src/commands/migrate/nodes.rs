@@ -63,12 +63,12 @@ pub(super) async fn settings(
     let targets: Vec<ConfigTarget> = brokers.iter().copied().map(ConfigTarget::Broker).collect();
     let detail = ConfigDetail { keys: Some(&SETTINGS), ..ConfigDetail::default() };
     let described = client.describe_all_configs(&targets, detail).await.unwrap_or_default();
-    let told = described.into_iter().filter_map(|(target, entries)| {
+    let reported = described.into_iter().filter_map(|(target, entries)| {
         let ConfigTarget::Broker(id) = target else { return None };
         let entries = entries.ok()?.into_iter().filter_map(|entry| Some((entry.name, entry.value?)));
         Some((id, entries.collect()))
     });
-    told.collect()
+    reported.collect()
 }
 
 /// Returns true if the cluster was specified on the command line, and not only in the configuration.

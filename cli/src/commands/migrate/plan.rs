@@ -48,7 +48,7 @@ pub(super) async fn planned(
     let model = source.as_ref().map(|source| Model::read(&source.tree));
     let log = args.metadata.read_if_given(context).await?;
     let (voters, mask) = (args.controllers(context).await?, Mask::default());
-    let files = create_files(&args.properties, &args.target, &args.wishes, voters, model.as_ref(), &mask)?;
+    let files = create_files(&args.properties, &args.target, &args.layout, voters, model.as_ref(), &mask)?;
     let settings = args.target.settings(&args.source, context)?;
     let (nodes, logs) = (settings_of_copy(&files), logs(&args.logs)?);
     let facts = Facts {

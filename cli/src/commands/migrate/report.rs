@@ -161,10 +161,10 @@ pub(super) fn markdown(asked: &[CheckResult]) -> String {
             .iter()
             .flat_map(|asked| asked.findings.iter().map(|finding| (*asked, finding)))
             .collect();
-        let looked = of_group.iter().filter(|asked| asked.missing.is_empty()).count();
-        let _ = write!(text, "\n## {name}\n\n{looked} of {} checks ran", of_group.len());
+        let ran = of_group.iter().filter(|asked| asked.missing.is_empty()).count();
+        let _ = write!(text, "\n## {name}\n\n{ran} of {} checks ran", of_group.len());
         if found.is_empty() {
-            text.push_str(if looked > 0 { " and found nothing.\n" } else { ".\n" });
+            text.push_str(if ran > 0 { " and found nothing.\n" } else { ".\n" });
         } else {
             text.push_str(".\n\n| check | severity | where | seen | what to do |\n|---|---|---|---|---|\n");
         }

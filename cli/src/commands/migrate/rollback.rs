@@ -147,7 +147,7 @@ async fn plan(args: &RollbackArgs, context: &mut Context) -> Result<Exit, CliErr
         }
     };
     let (voters, mask) = (args.controllers(context).await?, Mask::default());
-    let files = create_files(&args.properties, &args.target, &args.wishes, voters, model.as_ref(), &mask)?;
+    let files = create_files(&args.properties, &args.target, &args.layout, voters, model.as_ref(), &mask)?;
     if files.is_proposed && from != Stage::Finalize {
         return Err(CliError::usage("cannot determine the hosts of the controllers").hint(
             "specify them with --voters ID@HOST:PORT,..., the directory of their files with --files DIR, or running ones \

@@ -27,7 +27,7 @@ pub struct RunbookArgs {
     #[command(flatten)]
     pub(super) metadata: MetadataArgs,
     #[command(flatten)]
-    pub(super) wishes: ControllerLayoutArgs,
+    pub(super) layout: ControllerLayoutArgs,
     /// Directory that `kr migrate config --out` wrote
     #[arg(long, value_name = "DIR", default_value = "migration")]
     pub(super) files: String,
@@ -55,8 +55,8 @@ impl RunbookArgs {
     ///
     /// Returns an error if the options for a connection are invalid. Unresponsive controllers are not an error.
     pub(super) async fn controllers(&self, context: &mut Context) -> Result<Vec<Voter>, CliError> {
-        if !self.wishes.voters.is_empty() {
-            return Ok(self.wishes.voters.clone());
+        if !self.layout.voters.is_empty() {
+            return Ok(self.layout.voters.clone());
         }
         let stage = Stage::Controllers;
         let folder = if self.has_old_names() { stage.old_directory().to_owned() } else { stage.directory() };

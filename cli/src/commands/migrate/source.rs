@@ -5,7 +5,7 @@ use std::io::BufReader;
 use std::path::{Path, PathBuf};
 
 use kr_migrate::convert::Settings;
-use kr_migrate::phase::Telling;
+use kr_migrate::phase::PhaseNodes;
 use kr_migrate::source::dump::Dump;
 use kr_migrate::source::zk_files::{Followed, Members, ZkFiles};
 use kr_migrate::source::zookeeper::ZooKeeper;
@@ -131,7 +131,11 @@ impl SourceArgs {
     ///
     /// # Errors
     /// Returns the same errors as [`SourceArgs::tree`].
-    pub async fn telling(&self, kept: &mut CachedSource, context: &mut Context) -> Result<Tree, CliError> {
+    pub async fn phase_nodes(
+        &self,
+        kept: &mut CachedSource,
+        context: &mut Context,
+    ) -> Result<Tree, CliError> {
         let tree = match std::mem::take(kept) {
             CachedSource::Session(session) => self.ask(session, kept).await?,
             CachedSource::Nothing if self.is_live() => {
@@ -146,7 +150,7 @@ impl SourceArgs {
             }
             CachedSource::Nothing => {
                 let tree = self.tree(context).await?.tree;
-                let tree = Telling::Topics.of(&tree, "/").expect("every tree has a root");
+                let tree = PhaseNodes::Topics.of(&tree, "/").expect("every tree has a root");
                 if self.zk_dump.is_some() {
                     *kept = CachedSource::Tree(tree.clone());
                 }
@@ -158,7 +162,7 @@ impl SourceArgs {
     }
 
     async fn ask(&self, mut session: Box<ZooKeeper>, kept: &mut CachedSource) -> Result<Tree, CliError> {
-        let tree = session.telling().await.map_err(zookeeper::failed)?;
+        let tree = session.phase_nodes().await.map_err(zookeeper::failed)?;
         *kept = CachedSource::Session(session);
         Ok(tree)
     }
@@ -172,7 +176,7 @@ impl SourceArgs {
             Some(followed) if goes_on => followed,
             _ => Followed::begin(&files).map_err(failed)?,
         };
-        let tree = Telling::Topics.of(followed.tree(), &self.chroot).ok_or_else(|| self.no_chroot())?;
+        let tree = PhaseNodes::Topics.of(followed.tree(), &self.chroot).ok_or_else(|| self.no_chroot())?;
         *kept = CachedSource::Files(followed);
         Ok(tree)
     }

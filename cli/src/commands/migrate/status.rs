@@ -2,10 +2,12 @@
 
 use std::time::{Duration, Instant};
 
-use kr_migrate::phase::{self, DualWrite, Facts, Phase, Standing, Trouble, Urgency, lack, stand};
+use kr_migrate::phase::{
+    self, Assessment, DualWrite, Facts, Phase, Trouble, Urgency, assess, unmet_condition,
+};
 use kr_migrate::source::kafka::Mode;
 
-use super::cache::{CheckCache, Depth, LookArgs};
+use super::cache::{CheckCache, Depth, StateArgs};
 use crate::commands::prelude::*;
 use crate::output::page::comma_separated;
 use crate::spans::parse_duration;
@@ -29,7 +31,7 @@ With --controllers, --wait also requires an active controller and responsive fol
 of ZooKeeper.";
 
 /// Default time to wait for a phase.
-const PATIENCE: Duration = Duration::from_secs(300);
+const DEFAULT_TIMEOUT: Duration = Duration::from_secs(300);
 
 /// Arguments of `kr migrate status`.
 #[derive(Debug, Args)]
@@ -42,7 +44,7 @@ pub struct StatusArgs {
     #[arg(long, value_name = "DURATION", default_value = "1s", value_parser = parse_duration, requires = "wait")]
     interval: Duration,
     #[command(flatten)]
-    look: LookArgs,
+    state: StateArgs,
 }
 
 /// Migration state of a node.
@@ -110,17 +112,17 @@ struct Status {
 }
 
 impl Status {
-    fn of(facts: &Facts, standing: &Standing) -> Self {
+    fn of(facts: &Facts, assessment: &Assessment) -> Self {
         Self {
-            phase: standing.phase.map(Phase::letter),
-            name: standing.phase.map(Phase::name),
-            meaning: standing.phase.map(Phase::meaning),
-            next: standing.next.clone(),
-            brokers_to_come: standing.brokers_to_come.iter().copied().collect(),
-            dual_write: standing.dual_write,
-            troubles: standing.troubles.clone(),
+            phase: assessment.phase.map(Phase::letter),
+            name: assessment.phase.map(Phase::name),
+            meaning: assessment.phase.map(Phase::meaning),
+            next: assessment.next.clone(),
+            brokers_to_come: assessment.brokers_to_come.iter().copied().collect(),
+            dual_write: assessment.dual_write,
+            troubles: assessment.troubles.clone(),
             nodes: facts.nodes.iter().map(NodeRow::of).collect(),
-            evidence: standing.evidence.clone(),
+            evidence: assessment.evidence.clone(),
         }
     }
 
@@ -192,63 +194,66 @@ published!(Status, "migrate status");
 
 /// Runs `kr migrate status`.
 pub async fn run(args: &StatusArgs, context: &mut Context) -> Result<Exit, CliError> {
-    let mut looks = CheckCache::default();
-    let exit = wait_for_phase(args, &mut looks, context).await;
-    looks.close().await;
+    let mut cache = CheckCache::default();
+    let exit = wait_for_phase(args, &mut cache, context).await;
+    cache.close().await;
     exit
 }
 
 /// Prints the status once, or waits until the requested phase is reached.
 async fn wait_for_phase(
     args: &StatusArgs,
-    looks: &mut CheckCache,
+    cache: &mut CheckCache,
     context: &mut Context,
 ) -> Result<Exit, CliError> {
     let began = Instant::now();
-    let patience = context.global.timeout.unwrap_or(PATIENCE);
-    let mut said = String::new();
+    let wait_timeout = context.global.timeout.unwrap_or(DEFAULT_TIMEOUT);
+    let mut last_line = String::new();
     let mut was_alarm = false;
-    let depth = if args.wait.is_some() { Depth::Signs } else { Depth::Findings };
+    let depth = if args.wait.is_some() { Depth::PhaseOnly } else { Depth::Findings };
     loop {
-        let facts = args.look.look(looks, context, depth).await?;
-        let standing = stand(&facts);
-        let worst = standing.troubles.first().map(|trouble| trouble.urgency);
+        let facts = args.state.read(cache, context, depth).await?;
+        let assessment = assess(&facts);
+        let worst = assessment.troubles.first().map(|trouble| trouble.urgency);
         let is_troubled = worst == Some(Urgency::Alarm);
         // There may be no controller for a moment during a failover. With `--wait`, an alarm must occur twice.
         let is_alarm = is_troubled && (was_alarm || args.wait.is_none());
         was_alarm = is_troubled;
-        let lack = args.wait.and_then(|wanted| lack(wanted, &facts));
-        let is_there = args.wait.is_none_or(|wanted| is_phase_reached(wanted, standing.phase));
-        let is_reached = is_there && lack.is_none() && !is_troubled;
-        let is_late = args.wait.is_some() && began.elapsed() + args.interval > patience;
+        let unmet_condition = args.wait.and_then(|wanted| unmet_condition(wanted, &facts));
+        let is_in_phase = args.wait.is_none_or(|wanted| is_phase_reached(wanted, assessment.phase));
+        let is_reached = is_in_phase && unmet_condition.is_none() && !is_troubled;
+        let is_late = args.wait.is_some() && began.elapsed() + args.interval > wait_timeout;
         if is_reached || is_alarm || is_late {
-            let exit = context.show(&Report::of(vec![Status::of(&facts, &standing)]))?;
+            let exit = context.show(&Report::of(vec![Status::of(&facts, &assessment)]))?;
             return match args.wait {
                 Some(wanted) if !is_reached && !is_alarm => {
-                    Err(timeout_error(wanted, patience, lack.filter(|_| is_there)))
+                    Err(timeout_error(wanted, wait_timeout, unmet_condition.filter(|_| is_in_phase)))
                 }
                 Some(_) if is_reached => Ok(exit),
-                None if looks.outage.is_some() => {
-                    Err(looks.outage.take().expect("the outage was checked above"))
+                None if cache.outage.is_some() => {
+                    Err(cache.outage.take().expect("the outage was checked above"))
                 }
                 _ if worst.is_some_and(|worst| worst < Urgency::Notice) => Ok(Exit::CONDITION),
                 _ => Ok(exit),
             };
         }
-        let next = lack.filter(|_| is_there || looks.outage.is_some()).unwrap_or(standing.next);
-        let line = format!("{}; {next}", name(standing.phase));
-        if line != said {
+        let next =
+            unmet_condition.filter(|_| is_in_phase || cache.outage.is_some()).unwrap_or(assessment.next);
+        let line = format!("{}; {next}", name(assessment.phase));
+        if line != last_line {
             context.note(&line);
-            said = line;
+            last_line = line;
         }
         tokio::time::sleep(args.interval).await;
     }
 }
 
-fn timeout_error(wanted: Phase, patience: Duration, lack: Option<String>) -> CliError {
-    let message = match lack {
-        Some(lack) => format!("the migration is in phase {wanted}, but {lack} after {patience:?}"),
-        None => format!("the migration did not reach phase {wanted} within {patience:?}"),
+fn timeout_error(wanted: Phase, wait_timeout: Duration, unmet_condition: Option<String>) -> CliError {
+    let message = match unmet_condition {
+        Some(unmet_condition) => {
+            format!("the migration is in phase {wanted}, but {unmet_condition} after {wait_timeout:?}")
+        }
+        None => format!("the migration did not reach phase {wanted} within {wait_timeout:?}"),
     };
     CliError::new(Kind::Condition, message).hint("wait longer with --timeout 30m")
 }

@@ -232,19 +232,20 @@ pub(super) async fn verify(
     context: &mut Context,
 ) -> Result<Verification, CliError> {
     let mask = Mask::default();
-    let mut look = compare(sides, &mask, context).await?;
+    let mut state = compare(sides, &mask, context).await?;
     let is_live = sides.metadata.is_live() && (sides.source.is_live() || nodes::is_named(context));
     for _ in 1..if is_live { TRIES } else { 1 } {
-        if look.comparison.differences.is_empty() && look.comparison.brokers.is_empty() {
+        if state.comparison.differences.is_empty() && state.comparison.brokers.is_empty() {
             break;
         }
         // Only differences that remain are errors; others were changes in progress.
-        let before = look.comparison;
-        look = compare(sides, &mask, context).await?;
-        look.comparison.differences = keep_known_differences(before.differences, look.comparison.differences);
-        look.comparison.brokers = keep_known_differences(before.brokers, look.comparison.brokers);
+        let before = state.comparison;
+        state = compare(sides, &mask, context).await?;
+        state.comparison.differences =
+            keep_known_differences(before.differences, state.comparison.differences);
+        state.comparison.brokers = keep_known_differences(before.brokers, state.comparison.brokers);
     }
-    Ok(verification(look))
+    Ok(verification(state))
 }
 
 /// Returns the differences that already existed before, even if the values have changed.
@@ -291,9 +292,9 @@ async fn compare(
     comparison.with_cluster(&model, controllers.as_deref());
     if nodes::is_named(context) {
         let client = context.client().await?;
-        let told = broker_data::request_all(&client).await?;
+        let reported = broker_data::request_all(&client).await?;
         let end = log.image_at(log.end).map_err(|error| failed(error.into()))?;
-        comparison.with_brokers(&told, &end, controllers.as_deref());
+        comparison.with_brokers(&reported, &end, controllers.as_deref());
     }
     Ok(ComparisonState { comparison, cut, behind, zxid: source.zxid, is_final })
 }
@@ -312,8 +313,8 @@ fn failed(error: VerifyError) -> CliError {
     CliError::failed("cannot compare ZooKeeper with the metadata log").caused_by(error).hint(hint)
 }
 
-fn verification(look: ComparisonState) -> Verification {
-    let Comparison { differences, brokers, open, compared } = look.comparison;
+fn verification(state: ComparisonState) -> Verification {
+    let Comparison { differences, brokers, open, compared } = state.comparison;
     let verdict = match (differences.is_empty() && brokers.is_empty(), open.is_empty()) {
         (false, _) => Verdict::Different,
         (true, false) => Verdict::Incomplete,
@@ -333,14 +334,14 @@ fn verification(look: ComparisonState) -> Verification {
         brokers: other,
         kraft,
     };
-    let remedy = (!differences.is_empty() && !look.is_final).then_some(verify::REPAIR);
+    let remedy = (!differences.is_empty() && !state.is_final).then_some(verify::REPAIR);
     Verification {
         remedy,
         verdict,
-        offset: look.cut.offset.0,
-        epoch: look.cut.epoch.0,
-        behind: look.behind,
-        zxid: look.zxid,
+        offset: state.cut.offset.0,
+        epoch: state.cut.epoch.0,
+        behind: state.behind,
+        zxid: state.zxid,
         compared,
         differences: differences.into_iter().map(of_zookeeper).collect(),
         broker_differences: brokers.into_iter().map(of_brokers).collect(),

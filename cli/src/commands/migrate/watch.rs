@@ -3,9 +3,9 @@
 use std::time::{Duration, Instant};
 
 use jiff::Timestamp;
-use kr_migrate::phase::{Facts, News, Phase, Standing, news, stand};
+use kr_migrate::phase::{Assessment, Facts, MigrationEvent, Phase, assess, events};
 
-use super::cache::{CheckCache, Depth, LookArgs};
+use super::cache::{CheckCache, Depth, StateArgs};
 use crate::commands::prelude::*;
 use crate::output::escape::escape;
 use crate::output::json;
@@ -33,7 +33,7 @@ pub struct WatchArgs {
     #[arg(short = 'o', long = "output", value_name = "FORM", value_enum, default_value_t = Form::Lines)]
     form: Form,
     #[command(flatten)]
-    look: LookArgs,
+    state: StateArgs,
 }
 
 /// Output formats of changes.
@@ -65,35 +65,36 @@ struct MigrationEventRow<'a> {
 /// Runs `kr migrate watch`.
 pub async fn run(args: &WatchArgs, context: &mut Context) -> Result<Exit, CliError> {
     let end = args.span.map(|span| Instant::now() + span);
-    let (mut before, mut looks): (Option<(Facts, Standing)>, _) = (None, CheckCache::default());
+    let (mut before, mut cache): (Option<(Facts, Assessment)>, _) = (None, CheckCache::default());
     loop {
-        let facts = args.look.look(&mut looks, context, Depth::Signs).await?;
-        let standing = stand(&facts);
-        let changed = news(before.as_ref().map(|(facts, standing)| (facts, standing)), (&facts, &standing));
+        let facts = args.state.read(&mut cache, context, Depth::PhaseOnly).await?;
+        let assessment = assess(&facts);
+        let changed =
+            events(before.as_ref().map(|(facts, assessment)| (facts, assessment)), (&facts, &assessment));
         let time = format!("{:.0}", Timestamp::now());
         for change in &changed {
             let line = match args.form {
                 Form::Lines => describe_change(change, &show_rfc3339(&time)).into_bytes(),
-                Form::Jsonl => row(change, &time, standing.phase)?,
+                Form::Jsonl => row(change, &time, assessment.phase)?,
             };
             context.io.print(line)?;
         }
         context.io.flush()?;
-        before = Some((facts, standing));
+        before = Some((facts, assessment));
         if end.is_some_and(|end| Instant::now() + args.interval > end) {
-            looks.close().await;
+            cache.close().await;
             return Ok(Exit::DONE);
         }
         tokio::time::sleep(args.interval).await;
     }
 }
 
-fn describe_change(change: &News, time: &str) -> String {
+fn describe_change(change: &MigrationEvent, time: &str) -> String {
     let subject = change.subject.as_ref().map_or_else(String::new, |subject| format!(" {subject}"));
     format!("{time}  {}\n", escape(&format!("{}{subject}: {}", change.kind, change.text)))
 }
 
-fn row(change: &News, time: &str, phase: Option<Phase>) -> Result<Vec<u8>, CliError> {
+fn row(change: &MigrationEvent, time: &str, phase: Option<Phase>) -> Result<Vec<u8>, CliError> {
     let row = MigrationEventRow {
         kind: "kr.migrate.watch/v1",
         time: time.to_owned(),

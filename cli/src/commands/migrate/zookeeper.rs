@@ -215,22 +215,25 @@ pub fn failed(error: ZooKeeperError) -> CliError {
 /// lines.
 struct ReadProgress {
     bar: Option<ProgressBar>,
-    said: Instant,
+    last_update: Instant,
 }
 
 impl ReadProgress {
     fn new(context: &Context) -> Self {
         let is_drawn = context.io.stderr_is_terminal && !context.global.quiet;
         let style = ProgressStyle::with_template("{msg}").expect("the template is constant and valid");
-        Self { bar: is_drawn.then(|| ProgressBar::new_spinner().with_style(style)), said: Instant::now() }
+        Self {
+            bar: is_drawn.then(|| ProgressBar::new_spinner().with_style(style)),
+            last_update: Instant::now(),
+        }
     }
 
     fn update(&mut self, progress: Progress, limit: u16, context: &mut Context) {
         let every = if self.bar.is_some() { DRAW_EVERY } else { LINE_EVERY };
-        if self.said.elapsed() < every {
+        if self.last_update.elapsed() < every {
             return;
         }
-        self.said = Instant::now();
+        self.last_update = Instant::now();
         let nodes = HumanCount(progress.nodes as u64);
         let line = format!(
             "reading ZooKeeper: {nodes} nodes, {} of {limit} requests in progress",

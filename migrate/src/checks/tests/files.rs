@@ -13,7 +13,7 @@ pub(super) const CONTROLLER: &str = "process.roles=controller\nnode.id=3001\nlis
     zookeeper.metadata.migration.enable=true\n";
 
 /// Lines that trigger each check of files: for the broker and for the controller; `-` removes a key.
-pub(super) const SICK: &[(&str, &str, &str)] = &[
+pub(super) const FAILING: &[(&str, &str, &str)] = &[
     ("Q01", "", "node.id=2"),
     ("Q02", "", "process.roles=broker,controller"),
     ("Q03", "", "controller.quorum.voters=3001@x:1,3002@y:1"),

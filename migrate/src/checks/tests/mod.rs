@@ -77,22 +77,22 @@ impl World {
             ..Facts::new(&self.settings, NOW_MS)
         };
         match all().find(|check| check.id == id).expect("the check exists").run(&facts) {
-            Answer::Looked(symptoms) => symptoms,
+            Answer::Checked(symptoms) => symptoms,
             Answer::Missing(inputs) => panic!("{id} misses {inputs:?}"),
         }
     }
 }
 
 /// Every case in which a check must find something.
-fn sick() -> impl Iterator<Item = (&'static str, String, World)> {
-    let trees = trees::SICK
+fn failing_cases() -> impl Iterator<Item = (&'static str, String, World)> {
+    let trees = trees::FAILING
         .iter()
         .map(|(id, changes)| (*id, format!("{changes:?}"), World::with(|world| world.tree = tree(changes))));
-    let files = files::SICK.iter().map(|(id, broker, controller)| {
+    let files = files::FAILING.iter().map(|(id, broker, controller)| {
         let world = World::with(|world| world.files = files::files(broker, controller).into());
         (*id, format!("{broker:?} and {controller:?}"), world)
     });
-    let others = others::SICK
+    let others = others::FAILING
         .iter()
         .enumerate()
         .map(|(number, (id, change))| (*id, format!("case {number}"), World::with(change)));
@@ -101,7 +101,7 @@ fn sick() -> impl Iterator<Item = (&'static str, String, World)> {
 
 #[test]
 fn each_check_detects_its_problem() {
-    for (id, case, world) in sick() {
+    for (id, case, world) in failing_cases() {
         let found = world.ask(id);
         assert!(!found.is_empty(), "{id} with {case}");
         assert!(!format!("{found:?}").contains("secret-in"), "{id} shows a secret");
@@ -111,7 +111,7 @@ fn each_check_detects_its_problem() {
 #[test]
 fn checks_pass_on_a_healthy_cluster() {
     for check in all() {
-        let well = others::WELL.iter().find(|(id, _)| *id == check.id);
+        let well = others::PASSING.iter().find(|(id, _)| *id == check.id);
         let world = World::with(|world| well.iter().for_each(|(_, change)| change(world)));
         assert_eq!(world.ask(check.id), [], "{}", check.id);
     }
@@ -119,7 +119,7 @@ fn checks_pass_on_a_healthy_cluster() {
 
 #[test]
 fn every_check_has_a_case() {
-    let cases: BTreeSet<&str> = sick().map(|(id, ..)| id).collect();
+    let cases: BTreeSet<&str> = failing_cases().map(|(id, ..)| id).collect();
     assert_eq!(all().map(|check| check.id).collect::<BTreeSet<_>>(), cases);
 }
 
@@ -178,7 +178,7 @@ fn rollback_is_not_advised_for_a_running_migration() {
 
 #[test]
 fn release_name_equals_its_last_protocol_version() {
-    let told = |versions: [&str; 2]| {
+    let count_findings = |versions: [&str; 2]| {
         let world = World::with(|world| {
             for (node, version) in world.nodes.iter_mut().zip(versions) {
                 let setting = ("inter.broker.protocol.version".to_owned(), version.to_owned());
@@ -187,7 +187,7 @@ fn release_name_equals_its_last_protocol_version() {
         });
         world.ask("V02").len()
     };
-    assert_eq!((told(["3.9", "3.9-IV0"]), told(["3.9", "3.8-IV0"])), (0, 1));
+    assert_eq!((count_findings(["3.9", "3.9-IV0"]), count_findings(["3.9", "3.8-IV0"])), (0, 1));
 }
 
 #[test]

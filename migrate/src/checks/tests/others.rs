@@ -23,7 +23,7 @@ use crate::tree::{Acl, Tree};
 /// Id of a check, and a change to a healthy cluster that triggers it.
 type Case = (&'static str, fn(&mut World));
 
-pub(super) const SICK: &[Case] = &[
+pub(super) const FAILING: &[Case] = &[
     ("V01", |world| world.release = Some(Release::new(3, 3, 2))),
     ("V01", |world| world.nodes[0].apis = BTreeMap::from([(1, 15), (4, 7)])),
     ("V03", |world| world.log = log(1, 0, vec![level(20), state(2)])),
@@ -140,7 +140,7 @@ pub(super) const SICK: &[Case] = &[
 ];
 
 /// Checks that find something in every cluster that is about to migrate, and changes that make them pass.
-pub(super) const WELL: &[Case] = &[
+pub(super) const PASSING: &[Case] = &[
     ("B19", |world| {
         for node in &mut world.files {
             node.remove("zookeeper.metadata.migration.enable");

@@ -30,7 +30,7 @@ const TOKEN: &str = concat!(
 );
 
 /// ZooKeeper nodes that trigger each check of the tree; `-` before a path removes it.
-pub(super) const SICK: &[(&str, &[(&str, &str)])] = &[
+pub(super) const FAILING: &[(&str, &[(&str, &str)])] = &[
     ("V02", &[("/feature", r#"{"version":1,"status":1,"features":{}}"#)]),
     ("V02", &[("/brokers/ids/2", r#"{"version":4,"endpoints":["PLAINTEXT://b:9092"],"jmx_port":-1}"#)]),
     ("V09", &[("/config/topics/t", r#"{"config":{"message.format.version":"2.0"}}"#)]),

@@ -16,7 +16,7 @@ use std::time::{Duration, Instant};
 use kr_client::Address;
 use kr_client::options::Secret;
 
-use crate::phase::Telling;
+use crate::phase::PhaseNodes;
 use crate::source::jute::JuteError;
 use crate::tree::Tree;
 
@@ -109,7 +109,7 @@ pub enum ZooKeeperError {
 
 impl ZooKeeperError {
     /// Returns true if the request may succeed on another server.
-    fn is_this_servers(&self) -> bool {
+    fn is_server_specific(&self) -> bool {
         match self {
             Self::Connect(error) => !matches!(error, kr_client::Error::Options(_)),
             Self::Lost { .. } | Self::Refused { .. } | Self::Malformed { .. } => true,
@@ -173,9 +173,9 @@ impl ZooKeeper {
     ///
     /// # Errors
     /// Returns the same errors as [`ZooKeeper::tree`].
-    pub async fn telling(&mut self) -> Result<Tree, ZooKeeperError> {
-        let heads = self.walk(Some(Telling::Heads), |_| {}).await?.tree;
-        match Telling::after(&heads) {
+    pub async fn phase_nodes(&mut self) -> Result<Tree, ZooKeeperError> {
+        let heads = self.walk(Some(PhaseNodes::Basic), |_| {}).await?.tree;
+        match PhaseNodes::after(&heads) {
             Some(more) => Ok(self.walk(Some(more), |_| {}).await?.tree),
             None => Ok(heads),
         }
@@ -183,7 +183,7 @@ impl ZooKeeper {
 
     async fn walk(
         &mut self,
-        part: Option<Telling>,
+        part: Option<PhaseNodes>,
         mut observe: impl FnMut(Progress),
     ) -> Result<Reading, ZooKeeperError> {
         // A session from an earlier call may have ended in the meantime.
@@ -203,7 +203,7 @@ impl ZooKeeper {
                 Ok(None) => can_watch = false,
                 Err(error) => {
                     tries -= 1;
-                    if tries == 0 || !error.is_this_servers() {
+                    if tries == 0 || !error.is_server_specific() {
                         return Err(error);
                     }
                 }
@@ -229,7 +229,7 @@ impl ZooKeeper {
                 self.next += 1;
                 match Session::open(address, &self.options).await {
                     Ok(session) => break Some(session),
-                    Err(error) if tries == 0 || !error.is_this_servers() => return Err(error),
+                    Err(error) if tries == 0 || !error.is_server_specific() => return Err(error),
                     Err(_) => {}
                 }
             };

@@ -117,7 +117,7 @@ pub(super) struct Packet {
 
 /// A node without its children.
 #[derive(Debug)]
-pub(super) struct Held {
+pub(super) struct NodeData {
     /// Data of the node. `None` represents null.
     pub(super) data: Option<Box<[u8]>>,
     /// Metadata of the node.
@@ -141,20 +141,20 @@ impl Packet {
     }
 
     /// Parses the response to a request for data.
-    pub(super) fn data(&self) -> Result<Held, JuteError> {
+    pub(super) fn data(&self) -> Result<NodeData, JuteError> {
         let mut reader = self.body();
         let data = reader.buffer()?.map(Vec::into_boxed_slice);
         let (stat, children, _) = stat(&mut reader)?;
-        Ok(Held { data, stat, children })
+        Ok(NodeData { data, stat, children })
     }
 
     /// Parses the response to a request for an access control list. If the node has no data, this also returns the node
     /// itself. `None` means that the node has data, which must be requested.
-    pub(super) fn acl_and_node(&self) -> Result<(Vec<Acl>, Option<Held>), JuteError> {
+    pub(super) fn acl_and_node(&self) -> Result<(Vec<Acl>, Option<NodeData>), JuteError> {
         let mut reader = self.body();
         let acl = reader.acl()?;
         let (stat, children, length) = stat(&mut reader)?;
-        Ok((acl, (length == 0).then_some(Held { data: None, stat, children })))
+        Ok((acl, (length == 0).then_some(NodeData { data: None, stat, children })))
     }
 
     /// Parses the response to a request for the names of children.

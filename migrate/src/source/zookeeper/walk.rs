@@ -7,8 +7,8 @@
 
 use std::collections::BTreeSet;
 
-use super::packet::{self, Held, Packet};
-use crate::phase::Telling;
+use super::packet::{self, NodeData, Packet};
+use crate::phase::PhaseNodes;
 use crate::source::jute::JuteError;
 use crate::tree::{Acl, Tree, TreeError};
 
@@ -81,7 +81,7 @@ pub(super) struct Walk {
     /// True if the tree starts at the root of ZooKeeper, which may also contain nodes of other applications.
     is_shared: bool,
     /// Part of the tree to read; `None` for everything.
-    part: Option<Telling>,
+    part: Option<PhaseNodes>,
     /// Requests to send. The next one is the last element.
     todo: Vec<Question>,
     waiting_bytes: usize,
@@ -95,7 +95,7 @@ pub(super) struct Walk {
 impl Walk {
     /// Starts at the root. `is_shared` is true if this is the root of ZooKeeper itself. If only a part is read, no
     /// access control lists are requested.
-    pub(super) fn new(is_shared: bool, part: Option<Telling>) -> Self {
+    pub(super) fn new(is_shared: bool, part: Option<PhaseNodes>) -> Self {
         let mut walk = Self {
             tree: Tree::default(),
             is_shared,
@@ -211,8 +211,8 @@ impl Walk {
         }
     }
 
-    fn put(&mut self, path: String, held: Held) -> Result<(), WalkError> {
-        let Held { data, stat, children } = held;
+    fn put(&mut self, path: String, held: NodeData) -> Result<(), WalkError> {
+        let NodeData { data, stat, children } = held;
         let had_children = self.tree.children(&path).next().is_some();
         let failed = |source: TreeError| WalkError(format!("{path:?} {source}"));
         if self.tree.get(&path).is_some() {

@@ -128,7 +128,7 @@ impl Kafka {
         if ran.is_done {
             return Ok(());
         }
-        Err(CliError::failed("cannot start the nodes of Kafka").hint(ran.said))
+        Err(CliError::failed("cannot start the nodes of Kafka").hint(ran.output))
     }
 }
 

@@ -15,7 +15,7 @@ use crate::commands::wait::Condition;
 /// Topic with the partitions whose leaders are killed.
 const TOPIC: &str = "recovery";
 /// Maximum time for a recovery, or until a restarted node is in sync.
-const PATIENCE: Duration = Duration::from_secs(180);
+const RECOVERY_TIMEOUT: Duration = Duration::from_secs(180);
 /// Pause between two checks of the cluster.
 const POLL: Duration = Duration::from_millis(100);
 /// Ids of the brokers.
@@ -62,7 +62,7 @@ impl Probe {
         // Short pauses between retries, so that the client notices a recovery at once.
         let mut options = Options {
             client_id: "kr-migrate-recovery".to_owned(),
-            timeout: PATIENCE,
+            timeout: RECOVERY_TIMEOUT,
             request_timeout: Duration::from_secs(1),
             connect_timeout: Duration::from_secs(1),
             retry_backoff: Duration::from_millis(5),
@@ -71,8 +71,10 @@ impl Probe {
         };
         options.set_bootstrap(&[bootstrap]).map_err(|error| CliError::internal(error.to_string()))?;
         let client = Client::connect(options).await?;
-        let producer =
-            Producer::new(&client, ProducerOptions { delivery_timeout: PATIENCE, ..Default::default() });
+        let producer = Producer::new(
+            &client,
+            ProducerOptions { delivery_timeout: RECOVERY_TIMEOUT, ..Default::default() },
+        );
         let probe = Self { client, producer, requested: 0 };
         let replicas = |first| BROKERS.into_iter().cycle().skip(first % BROKERS.len()).take(BROKERS.len());
         let assignments = (0..partitions).map(|first| replicas(first).collect()).collect();
@@ -93,9 +95,11 @@ impl Probe {
                 Ok(Some(missing)) => missing,
                 Err(error) => error.to_string(),
             };
-            if began.elapsed() >= PATIENCE {
-                let message =
-                    format!("the cluster has not recovered after {} s: {missing}", PATIENCE.as_secs());
+            if began.elapsed() >= RECOVERY_TIMEOUT {
+                let message = format!(
+                    "the cluster has not recovered after {} s: {missing}",
+                    RECOVERY_TIMEOUT.as_secs()
+                );
                 return Err(CliError::new(Kind::Condition, message));
             }
             tokio::time::sleep(POLL).await;
@@ -176,7 +180,7 @@ impl Probe {
             let topic = NewTopic { name, assignments: vec![vec![replica]], ..NewTopic::default() };
             match self.create(topic).await {
                 Ok(()) => return Ok(()),
-                Err(error) if began.elapsed() >= PATIENCE => return Err(error.into()),
+                Err(error) if began.elapsed() >= RECOVERY_TIMEOUT => return Err(error.into()),
                 Err(_) => tokio::time::sleep(Duration::from_millis(5)).await,
             }
         }

@@ -14,7 +14,7 @@ use kr_migrate::source::metadata_log::MetadataLog;
 use kr_migrate::verify::{Difference, compare};
 
 use super::RehearseArgs;
-use super::site::{FIRST_PORT, Ran, Stage, absolute, check_distribution, phase_files};
+use super::site::{FIRST_PORT, Stage, StepResult, absolute, check_distribution, phase_files};
 use crate::commands::prelude::*;
 use crate::signals::Signals;
 
@@ -134,7 +134,7 @@ pub(super) async fn run(args: &RehearseArgs, kafka: &Path, context: &mut Context
     let mut signals =
         Signals::take().map_err(|error| CliError::internal("cannot handle signals").caused_by(error))?;
     let steps = tokio::select! {
-        steps = play(&stage, context) => steps?,
+        steps = run_steps(&stage, context) => steps?,
         () = signals.next() => return Err(CliError::new(crate::error::Kind::Interrupted, "interrupted")),
     };
     let is_through = steps.iter().all(|step| step.is_done) && steps.len() == STEPS.len();
@@ -191,15 +191,15 @@ fn set(site: Site, tree: &kr_migrate::tree::Tree, zxid: i64, model: &Model) -> R
 }
 
 /// Runs the steps until one fails.
-async fn play(stage: &Stage, context: &mut Context) -> Result<Vec<Step>, CliError> {
+async fn run_steps(stage: &Stage, context: &mut Context) -> Result<Vec<Step>, CliError> {
     let (mut steps, mut complaints) = (Vec::new(), Complaints::default());
     for (script, step) in STEPS {
-        let Ran { took, is_done, said } = stage.run(script, step).await?;
+        let StepResult { took, is_done, output } = stage.run(script, step).await?;
         let unread = |error| CliError::failed("cannot read the logs of the nodes").caused_by(error);
         let complaints = complaints.new_in(&stage.logs()).map_err(unread)?;
         let result = if is_done { "done" } else { "failed" };
         context.note(&format!("{script} {step}: {result} after {:.1} s", took.as_secs_f64()));
-        let error = (!is_done).then_some(said);
+        let error = (!is_done).then_some(output);
         steps.push(Step { script, step, seconds: took.as_secs_f64(), is_done, error, complaints });
         if !is_done {
             break;

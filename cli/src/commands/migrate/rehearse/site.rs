@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use std::process::Stdio;
 use std::time::{Duration, Instant};
 
-use kr_migrate::config::{Files, Wishes, files};
+use kr_migrate::config::{ConfigOptions, Files, files};
 use kr_migrate::model::Model;
 use kr_migrate::runbook::site::Site;
 use kr_migrate::secrets::Mask;
@@ -66,13 +66,13 @@ pub(in crate::commands::migrate) fn phase_files(
         Properties::parse(format!("before/broker-{id}.properties"), site.broker_properties(*id).as_bytes())
     };
     let brokers: Vec<Properties> = site.brokers.keys().map(broker).collect();
-    let wishes = Wishes {
+    let options = ConfigOptions {
         controllers: site.voters(),
         directory: Some(format!("{}/controller-{{id}}/data", site.home)),
         version: "3.9".to_owned(),
         model,
     };
-    files(&brokers, &wishes, &Mask::default())
+    files(&brokers, &options, &Mask::default())
         .map_err(|error| CliError::failed("cannot create the files for the migration").caused_by(error))
 }
 
@@ -83,13 +83,13 @@ pub(in crate::commands::migrate) struct Stage {
 }
 
 /// Result of a step.
-pub(in crate::commands::migrate) struct Ran {
+pub(in crate::commands::migrate) struct StepResult {
     /// Duration of the step.
     pub took: Duration,
     /// True if every command succeeded.
     pub is_done: bool,
     /// Last lines of the output.
-    pub said: String,
+    pub output: String,
 }
 
 impl Stage {
@@ -133,7 +133,11 @@ impl Stage {
     }
 
     /// Runs a script, or one step of it, and waits until it ends.
-    pub(in crate::commands::migrate) async fn run(&self, script: &str, step: &str) -> Result<Ran, CliError> {
+    pub(in crate::commands::migrate) async fn run(
+        &self,
+        script: &str,
+        step: &str,
+    ) -> Result<StepResult, CliError> {
         let began = Instant::now();
         let path = std::env::var_os("PATH").unwrap_or_default();
         let bin = self.home.join("bin");
@@ -157,17 +161,17 @@ impl Stage {
                 .kill_on_drop(true)
                 .spawn()?;
             let status = child.wait().await?;
-            let mut said = Vec::new();
+            let mut output = Vec::new();
             let mut log = fs::File::open(self.home.join(STEPS))?;
             log.seek(SeekFrom::Start(before))?;
-            log.read_to_end(&mut said)?;
-            Ok((status.success(), String::from_utf8_lossy(&said).into_owned()))
+            log.read_to_end(&mut output)?;
+            Ok((status.success(), String::from_utf8_lossy(&output).into_owned()))
         };
         let ran: io::Result<(bool, String)> = ran.await;
-        let (is_done, said) = ran.map_err(|error| failed(&self.home, error))?;
-        let lines: Vec<&str> = said.lines().filter(|line| !line.trim().is_empty()).collect();
-        let said = lines[lines.len().saturating_sub(LAST_LINES)..].join("\n");
-        Ok(Ran { took: began.elapsed(), is_done, said })
+        let (is_done, output) = ran.map_err(|error| failed(&self.home, error))?;
+        let lines: Vec<&str> = output.lines().filter(|line| !line.trim().is_empty()).collect();
+        let output = lines[lines.len().saturating_sub(LAST_LINES)..].join("\n");
+        Ok(StepResult { took: began.elapsed(), is_done, output })
     }
 
     /// Returns the log files of the nodes.

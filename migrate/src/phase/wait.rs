@@ -6,7 +6,7 @@ use super::{Facts, Node, Phase, list};
 
 /// Describes the missing condition of a phase; `None` if the next step may start. Controllers count only if they were
 /// given: no one should continue with half a quorum.
-pub fn lack(wanted: Phase, facts: &Facts) -> Option<String> {
+pub fn unmet_condition(wanted: Phase, facts: &Facts) -> Option<String> {
     if let Some(outage) = facts.outage.as_ref().filter(|_| wanted != Phase::Final) {
         return Some(outage.clone());
     }

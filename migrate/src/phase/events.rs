@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use super::{Facts, Phase, Standing, list};
+use super::{Assessment, Facts, Phase, list};
 use crate::source::kafka::{KafkaNode, Mode};
 
 /// Dual write lag in offsets above which it is reported. A single broker restart writes hundreds of records.
@@ -10,7 +10,7 @@ const BEHIND_MAX: i64 = 1000;
 
 /// A change.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct News {
+pub struct MigrationEvent {
     /// Kind of change: `phase`, `node`, `to-come`, `dual-write`, `alarm`, `stuck`, `notice`, `over`.
     pub kind: &'static str,
     /// Affected node or check; `None` for the whole cluster.
@@ -19,26 +19,26 @@ pub struct News {
     pub text: String,
 }
 
-impl News {
+impl MigrationEvent {
     fn new(kind: &'static str, subject: Option<String>, text: impl Into<String>) -> Self {
         Self { kind, subject, text: text.into() }
     }
 }
 
 /// Compares a poll with the previous one. On the first poll, everything is new.
-pub fn news(before: Option<(&Facts, &Standing)>, now: (&Facts, &Standing)) -> Vec<News> {
+pub fn events(before: Option<(&Facts, &Assessment)>, now: (&Facts, &Assessment)) -> Vec<MigrationEvent> {
     let mut found = Vec::new();
-    let (was, is) = (before.map(|(_, standing)| standing), now.1);
+    let (was, is) = (before.map(|(_, assessment)| assessment), now.1);
     if was.is_none_or(|was| was.phase != is.phase) {
         let text = match is.phase {
             Some(phase) => format!("{phase}: {}", phase.meaning()),
             None => format!("unknown: {}", is.evidence.last().map_or("no data", String::as_str)),
         };
-        found.push(News::new("phase", None, text));
+        found.push(MigrationEvent::new("phase", None, text));
     }
     found.extend(of_nodes(before.map(|(facts, _)| facts), now.0));
     if was.is_none_or(|was| was.brokers_to_come != is.brokers_to_come) && !is.brokers_to_come.is_empty() {
-        found.push(News::new("to-come", None, list(&is.brokers_to_come)));
+        found.push(MigrationEvent::new("to-come", None, list(&is.brokers_to_come)));
     }
     found.extend(of_dual_write(was, is));
     let none = Vec::new();
@@ -49,38 +49,38 @@ pub fn news(before: Option<(&Facts, &Standing)>, now: (&Facts, &Standing)) -> Ve
     };
     for trouble in new.iter().filter(|trouble| !is_in(old, trouble)) {
         let text = format!("{}; {}", trouble.what, trouble.remedy);
-        found.push(News::new(trouble.urgency.name(), trouble.check.map(str::to_owned), text));
+        found.push(MigrationEvent::new(trouble.urgency.name(), trouble.check.map(str::to_owned), text));
     }
     for trouble in old.iter().filter(|trouble| !is_in(new, trouble)) {
-        found.push(News::new("over", trouble.check.map(str::to_owned), trouble.what.clone()));
+        found.push(MigrationEvent::new("over", trouble.check.map(str::to_owned), trouble.what.clone()));
     }
     found
 }
 
-fn of_nodes(before: Option<&Facts>, now: &Facts) -> Vec<News> {
+fn of_nodes(before: Option<&Facts>, now: &Facts) -> Vec<MigrationEvent> {
     let described = |facts: &Facts| -> BTreeMap<String, String> {
         facts
             .nodes
             .iter()
             .map(|node| {
-                (node.name(), node.seen.as_ref().map_or_else(|_| "does not answer".to_owned(), words))
+                (node.name(), node.seen.as_ref().map_or_else(|_| "does not answer".to_owned(), describe_node))
             })
             .collect()
     };
     let old = before.map(described).unwrap_or_default();
     let new = described(now);
-    let mut found: Vec<News> = new
+    let mut found: Vec<MigrationEvent> = new
         .iter()
         .filter(|(name, text)| old.get(*name) != Some(text))
-        .map(|(name, text)| News::new("node", Some(name.clone()), text))
+        .map(|(name, text)| MigrationEvent::new("node", Some(name.clone()), text))
         .collect();
     let gone = old.keys().filter(|name| !new.contains_key(*name));
-    found.extend(gone.map(|name| News::new("node", Some(name.clone()), "has disappeared")));
+    found.extend(gone.map(|name| MigrationEvent::new("node", Some(name.clone()), "has disappeared")));
     found
 }
 
 /// Describes the mode and release of a node.
-pub(super) fn words(seen: &KafkaNode) -> String {
+pub(super) fn describe_node(seen: &KafkaNode) -> String {
     let mode = match (seen.mode(), seen.is_migration_ready) {
         (Mode::ZooKeeper, false) => "broker in ZooKeeper mode",
         (Mode::ZooKeeper, true) => "broker in migration mode",
@@ -91,9 +91,9 @@ pub(super) fn words(seen: &KafkaNode) -> String {
     format!("{mode}, release {}", seen.releases())
 }
 
-fn of_dual_write(was: Option<&Standing>, is: &Standing) -> Option<News> {
-    let late = |standing: &Standing| {
-        standing.dual_write.map(|dual| dual.behind.is_some_and(|behind| behind > BEHIND_MAX))
+fn of_dual_write(was: Option<&Assessment>, is: &Assessment) -> Option<MigrationEvent> {
+    let late = |assessment: &Assessment| {
+        assessment.dual_write.map(|dual| dual.behind.is_some_and(|behind| behind > BEHIND_MAX))
     };
     let (before, now) = (was.and_then(late), late(is)?);
     let dual = is.dual_write?;
@@ -107,7 +107,7 @@ fn of_dual_write(was: Option<&Standing>, is: &Standing) -> Option<News> {
         (Some(true), false) => "ZooKeeper has caught up".to_owned(),
         _ => return None,
     };
-    Some(News::new("dual-write", None, text))
+    Some(MigrationEvent::new("dual-write", None, text))
 }
 
 fn behind(records: Option<i64>) -> String {

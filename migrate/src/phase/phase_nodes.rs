@@ -4,14 +4,14 @@ use crate::tree::Tree;
 
 /// Set of nodes to read. Paths are relative to the chroot.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Telling {
+pub enum PhaseNodes {
     /// Controller, progress of the copy, and registered brokers.
-    Heads,
+    Basic,
     /// Also the replica assignments, because a migration waits for every broker that has a replica.
     Topics,
 }
 
-impl Telling {
+impl PhaseNodes {
     /// Selects the next part to read: topics matter until a KRaft controller has taken over.
     pub fn after(heads: &Tree) -> Option<Self> {
         let controller = heads.get("/controller");
@@ -82,14 +82,18 @@ mod tests {
             ("/brokers/topics/t/partitions", false, false),
             ("/config", false, false),
         ] {
-            assert_eq!((Telling::Heads.has(path), Telling::Topics.has(path)), (heads, topics), "{path}");
+            assert_eq!(
+                (PhaseNodes::Basic.has(path), PhaseNodes::Topics.has(path)),
+                (heads, topics),
+                "{path}"
+            );
         }
         let mut tree = Tree::default();
-        assert_eq!(Telling::after(&tree), Some(Telling::Topics));
+        assert_eq!(PhaseNodes::after(&tree), Some(PhaseNodes::Topics));
         tree.create("/controller", None, Acl::open(), Stat::default()).expect("a new node");
-        assert_eq!(Telling::after(&tree), None);
+        assert_eq!(PhaseNodes::after(&tree), None);
         tree.stat_mut("/controller").expect("it exists").ephemeral_owner = 5;
-        assert_eq!(Telling::after(&tree), Some(Telling::Topics));
+        assert_eq!(PhaseNodes::after(&tree), Some(PhaseNodes::Topics));
     }
 
     #[test]
@@ -106,7 +110,7 @@ mod tests {
             whole.create(path, None, Acl::open(), Stat::default()).expect(path);
         }
         let paths = |chroot: &str| {
-            let tree = Telling::Topics.of(&whole, chroot)?;
+            let tree = PhaseNodes::Topics.of(&whole, chroot)?;
             Some(tree.walk().map(|(path, _)| path).collect::<Vec<_>>())
         };
         assert_eq!(
