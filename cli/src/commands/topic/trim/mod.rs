@@ -61,6 +61,10 @@ struct TrimRow {
 }
 
 impl TrimRow {
+    fn place(&self) -> TopicPartition {
+        TopicPartition::new(self.topic.as_str(), kr_wire::ids::PartitionId(self.partition))
+    }
+
     fn is_idle(&self) -> bool {
         self.start_after <= self.start_before
     }
@@ -96,31 +100,28 @@ pub async fn run(args: &TrimArgs, context: &mut Context) -> Result<Exit, CliErro
         .items
         .iter()
         .filter(|row| !row.is_idle())
-        .map(|row| {
-            let place = TopicPartition::new(row.topic.as_str(), kr_wire::ids::PartitionId(row.partition));
-            (place, Some(Offset(row.start_after)))
-        })
+        .map(|row| (row.place(), Some(Offset(row.start_after))))
         .collect();
     let plan = plan(&report.items);
     change::make(context, &plan, &args.change, report, async |_, report| {
-        for (place, result) in client.delete_records(&pending).await {
-            let wanted = pending.get(&place).copied().flatten();
-            let Some(row) = report.items.iter_mut().find(|row| row.name() == place.to_string()) else {
-                continue;
-            };
+        let mut results: BTreeMap<_, _> = client.delete_records(&pending).await.into_iter().collect();
+        report.items.retain_mut(|row| {
+            let place = row.place();
+            let Some(result) = results.remove(&place) else { return true };
             match result {
-                Ok(start) if wanted.is_some_and(|wanted| start < wanted) => {
+                Ok(start) if start.0 < row.start_after => {
                     let message = format!("{place} still starts at {}", start.0);
                     report.failures.push(Failure::new("NOT_DELETED", place.to_string(), message));
                     row.start_after = start.0;
                 }
                 Ok(start) => row.start_after = start.0,
                 Err(error) => {
-                    let failed = row.name();
-                    report.fail(&failed, &error, |row| row.name() == failed);
+                    report.failures.push(Failure::of(place.to_string(), &error));
+                    return false;
                 }
             }
-        }
+            true
+        });
         Ok(None)
     })
     .await
