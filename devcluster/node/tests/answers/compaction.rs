@@ -150,10 +150,18 @@ fn compaction_waits_for_the_dirty_ratio_or_the_maximum_lag() {
 
 #[test]
 fn disabled_cleaner_removes_no_records() {
-    let mut solo = Solo::start(&[("log.cleaner.enable", "false"), ("log.cleanup.policy", "compact")]);
-    crate::queries::created(&mut solo, TOPIC);
-    write(&mut solo, "a", Some("1"));
-    write(&mut solo, "a", Some("2"));
-    solo.run_for(Duration::from_secs(30));
-    assert_eq!(read(&mut solo).len(), 2);
+    for (is_enabled, remaining) in [("true", 2), ("false", 3)] {
+        let mut solo = Solo::start(&[
+            ("log.cleaner.enable", is_enabled),
+            ("log.cleanup.policy", "compact"),
+            ("log.roll.ms", "1000"),
+        ]);
+        crate::queries::created(&mut solo, TOPIC);
+        write(&mut solo, "a", Some("1"));
+        write(&mut solo, "a", Some("2"));
+        solo.run_for(Duration::from_secs(2));
+        write(&mut solo, "b", Some("1"));
+        solo.run_for(Duration::from_secs(30));
+        assert_eq!(read(&mut solo).len(), remaining, "log.cleaner.enable={is_enabled}");
+    }
 }
