@@ -14,6 +14,11 @@ pub trait AnswerSource: Send {
     /// Asks for a line of text.
     fn line(&mut self, question: &str) -> io::Result<String>;
 
+    /// Asks the user to type a name as confirmation. Returns true if the answer matches.
+    fn confirm_name(&mut self, name: &str) -> io::Result<bool> {
+        Ok(self.line(&format!("type {name} to continue"))?.trim() == name)
+    }
+
     /// Asks for a line without showing the input.
     fn secret(&mut self, question: &str) -> io::Result<String>;
 

@@ -138,14 +138,16 @@ impl AnswerSource for GivenConfirmation {
         Ok(true)
     }
 
-    fn line(&mut self, question: &str) -> io::Result<String> {
-        // The question is `type orders to confirm`. The name may contain " to " as well.
-        let word =
-            question.strip_prefix("type ").and_then(|rest| rest.rsplit_once(" to ")).map(|(word, _)| word);
-        if let Some(word) = word.filter(|word| *word != self.typed) {
-            *self.wanted.lock().unwrap_or_else(PoisonError::into_inner) = Some(word.to_owned());
-        }
+    fn line(&mut self, _: &str) -> io::Result<String> {
         Ok(self.typed.clone())
+    }
+
+    fn confirm_name(&mut self, name: &str) -> io::Result<bool> {
+        let is_confirmed = self.typed.trim() == name;
+        if !is_confirmed {
+            *self.wanted.lock().unwrap_or_else(PoisonError::into_inner) = Some(name.to_owned());
+        }
+        Ok(is_confirmed)
     }
 
     fn secret(&mut self, _: &str) -> io::Result<String> {

@@ -64,9 +64,7 @@ pub fn confirm(context: &mut Context, question: &Question<'_>, yes: bool) -> Res
     question.show(context);
     let asked = Instant::now();
     let agreed = match question.type_to_agree {
-        Some(name) => {
-            context.io.ask.line(&format!("type {name} to continue")).map(|answer| answer.trim() == name)
-        }
+        Some(name) => context.io.ask.confirm_name(name),
         None => context.io.ask.agree("continue?"),
     };
     // The time for the answer does not count towards the time limit of the command.

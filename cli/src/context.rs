@@ -19,7 +19,6 @@ use crate::output::escape::escape;
 use crate::output::items::AnyReport;
 use crate::output::render::{self, Destination};
 use crate::output::{Failure, Format, Item, Report, ViewOptions};
-use crate::suggest::UnknownName;
 
 /// Environment of a command.
 pub struct Context {
@@ -44,7 +43,7 @@ pub struct Context {
     /// Change in progress.
     pub(crate) open_change: Option<JournalEntry>,
     /// Names that do not exist in the cluster.
-    pub(crate) unknown: Vec<UnknownName>,
+    pub(crate) unknown: Vec<kr_client::ResourceName>,
     client: Option<Client>,
 }
 
@@ -223,7 +222,7 @@ impl Context {
         let mut hints: Vec<&str> = Vec::new();
         for failure in failures {
             self.warn(&format!("error: {}", failure.message));
-            self.unknown.extend(UnknownName::of(failure));
+            self.unknown.extend(failure.unknown.as_deref().cloned());
             hints.extend(failure.hint.as_deref().filter(|hint| !hints.contains(hint)));
         }
         for hint in hints {

@@ -1,6 +1,6 @@
 //! Signals that request this process to end: Ctrl-C, SIGTERM, SIGHUP.
 //!
-//! Commands that end by themselves when they are interrupted use [`end_wanted`]. `kr dev up` and `kr dev run` manage
+//! Commands that end by themselves when they are interrupted use [`interrupted`]. `kr dev up` and `kr dev run` manage
 //! other processes and handle each signal themselves.
 
 mod ending;
@@ -16,7 +16,7 @@ use signal_hook::low_level::siginfo::Cause;
 use tokio::signal::unix::{Signal, SignalKind, signal};
 use tokio::sync::mpsc;
 
-pub(crate) use ending::{LEAVING, end_wanted, leave, stop_handling};
+pub(crate) use ending::{LEAVING, interrupted, leave, stop_handling};
 
 /// Receives the signals that arrive after its creation.
 pub(crate) struct Signals {

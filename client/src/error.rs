@@ -8,6 +8,7 @@ use kr_wire::error_code::ErrorCode;
 use kr_wire::message::EncodeError;
 use kr_wire::primitives::DecodeError;
 
+use crate::attempt::{Attempt, ResourceName};
 use crate::connection::SecurityError;
 use crate::options::{Address, OptionsError};
 use crate::safety::Refusal;
@@ -160,7 +161,7 @@ pub enum Error {
     #[error("cannot {what}: {}", describe_code(*code, message.as_deref()))]
     Broker {
         /// Verb and object: `create topic "orders"`.
-        what: String,
+        what: Box<Attempt>,
         /// Error code.
         code: ErrorCode,
         /// Message from the broker, in addition to the code.
@@ -193,8 +194,8 @@ fn describe_code(code: ErrorCode, message: Option<&str>) -> String {
 
 impl Error {
     /// Creates an error for an error code of a broker.
-    pub fn broker(what: impl Into<String>, code: ErrorCode, message: Option<&str>) -> Self {
-        Self::Broker { what: what.into(), code, message: message.map(str::to_owned) }
+    pub fn broker(what: impl Into<Attempt>, code: ErrorCode, message: Option<&str>) -> Self {
+        Self::Broker { what: Box::new(what.into()), code, message: message.map(str::to_owned) }
     }
 
     /// Returns the error code, if the broker returned one.
@@ -202,6 +203,18 @@ impl Error {
         match self {
             Self::Broker { code, .. } => Some(*code),
             Self::TimedOut { source, .. } => source.code(),
+            _ => None,
+        }
+    }
+
+    /// Returns the topic or group if the call failed because it does not exist.
+    pub fn unknown_resource(&self) -> Option<&ResourceName> {
+        match self {
+            Self::Broker { what, code, .. } => what.resource.as_ref().filter(|resource| match resource {
+                ResourceName::Topic(_) => *code == ErrorCode::UNKNOWN_TOPIC_OR_PARTITION,
+                ResourceName::Group(_) => *code == ErrorCode::GROUP_ID_NOT_FOUND,
+            }),
+            Self::TimedOut { source, .. } => source.unknown_resource(),
             _ => None,
         }
     }

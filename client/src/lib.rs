@@ -17,6 +17,7 @@
 //!   Text is not escaped here; the code that displays it must do this.
 
 pub mod admin;
+mod attempt;
 pub mod calls;
 pub mod cluster_view;
 pub mod connection;
@@ -50,6 +51,7 @@ use cluster_view::ClusterView;
 use pool::{ConnectionUse, Pool};
 use routing::CoordinatorKind;
 
+pub use attempt::{Attempt, ResourceName};
 pub use calls::Call;
 pub use consume::{
     Chunk, Consumer, ConsumerOptions, OffsetRange, ReadEvent, ReadPlan, StartAt, StopBefore, StoredBatch,

@@ -22,6 +22,7 @@ use tokio::task::JoinSet;
 use tokio::time::Instant;
 
 use crate::admin::CONTROLLERS;
+use crate::attempt::Attempt;
 use crate::calls::Call;
 use crate::cluster_view::{Broker, Partition, Topic};
 use crate::connection::{Connection, SecurityError, decode};
@@ -500,7 +501,7 @@ impl Client {
             return Ok(topic.clone());
         }
         let code = failed.first().map_or(ErrorCode::UNKNOWN_TOPIC_OR_PARTITION, |(_, code)| *code);
-        Err(Error::broker(format!("find topic \"{name}\""), code, None))
+        Err(Error::broker(Attempt::on_topic("find", name), code, None))
     }
 }
 

@@ -27,7 +27,7 @@ pub async fn measure(running: &Running, options: &Options) -> Result<Vec<Figure>
     let pace = Pace {
         hold: options.scaled(Duration::from_secs(2), Duration::from_secs(1)),
         settle: options.scaled(Duration::from_secs(2), Duration::from_secs(1)),
-        patience: TIMEOUT,
+        timeout: TIMEOUT,
     };
     tokio::time::sleep(pace.settle).await;
     let mut rounds = Vec::new();
@@ -35,7 +35,7 @@ pub async fn measure(running: &Running, options: &Options) -> Result<Vec<Figure>
         let round = faults::round(running, &client, &traffic, fault, pace).await?;
         eprintln!(
             "{:?} {} (node {}): {:?} silent, {:?} after the heal, in sync after {:?}",
-            round.deed, round.victim, round.node, round.silence, round.silence_of_heal, round.in_sync_after
+            round.action, round.victim, round.node, round.silence, round.silence_of_heal, round.in_sync_after
         );
         rounds.push(round);
     }
@@ -46,9 +46,9 @@ pub async fn measure(running: &Running, options: &Options) -> Result<Vec<Figure>
 }
 
 fn figures(rounds: &[Round], found: &readback::Findings, is_fast: bool) -> Vec<Figure> {
-    let longest = |deed: FaultAction, of_controller: bool| {
+    let longest = |action: FaultAction, of_controller: bool| {
         let meant =
-            |round: &&Round| round.deed == deed && (round.victim == Victim::Controller) == of_controller;
+            |round: &&Round| round.action == action && (round.victim == Victim::Controller) == of_controller;
         rounds.iter().filter(meant).map(|round| round.silence).max().unwrap_or_default()
     };
     let killed = |name, of_controller| {

@@ -114,11 +114,11 @@ impl Running {
             System::Kr { .. } => vec!["dev", "down", "--name", NAME],
             System::Apache { .. } => vec!["down", NAME],
         };
-        let patience = Duration::from_secs(60);
+        let timeout = Duration::from_secs(60);
         if let Err(what) = self.run(&words).await {
             eprintln!("warning: {}: {what}", self.system.name());
         }
-        let _ = tokio::time::timeout(patience, self.child.wait()).await;
+        let _ = tokio::time::timeout(timeout, self.child.wait()).await;
     }
 
     async fn run(&self, words: &[&str]) -> Result<(), String> {
@@ -138,10 +138,10 @@ impl Running {
 }
 
 impl InjectFault for Running {
-    async fn act(&self, deed: FaultAction, node: NodeId) -> Result<(), String> {
+    async fn act(&self, action: FaultAction, node: NodeId) -> Result<(), String> {
         match &self.system {
-            System::Kr { .. } => self.run(&["dev", deed.verb(), "--name", NAME, &node.to_string()]).await,
-            System::Apache { .. } => self.run(&[deed.verb(), NAME, &format!("b{node}")]).await,
+            System::Kr { .. } => self.run(&["dev", action.verb(), "--name", NAME, &node.to_string()]).await,
+            System::Apache { .. } => self.run(&[action.verb(), NAME, &format!("b{node}")]).await,
         }
     }
 }

@@ -16,7 +16,7 @@ pub trait Piece: Clone + From<Bytes> {
     /// Returns the number of bytes.
     fn size(&self) -> usize;
     /// Returns the bytes if they are in memory.
-    fn at_hand(&self) -> Option<&[u8]>;
+    fn in_memory(&self) -> Option<&[u8]>;
 }
 
 impl Piece for Bytes {
@@ -24,7 +24,7 @@ impl Piece for Bytes {
         self.len()
     }
 
-    fn at_hand(&self) -> Option<&[u8]> {
+    fn in_memory(&self) -> Option<&[u8]> {
         Some(self)
     }
 }
@@ -118,7 +118,7 @@ impl<P: Piece> FrameBuilder<P> {
     pub(crate) fn nullable_bytes(&mut self, piece: Option<&P>) {
         self.head.long_len(piece.map(P::size));
         let Some(piece) = piece else { return };
-        match piece.at_hand() {
+        match piece.in_memory() {
             Some(bytes) if bytes.len() <= COPIED_BYTES => self.head.raw(bytes),
             _ => self.shared.push((self.head.len(), piece.clone())),
         }
@@ -232,7 +232,7 @@ mod tests {
                     Self::There(size) => *size,
                 }
             }
-            fn at_hand(&self) -> Option<&[u8]> {
+            fn in_memory(&self) -> Option<&[u8]> {
                 match self {
                     Self::Here(bytes) => Some(bytes),
                     Self::There(_) => None,

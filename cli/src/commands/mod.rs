@@ -202,7 +202,7 @@ async fn run_until_interrupted(command: Command, context: &mut Context) -> Resul
     let (deadline, time_limit) = (context.deadline.clone(), context.global.timeout.unwrap_or_default());
     let broken_off = tokio::select! {
         outcome = run_to_the_end(command, context) => return outcome,
-        () = crate::signals::end_wanted() => CliError::new(Kind::Interrupted, "interrupted"),
+        () = crate::signals::interrupted() => CliError::new(Kind::Interrupted, "interrupted"),
         () = wait_past_deadline(&deadline) => {
             let message = format!("the command did not end within {time_limit:?}");
             CliError::new(Kind::Unreachable, message).hint("allow more time with --timeout")

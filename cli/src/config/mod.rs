@@ -551,8 +551,11 @@ impl Layers<'_> {
             if name.value.parse::<u64>().is_ok() {
                 error = error.hint("-c selects a context; to limit the number of records, use -n");
             }
-            let known: Vec<String> = self.store.contexts.keys().cloned().collect();
-            return Err(suggest::context_name(error, &known));
+            if let Some(near) = suggest::nearest(&name.value, self.store.contexts.keys().map(String::as_str))
+            {
+                error = error.hint(format!("did you mean \"{near}\"?"));
+            }
+            return Err(error);
         };
         let source = ValueSource::Context { name: name.value.clone(), file: entry.file.clone() };
         let bootstrap = SourcedValue { value: entry.bootstrap_servers.clone(), source };

@@ -77,6 +77,9 @@ pub struct Failure {
     /// Determines the exit code if the report contains only failures of this kind.
     #[serde(skip)]
     pub kind: Kind,
+    /// Topic or group that does not exist, for "did you mean" suggestions.
+    #[serde(skip)]
+    pub unknown: Option<Box<kr_client::ResourceName>>,
 }
 
 impl Failure {
@@ -89,6 +92,7 @@ impl Failure {
             target: target.into(),
             hint: None,
             kind: Kind::Failed,
+            unknown: None,
         }
     }
 
@@ -109,6 +113,7 @@ impl Failure {
             target: String::new(),
             hint: error.hints.first().cloned(),
             kind: error.kind,
+            unknown: cause.and_then(kr_client::Error::unknown_resource).cloned().map(Box::new),
         }
     }
 
@@ -133,6 +138,7 @@ impl Failure {
             target: target.into(),
             hint: error.hint().map(str::to_owned),
             kind: error.class().into(),
+            unknown: error.unknown_resource().cloned().map(Box::new),
         }
     }
 }

@@ -77,7 +77,7 @@ fn end_process(signal: i32) {
 
 /// Waits for Ctrl-C or SIGTERM, so that a command can leave its group, end its transaction and report its progress.
 /// SIGHUP is not handled, so that a command under `nohup` continues.
-pub(crate) async fn end_wanted() {
+pub(crate) async fn interrupted() {
     if !*IS_LISTENING {
         return pending().await;
     }

@@ -139,7 +139,7 @@ pub(crate) async fn run(
         print(&mut show, round, interval, context)?;
         tokio::select! {
             () = tokio::time::sleep(interval) => {}
-            () = crate::signals::end_wanted() => {
+            () = crate::signals::interrupted() => {
                 if matches!(show, WatchOutput::Screen(_)) {
                     // Further output starts below the `^C` that the terminal shows.
                     context.io.print("\n")?;

@@ -41,6 +41,17 @@ fn committed(cluster: &FakeCluster, group: &str, partition: i32) -> Option<i64> 
 }
 
 #[test]
+fn mistyped_group_gets_a_suggestion_even_with_quotes_in_its_name() {
+    let cluster = cluster();
+    for verb in ["describe", "lag", "delete"] {
+        for name in ["biling", "\"billing\""] {
+            let ran = kr_on(&cluster, &["group", verb, name]);
+            assert!(ran.stderr.contains("did you mean \"billing\"?"), "{verb} {name}: {}", ran.stderr);
+        }
+    }
+}
+
+#[test]
 fn reset_dry_run_shows_each_partition_and_sends_no_write() {
     let cluster = cluster();
     let args = ["group", "reset", "billing", "--topic", "orders", "--to", "earliest", "--dry-run", "--utc"];

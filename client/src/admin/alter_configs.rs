@@ -164,7 +164,7 @@ impl Client {
         let mut responses = answer.response.responses;
         let result = |(target, _): &(ConfigTarget, Vec<ConfigEdit>)| {
             let (kind, name) = target.resource();
-            let what = format!("change the configs of {target}");
+            let what = target.attempt("change the configs of");
             let is_its =
                 |r: &kr_wire::messages::incremental_alter_configs_response::AlterConfigsResourceResponse| {
                     r.resource_type == kind && r.resource_name.as_str() == name
@@ -174,7 +174,7 @@ impl Client {
                     let response = responses.swap_remove(place);
                     check_code(what, response.error_code, response.error_message.as_ref())
                 }
-                None => Err(missing_in_response(what)),
+                None => Err(missing_in_response(what.to_string())),
             };
             (target.clone(), result)
         };

@@ -14,6 +14,7 @@ use kr_wire::messages::{DescribeConfigsRequest, DescribeConfigsResponse};
 use super::wire_enum::wire_enum;
 use super::{check_code, wire_text};
 use crate::Client;
+use crate::attempt::Attempt;
 use crate::error::Error;
 use crate::routing::Route;
 
@@ -35,6 +36,15 @@ pub enum ConfigTarget {
 }
 
 impl ConfigTarget {
+    /// Describes an operation on this target for errors.
+    pub(super) fn attempt(&self, verb: &str) -> Attempt {
+        match self {
+            Self::Topic(name) => Attempt::on_topic(verb, name),
+            Self::Group(name) => Attempt::on_group(verb, name),
+            _ => format!("{verb} {self}").into(),
+        }
+    }
+
     /// Returns `ConfigResource.Type` and the name in the protocol. The name is empty for the default of all brokers.
     pub fn resource(&self) -> (i8, String) {
         match self {
@@ -221,7 +231,7 @@ fn resource(target: &ConfigTarget, detail: ConfigDetail) -> DescribeConfigsResou
 }
 
 fn entries(target: &ConfigTarget, result: DescribeConfigsResult) -> Result<Vec<ConfigEntry>, Error> {
-    let what = format!("describe the configs of {target}");
+    let what = target.attempt("describe the configs of");
     check_code(what, result.error_code, result.error_message.as_ref())?;
     let mut entries: Vec<ConfigEntry> = result.configs.into_iter().map(entry).collect();
     entries.sort_by(|a, b| a.name.cmp(&b.name));

@@ -88,12 +88,13 @@ use kr_wire::message::StrBytes;
 use kr_wire::messages::TopicName;
 use tokio::task::JoinSet;
 
+use crate::attempt::Attempt;
 use crate::error::Error;
 use crate::options::Address;
 use crate::retry::{self, RetryDecision};
 
 /// Converts the error code of an item to a result.
-fn check_code(what: impl Into<String>, code: i16, message: Option<&StrBytes>) -> Result<(), Error> {
+fn check_code(what: impl Into<Attempt>, code: i16, message: Option<&StrBytes>) -> Result<(), Error> {
     ErrorCode(code).ok().map_err(|code| Error::broker(what, code, message.map(|text| text.as_str())))
 }
 

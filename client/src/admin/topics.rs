@@ -17,6 +17,7 @@ use kr_wire::messages::{
 
 use super::{check_code, wire_text};
 use crate::Client;
+use crate::attempt::Attempt;
 use crate::cluster_view::Topic;
 use crate::error::Error;
 use crate::pool::ConnectionUse;
@@ -106,7 +107,7 @@ impl Client {
             let described = |name: &&str| {
                 let known = self.view().topic(name).cloned();
                 let code = failed.get(*name).copied().unwrap_or(ErrorCode::UNKNOWN_TOPIC_OR_PARTITION);
-                let result = known.ok_or_else(|| Error::broker(format!("find topic \"{name}\""), code, None));
+                let result = known.ok_or_else(|| Error::broker(Attempt::on_topic("find", name), code, None));
                 ((*name).to_owned(), result)
             };
             let results: TopicResult<Topic> = names.iter().map(described).collect();
@@ -149,7 +150,7 @@ impl Client {
                 let version = answer.version;
                 let results = answer.response.topics.into_iter().map(|result| {
                     let name = result.name.as_str().to_owned();
-                    let what = format!("create topic \"{name}\"");
+                    let what = Attempt::on_topic("create", &name);
                     let checked = check_code(what, result.error_code, result.error_message.as_ref());
                     (name, checked.map(|()| created(&result, version)))
                 });
@@ -179,7 +180,7 @@ impl Client {
             let answer = self.once(Route::Controller, ConnectionUse::Control, wait, build).await?;
             let results = answer.response.results.into_iter().map(|result| {
                 let name = result.name.as_str().to_owned();
-                let what = format!("add partitions to topic \"{name}\"");
+                let what = Attempt::on_topic("add partitions to", &name);
                 (name, check_code(what, result.error_code, result.error_message.as_ref()))
             });
             Ok(results.collect())
@@ -229,7 +230,7 @@ impl Client {
             let answer = self.once(Route::Controller, ConnectionUse::Control, wait, build).await?;
             let results = answer.response.responses.into_iter().filter_map(|result| {
                 let name = result.name?.as_str().to_owned();
-                let what = format!("delete topic \"{name}\"");
+                let what = Attempt::on_topic("delete", &name);
                 Some((name, check_code(what, result.error_code, result.error_message.as_ref())))
             });
             Ok(results.collect())

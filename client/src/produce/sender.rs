@@ -23,6 +23,7 @@ use super::transaction::{TransactionState, add_partitions};
 use super::{Acks, Command, PendingRecord, ProducerOptions};
 use crate::Client;
 use crate::admin::TopicPartition;
+use crate::attempt::Attempt;
 use crate::error::Error;
 use crate::pool::ConnectionUse;
 use crate::retry::{self, RetryDecision, StaleCache};
@@ -553,7 +554,7 @@ impl Sender {
             let error = failed.get(&**name).map(|code| {
                 (
                     retry::after_code(*code, attempt),
-                    Error::broker(format!("write to topic \"{name}\""), *code, None),
+                    Error::broker(Attempt::on_topic("write to", name), *code, None),
                 )
             });
             match error {

@@ -4,6 +4,8 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use rustix::io::Errno;
+
 use crate::open_files::TooFew;
 use crate::plan::PlanError;
 use crate::ports::PortError;
@@ -117,7 +119,7 @@ impl UpError {
             }
             Self::Foreign { .. } => "choose another --name or KR_DATA_DIR, or remove the directory yourself",
             Self::Busy { name } => return Some(format!("check it with `kr dev status --name {name}`")),
-            Self::NodeEnded { reason, .. } if reason.contains("space") => {
+            Self::NodeEnded { reason, .. } if reason.contains(&Errno::NOSPC.to_string()) => {
                 "free some space, or choose another directory with KR_DATA_DIR"
             }
             Self::NodeEnded { .. } | Self::NotReady { .. } => "see `kr dev logs` for details",
@@ -141,6 +143,16 @@ fn reason(error: &io::Error) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn failed_node_gets_the_hint_for_a_full_disk_only_if_it_is_full() {
+        let hint = |error: Errno| {
+            let reason = format!("cannot write /workspace/log: {}", io::Error::from(error));
+            UpError::NodeEnded { node: 1, reason }.hint().expect("a hint")
+        };
+        assert!(hint(Errno::NOSPC).contains("free some space"));
+        assert!(hint(Errno::ACCESS).contains("kr dev logs"));
+    }
 
     #[test]
     fn disk_errors_have_readable_descriptions() {

@@ -86,7 +86,7 @@ impl kr_wire::frame::Piece for Piece {
         self.len()
     }
 
-    fn at_hand(&self) -> Option<&[u8]> {
+    fn in_memory(&self) -> Option<&[u8]> {
         match self {
             Self::Memory(bytes) => Some(bytes),
             Self::File(_) => None,

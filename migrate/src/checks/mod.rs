@@ -1,7 +1,7 @@
 //! Numbered checks that find obstacles to a migration and report the evidence.
 //!
 //! A check is a row of a table and a pure function of [`Facts`]. If an input is missing, the check reports that instead
-//! of running. Numbers never change their meaning; they are those of `docs/migration.md`.
+//! of running. Numbers never change their meaning.
 
 use std::collections::BTreeSet;
 

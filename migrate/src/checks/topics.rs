@@ -220,7 +220,9 @@ fn same_id(facts: &Facts<'_>) -> Vec<Symptom> {
 fn bad_id(facts: &Facts<'_>) -> Vec<Symptom> {
     let model = facts.model();
     let broken = model.copied_topics().filter_map(|(name, topic)| match topic {
-        Err(unreadable) if unreadable.why.contains("topic_id") => Some(Symptom::of(name, &unreadable.why)),
+        Err(unreadable) if model.topics_with_invalid_id.contains(name) => {
+            Some(Symptom::of(name, &unreadable.why))
+        }
         Ok(Topic { id: Some(id), .. }) if id.0.as_u128() <= 1 => {
             Some(Symptom::of(name, format!("id {id} is reserved")))
         }
@@ -310,8 +312,8 @@ fn unreadable(facts: &Facts<'_>) -> Vec<Symptom> {
     let model = facts.model();
     let mut found: Vec<Symptom> = model
         .copied_topics()
+        .filter(|(name, _)| !model.topics_with_invalid_id.contains(*name))
         .filter_map(|(_, topic)| topic.as_ref().err())
-        .filter(|unreadable| !unreadable.why.contains("topic_id"))
         .map(|unreadable| Symptom::of(&unreadable.path, &unreadable.why))
         .collect();
     let junk = topics(model).filter(|(_, topic)| topic.is_junk);

@@ -56,6 +56,8 @@ pub struct Model {
     pub producer_ids: Option<Read<ProducerIdBlock>>,
     /// `/brokers/topics`.
     pub topics: BTreeMap<String, Read<Topic>>,
+    /// Topics that cannot be read because of their `topic_id`.
+    pub topics_with_invalid_id: BTreeSet<String>,
     /// `/admin/delete_topics`.
     pub deletions: BTreeSet<String>,
     /// `/admin/reassign_partitions`: whether there is a reassignment of the old kind.
@@ -75,6 +77,7 @@ pub struct Model {
 impl Model {
     /// Reads a tree whose root is the cluster's chroot.
     pub fn read(tree: &Tree) -> Self {
+        let topics = topics::read(tree);
         let (acls, lost_acls) = acls::read(tree);
         let (brokers, leftover_brokers) = cluster::brokers(tree);
         Self {
@@ -85,7 +88,8 @@ impl Model {
             controller_epoch: cluster::controller_epoch(tree),
             migration: cluster::migration(tree),
             producer_ids: cluster::producer_ids(tree),
-            topics: topics::read(tree),
+            topics_with_invalid_id: topics::with_invalid_id(tree, &topics),
+            topics,
             deletions: tree.children("/admin/delete_topics").map(str::to_owned).collect(),
             has_reassignment: tree.get("/admin/reassign_partitions").is_some(),
             has_preferred_election: tree.get("/admin/preferred_replica_election").is_some(),

@@ -1,6 +1,6 @@
 //! Topics: ids, assignments and the states of their partitions.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use kr_wire::ids::{LeaderEpoch, NodeId, PartitionId, TopicId, Uuid};
 use serde_json::{Map, Value};
@@ -60,6 +60,17 @@ pub struct PartitionState {
 
 pub(super) fn read(tree: &Tree) -> BTreeMap<String, Read<Topic>> {
     children(tree, TOPICS, |node, path| topic(node, tree, path))
+}
+
+/// Returns the names of the unreadable topics whose `topic_id` is invalid.
+pub(super) fn with_invalid_id(tree: &Tree, topics: &BTreeMap<String, Read<Topic>>) -> BTreeSet<String> {
+    let has_invalid_id = |path: &str| {
+        let object = tree.get(path).and_then(|node| Json::read(node.data.as_deref()).object().ok()?);
+        object.is_some_and(|object| object.get("topic_id").is_some_and(|id| topic_id(id).is_err()))
+    };
+    let invalid =
+        topics.iter().filter(|(_, topic)| topic.as_ref().is_err_and(|problem| has_invalid_id(&problem.path)));
+    invalid.map(|(name, _)| name.clone()).collect()
 }
 
 fn topic(node: &Node, tree: &Tree, path: &str) -> Result<Topic, String> {

@@ -36,7 +36,7 @@ async fn acknowledged_records_survive_kills_and_pauses_of_controller_and_leaders
 
     let traffic = Traffic::start(&client, shape.clone());
     let pace =
-        Pace { hold: Duration::from_millis(500), settle: Duration::from_millis(200), patience: TIMEOUT };
+        Pace { hold: Duration::from_millis(500), settle: Duration::from_millis(200), timeout: TIMEOUT };
     traffic.caught_up(TIMEOUT).await.expect("records are acknowledged");
     for fault in faults::all_faults(shape.partitions) {
         let round =

@@ -49,7 +49,7 @@ impl FaultAction {
 /// Cluster in which faults can be injected.
 pub trait InjectFault {
     /// Performs the action and waits until it is complete. Fails with a description.
-    fn act(&self, deed: FaultAction, node: NodeId) -> impl Future<Output = Result<(), String>> + Send;
+    fn act(&self, action: FaultAction, node: NodeId) -> impl Future<Output = Result<(), String>> + Send;
 }
 
 /// Target of a fault, resolved when it is injected.
@@ -78,14 +78,14 @@ pub struct Pace {
     /// Duration of the load after each heal.
     pub settle: Duration,
     /// Time after which an operation counts as stuck.
-    pub patience: Duration,
+    pub timeout: Duration,
 }
 
 /// Result of one fault. The times without acknowledgements are those of the partition with the longest one.
 #[derive(Clone, Debug)]
 pub struct Round {
     /// Injected action.
-    pub deed: FaultAction,
+    pub action: FaultAction,
     /// Target of the action.
     pub victim: Victim,
     /// Id of the target node.
@@ -106,7 +106,7 @@ pub fn all_faults(leaders: i32) -> Vec<(FaultAction, Victim)> {
         || std::iter::once(Victim::Controller).chain((0..leaders).map(|id| Victim::Leader(PartitionId(id))));
     [FaultAction::Kill, FaultAction::Pause]
         .into_iter()
-        .flat_map(|deed| victims().map(move |victim| (deed, victim)))
+        .flat_map(|action| victims().map(move |victim| (action, victim)))
         .collect()
 }
 
@@ -118,30 +118,30 @@ pub async fn round(
     cluster: &impl InjectFault,
     client: &Client,
     traffic: &Traffic,
-    (deed, victim): (FaultAction, Victim),
+    (action, victim): (FaultAction, Victim),
     pace: Pace,
 ) -> Result<Round, String> {
-    let failed = |what: String| format!("{} {victim}: {what}", deed.verb());
-    let node = find(client, &traffic.shape().topic, victim, pace.patience).await.map_err(failed)?;
+    let failed = |what: String| format!("{} {victim}: {what}", action.verb());
+    let node = find(client, &traffic.shape().topic, victim, pace.timeout).await.map_err(failed)?;
     traffic.take_silence();
     let began = Instant::now();
-    cluster.act(deed, node).await.map_err(failed)?;
-    traffic.caught_up(pace.patience).await.map_err(failed)?;
+    cluster.act(action, node).await.map_err(failed)?;
+    traffic.caught_up(pace.timeout).await.map_err(failed)?;
     tokio::time::sleep(pace.hold.saturating_sub(began.elapsed())).await;
     let (silence, partition) = traffic.take_silence();
     let healed = Instant::now();
-    cluster.act(deed.heal(), node).await.map_err(failed)?;
+    cluster.act(action.heal(), node).await.map_err(failed)?;
     let Traffic { shape, .. } = traffic;
-    in_sync(client, &shape.topic, shape.partitions, pace.patience).await.map_err(failed)?;
+    in_sync(client, &shape.topic, shape.partitions, pace.timeout).await.map_err(failed)?;
     let in_sync_after = healed.elapsed();
-    traffic.caught_up(pace.patience).await.map_err(failed)?;
+    traffic.caught_up(pace.timeout).await.map_err(failed)?;
     tokio::time::sleep(pace.settle).await;
     let (silence_of_heal, _) = traffic.take_silence();
-    Ok(Round { deed, victim, node, silence, partition, silence_of_heal, in_sync_after })
+    Ok(Round { action, victim, node, silence, partition, silence_of_heal, in_sync_after })
 }
 
 /// Returns the id of the target node. Retries while the role is vacant.
-async fn find(client: &Client, topic: &str, victim: Victim, patience: Duration) -> Result<NodeId, String> {
+async fn find(client: &Client, topic: &str, victim: Victim, timeout: Duration) -> Result<NodeId, String> {
     let began = Instant::now();
     loop {
         let found = match victim {
@@ -153,7 +153,7 @@ async fn find(client: &Client, topic: &str, victim: Victim, patience: Duration) 
         };
         match found {
             Some(node) => return Ok(node),
-            None if began.elapsed() >= patience => return Err(format!("there is none for {patience:?}")),
+            None if began.elapsed() >= timeout => return Err(format!("there is none for {timeout:?}")),
             None => tokio::time::sleep(Duration::from_millis(20)).await,
         }
     }

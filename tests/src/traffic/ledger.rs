@@ -12,19 +12,19 @@ const TOLD_FAILURES: usize = 5;
 
 /// Result of a record: its offset, or one of the two constants below. A number saves memory, because there are
 /// millions.
-type Landed = i64;
+type Outcome = i64;
 
 /// The record was acknowledged as a duplicate, and the broker no longer knows its offset.
-const PLACE_UNKNOWN: Landed = -2;
+const PLACE_UNKNOWN: Outcome = -2;
 
 /// The record failed. It may be in the log or not.
-const FAILED: Landed = -1;
+const FAILED: Outcome = -1;
 
 /// Records of one partition, numbered from 0 in the order in which they were sent.
 #[derive(Debug, Default)]
 pub struct Ledger {
-    handed_over: u64,
-    landed: Vec<Landed>,
+    sent: u64,
+    completed: Vec<Outcome>,
     failed: u64,
     failures: Vec<String>,
     last_ack: Option<Instant>,
@@ -33,30 +33,30 @@ pub struct Ledger {
 
 impl Ledger {
     /// Registers a record that is being sent. Returns its number.
-    pub(super) fn hand_over(&mut self) -> u64 {
-        let number = self.handed_over;
-        self.handed_over += 1;
+    pub(super) fn add_sent(&mut self) -> u64 {
+        let number = self.sent;
+        self.sent += 1;
         number
     }
 
     /// Stores the result of the next record.
-    pub(super) fn land(&mut self, outcome: Result<Ack, Arc<Error>>, now: Instant) {
+    pub(super) fn complete(&mut self, outcome: Result<Ack, Arc<Error>>, now: Instant) {
         match outcome {
             Ok(ack) => {
-                self.landed.push(ack.offset.map_or(PLACE_UNKNOWN, |offset| offset.0));
-                self.hear(now);
+                self.completed.push(ack.offset.map_or(PLACE_UNKNOWN, |offset| offset.0));
+                self.note_acknowledgement(now);
             }
             Err(error) => {
                 if self.failures.len() < TOLD_FAILURES {
-                    self.failures.push(format!("record {}: {error}", self.landed.len()));
+                    self.failures.push(format!("record {}: {error}", self.completed.len()));
                 }
-                self.landed.push(FAILED);
+                self.completed.push(FAILED);
                 self.failed += 1;
             }
         }
     }
 
-    fn hear(&mut self, now: Instant) {
+    fn note_acknowledgement(&mut self, now: Instant) {
         if let Some(last) = self.last_ack {
             self.longest = self.longest.max(now.saturating_duration_since(last));
         }
@@ -70,18 +70,18 @@ impl Ledger {
     }
 
     /// Returns the number of records sent.
-    pub fn handed_over(&self) -> u64 {
-        self.handed_over
+    pub fn sent(&self) -> u64 {
+        self.sent
     }
 
     /// Returns the number of records whose result is known.
-    pub fn landed(&self) -> u64 {
-        self.landed.len() as u64
+    pub fn completed(&self) -> u64 {
+        self.completed.len() as u64
     }
 
     /// Returns the number of acknowledged records.
     pub fn acknowledged(&self) -> u64 {
-        self.landed() - self.failed
+        self.completed() - self.failed
     }
 
     /// Returns the number of failed records and the first error messages.
@@ -91,24 +91,24 @@ impl Ledger {
 
     /// Returns true if this record was acknowledged.
     pub fn is_acknowledged(&self, number: u64) -> bool {
-        self.at(number).is_some_and(|landed| landed != FAILED)
+        self.at(number).is_some_and(|completed| completed != FAILED)
     }
 
     /// Returns the acknowledged offset of this record.
     pub fn offset(&self, number: u64) -> Option<Offset> {
-        self.at(number).filter(|landed| *landed >= 0).map(Offset)
+        self.at(number).filter(|completed| *completed >= 0).map(Offset)
     }
 
-    fn at(&self, number: u64) -> Option<Landed> {
-        self.landed.get(usize::try_from(number).ok()?).copied()
+    fn at(&self, number: u64) -> Option<Outcome> {
+        self.completed.get(usize::try_from(number).ok()?).copied()
     }
 
     /// Creates a ledger of records that were acknowledged at these offsets, or failed.
     #[cfg(test)]
-    pub(super) fn of(landed: &[Option<i64>]) -> Self {
-        let failed = landed.iter().filter(|landed| landed.is_none()).count() as u64;
-        let landed: Vec<Landed> = landed.iter().map(|landed| landed.unwrap_or(FAILED)).collect();
-        Self { handed_over: landed.len() as u64, landed, failed, ..Self::default() }
+    pub(super) fn of(completed: &[Option<i64>]) -> Self {
+        let failed = completed.iter().filter(|completed| completed.is_none()).count() as u64;
+        let completed: Vec<Outcome> = completed.iter().map(|completed| completed.unwrap_or(FAILED)).collect();
+        Self { sent: completed.len() as u64, completed, failed, ..Self::default() }
     }
 }
 
@@ -124,20 +124,20 @@ mod tests {
         let at = |millis| began + Duration::from_millis(millis);
         let ack = |offset| Ok(Ack { partition: PartitionId(0), offset: Some(Offset(offset)) });
         let mut ledger = Ledger::default();
-        ledger.land(ack(0), at(10));
-        ledger.land(ack(1), at(40));
-        ledger.land(ack(2), at(45));
+        ledger.complete(ack(0), at(10));
+        ledger.complete(ack(1), at(40));
+        ledger.complete(ack(2), at(45));
         assert_eq!(ledger.take_silence(at(50)).as_millis(), 30);
         assert_eq!(ledger.take_silence(at(75)).as_millis(), 30);
-        ledger.land(ack(3), at(90));
+        ledger.complete(ack(3), at(90));
         assert_eq!(ledger.take_silence(at(91)).as_millis(), 45);
     }
 
     #[test]
     fn a_failed_record_is_not_acknowledged_and_keeps_its_number() {
         let mut ledger = Ledger::default();
-        ledger.land(Err(Arc::new(Error::Closed("the producer"))), Instant::now());
-        ledger.land(Ok(Ack { partition: PartitionId(0), offset: None }), Instant::now());
+        ledger.complete(Err(Arc::new(Error::Closed("the producer"))), Instant::now());
+        ledger.complete(Ok(Ack { partition: PartitionId(0), offset: None }), Instant::now());
         assert!(!ledger.is_acknowledged(0));
         assert!(ledger.is_acknowledged(1));
         assert_eq!((ledger.offset(1), ledger.acknowledged(), ledger.failures().0), (None, 1, 1));

@@ -84,19 +84,19 @@ impl Traffic {
 
     /// Returns the number of acknowledged records in all partitions.
     pub fn acknowledged(&self) -> u64 {
-        self.ledgers.iter().map(|ledger| look(ledger).acknowledged()).sum()
+        self.ledgers.iter().map(|ledger| lock(ledger).acknowledged()).sum()
     }
 
     /// Returns the number of records passed to the producers, by partition.
-    pub fn handed_over(&self) -> Vec<u64> {
-        self.ledgers.iter().map(|ledger| look(ledger).handed_over()).collect()
+    pub fn sent(&self) -> Vec<u64> {
+        self.ledgers.iter().map(|ledger| lock(ledger).sent()).collect()
     }
 
     /// Returns the longest time without an acknowledgement in any partition since the last call, including the current
     /// one, and the partition.
     pub fn take_silence(&self) -> (Duration, PartitionId) {
         let now = Instant::now();
-        let silences = (0..).zip(&self.ledgers).map(|(id, ledger)| (look(ledger).take_silence(now), id));
+        let silences = (0..).zip(&self.ledgers).map(|(id, ledger)| (lock(ledger).take_silence(now), id));
         let (silence, partition) = silences.max().unwrap_or_default();
         (silence, PartitionId(partition))
     }
@@ -104,22 +104,22 @@ impl Traffic {
     /// Waits until the results of all records sent so far are known.
     ///
     /// # Errors
-    /// Fails after `patience` with the partitions that are behind.
-    pub async fn caught_up(&self, patience: Duration) -> Result<(), String> {
-        let wanted = self.handed_over();
+    /// Fails after `timeout` with the partitions that are behind.
+    pub async fn caught_up(&self, timeout: Duration) -> Result<(), String> {
+        let wanted = self.sent();
         let began = Instant::now();
         loop {
             let behind: Vec<String> = (0..)
                 .zip(self.ledgers.iter().zip(&wanted))
-                .filter(|(_, (ledger, wanted))| look(ledger).landed() < **wanted)
+                .filter(|(_, (ledger, wanted))| lock(ledger).completed() < **wanted)
                 .map(|(partition, _): (i32, _)| partition.to_string())
                 .collect();
             if behind.is_empty() {
                 return Ok(());
             }
-            if began.elapsed() >= patience {
+            if began.elapsed() >= timeout {
                 let behind = behind.join(", ");
-                return Err(format!("partitions {behind} got no acknowledgement for {patience:?}"));
+                return Err(format!("partitions {behind} got no acknowledgement for {timeout:?}"));
             }
             tokio::time::sleep(Duration::from_millis(2)).await;
         }
@@ -130,7 +130,7 @@ impl Traffic {
         self.is_over.store(true, Ordering::Relaxed);
         let drained = async { while self.writers.join_next().await.is_some() {} };
         let _ = tokio::time::timeout(DRAIN, drained).await;
-        self.ledgers.iter().map(|ledger| std::mem::take(&mut *look(ledger))).collect()
+        self.ledgers.iter().map(|ledger| std::mem::take(&mut *lock(ledger))).collect()
     }
 }
 
@@ -149,7 +149,7 @@ impl Writer {
         let (out, mut back) = mpsc::channel::<Delivery>(window.max(1));
         let sending = async {
             while !self.is_over.load(Ordering::Relaxed) {
-                let number = look(&self.ledger).hand_over();
+                let number = lock(&self.ledger).add_sent();
                 let record = NewRecord {
                     topic: Arc::clone(&self.topic),
                     partition: Some(self.partition),
@@ -166,7 +166,7 @@ impl Writer {
         let landing = async {
             while let Some(delivery) = back.recv().await {
                 let outcome = delivery.await;
-                look(&self.ledger).land(outcome, Instant::now());
+                lock(&self.ledger).complete(outcome, Instant::now());
             }
         };
         tokio::join!(sending, landing);
@@ -188,19 +188,19 @@ fn read_mark(value: &[u8]) -> Option<(PartitionId, u64)> {
     Some((PartitionId(i32::from_be_bytes(*partition)), u64::from_be_bytes(*number)))
 }
 
-fn look(ledger: &Mutex<Ledger>) -> MutexGuard<'_, Ledger> {
+fn lock(ledger: &Mutex<Ledger>) -> MutexGuard<'_, Ledger> {
     ledger.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 /// Creates a topic with three replicas and waits until all of them are in sync.
 ///
 /// # Errors
-/// Fails with a description if it cannot be created, or its replicas are not in sync within `patience`.
+/// Fails with a description if it cannot be created, or its replicas are not in sync within `timeout`.
 pub async fn create_topic(
     client: &Client,
     topic: &str,
     partitions: i32,
-    patience: Duration,
+    timeout: Duration,
 ) -> Result<(), String> {
     let new = NewTopic {
         name: topic.to_owned(),
@@ -212,19 +212,14 @@ pub async fn create_topic(
     for (_, result) in results {
         result.map_err(|error| error.to_string())?;
     }
-    in_sync(client, topic, partitions, patience).await
+    in_sync(client, topic, partitions, timeout).await
 }
 
 /// Waits until every replica of a topic is in sync.
 ///
 /// # Errors
-/// Fails after `patience` with the last observed state.
-pub async fn in_sync(
-    client: &Client,
-    topic: &str,
-    partitions: i32,
-    patience: Duration,
-) -> Result<(), String> {
+/// Fails after `timeout` with the last observed state.
+pub async fn in_sync(client: &Client, topic: &str, partitions: i32, timeout: Duration) -> Result<(), String> {
     let began = Instant::now();
     loop {
         let seen = match client.describe_topics(&[topic]).await {
@@ -240,12 +235,12 @@ pub async fn in_sync(
                     format!("{whole} of {partitions} partitions have all replicas in sync")
                 }
                 Some((_, Err(error))) => error.to_string(),
-                None => "it is not there".to_owned(),
+                None => "it does not exist".to_owned(),
             },
             Err(error) => error.to_string(),
         };
-        if began.elapsed() >= patience {
-            return Err(format!("topic \"{topic}\" is not in sync after {patience:?}: {seen}"));
+        if began.elapsed() >= timeout {
+            return Err(format!("topic \"{topic}\" is not in sync after {timeout:?}: {seen}"));
         }
         tokio::time::sleep(Duration::from_millis(20)).await;
     }

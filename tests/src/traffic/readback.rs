@@ -38,7 +38,7 @@ pub struct Findings {
     /// Number of records that were never sent to their partition.
     pub foreign: u64,
     /// Descriptions of the first findings.
-    pub told: Vec<String>,
+    pub descriptions: Vec<String>,
 }
 
 impl Findings {
@@ -52,9 +52,9 @@ impl Findings {
         self.lost + self.duplicated + self.reordered + self.moved + self.foreign
     }
 
-    fn tell(&mut self, what: impl FnOnce() -> String) {
-        if self.told.len() < TOLD_FINDINGS {
-            self.told.push(what());
+    fn describe(&mut self, what: impl FnOnce() -> String) {
+        if self.descriptions.len() < TOLD_FINDINGS {
+            self.descriptions.push(what());
         }
     }
 }
@@ -73,7 +73,7 @@ impl fmt::Display for Findings {
             self.moved,
             self.foreign
         )?;
-        self.told.iter().try_for_each(|told| write!(f, "\n  {told}"))
+        self.descriptions.iter().try_for_each(|line| write!(f, "\n  {line}"))
     }
 }
 
@@ -100,7 +100,7 @@ pub async fn compare(client: &Client, topic: &str, ledgers: &[Ledger]) -> Result
             let batch = batch.open().map_err(|error| error.to_string())?;
             for record in batch.records() {
                 let record = record.map_err(|error| error.to_string())?;
-                partition.see(record.offset, record.value.unwrap_or_default(), &mut findings);
+                partition.check(record.offset, record.value.unwrap_or_default(), &mut findings);
             }
         }
     }
@@ -121,34 +121,36 @@ struct Comparison<'a> {
 
 impl<'a> Comparison<'a> {
     fn new(partition: PartitionId, ledger: &'a Ledger) -> Self {
-        let sent = usize::try_from(ledger.handed_over()).unwrap_or_default();
+        let sent = usize::try_from(ledger.sent()).unwrap_or_default();
         Self { partition, ledger, seen: vec![false; sent], last: None }
     }
 
-    fn see(&mut self, offset: Offset, value: &[u8], findings: &mut Findings) {
+    fn check(&mut self, offset: Offset, value: &[u8], findings: &mut Findings) {
         findings.read += 1;
         let here = self.partition;
         let number = read_mark(value).filter(|(partition, _)| *partition == here).map(|(_, number)| number);
         let slot = number.and_then(|number| self.seen.get_mut(usize::try_from(number).ok()?));
         let (Some(number), Some(slot)) = (number, slot) else {
             findings.foreign += 1;
-            findings.tell(|| format!("partition {here}: nobody sent what is at offset {offset}"));
+            findings.describe(|| format!("partition {here}: the record at offset {offset} was never sent"));
             return;
         };
         if std::mem::replace(slot, true) {
             findings.duplicated += 1;
-            findings.tell(|| format!("partition {here}: record {number} is once more at offset {offset}"));
+            findings
+                .describe(|| format!("partition {here}: record {number} is duplicated at offset {offset}"));
             return;
         }
         if self.last.is_some_and(|last| number < last) {
             findings.reordered += 1;
-            findings.tell(|| format!("partition {here}: record {number} at offset {offset} comes late"));
+            findings
+                .describe(|| format!("partition {here}: record {number} at offset {offset} is out of order"));
         }
         self.last = self.last.max(Some(number));
-        if let Some(told) = self.ledger.offset(number).filter(|told| *told != offset) {
+        if let Some(expected) = self.ledger.offset(number).filter(|expected| *expected != offset) {
             findings.moved += 1;
-            findings.tell(|| {
-                format!("partition {here}: record {number} was acknowledged at {told} and is at {offset}")
+            findings.describe(|| {
+                format!("partition {here}: record {number} was acknowledged at {expected} and is at {offset}")
             });
         }
     }
@@ -158,13 +160,13 @@ impl<'a> Comparison<'a> {
         let (failed, words) = self.ledger.failures();
         findings.failed += failed;
         for word in words {
-            findings.tell(|| format!("partition {}: {word}", self.partition));
+            findings.describe(|| format!("partition {}: {word}", self.partition));
         }
         for (number, _) in (0..).zip(&self.seen).filter(|(_, seen)| !**seen) {
             if self.ledger.is_acknowledged(number) {
                 findings.lost += 1;
                 let place = self.ledger.offset(number).map_or(-1, |offset| offset.0);
-                findings.tell(|| {
+                findings.describe(|| {
                     format!("partition {}: record {number}, acknowledged at {place}, is lost", self.partition)
                 });
             }
@@ -182,7 +184,7 @@ mod tests {
         let mut findings = Findings::default();
         let mut comparison = Comparison::new(PartitionId(3), &ledger);
         for (offset, number) in log {
-            comparison.see(Offset(*offset), &mark(PartitionId(3), *number, 12), &mut findings);
+            comparison.check(Offset(*offset), &mark(PartitionId(3), *number, 12), &mut findings);
         }
         comparison.finish(&mut findings);
         findings

@@ -66,6 +66,7 @@ pub async fn describe_subscriptions(
         target: name,
         hint: Some("list the subscriptions with `kr client-metrics list`".to_owned()),
         kind: Kind::Failed,
+        unknown: None,
     };
     Ok((found, missing.into_iter().map(failure).collect()))
 }

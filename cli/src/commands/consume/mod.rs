@@ -322,7 +322,7 @@ async fn read_without_group(
     if let Some(count) = args.tail {
         let found = tokio::select! {
             found = newest::records(client, &plans, count, &options, run) => found?,
-            () = crate::signals::end_wanted() => return Ok(EndReason::Interrupted),
+            () = crate::signals::interrupted() => return Ok(EndReason::Interrupted),
         };
         let is_enough = run.print_newest(found.records, context)?;
         // A run that follows reports these errors when the partition remains unavailable.

@@ -126,7 +126,7 @@ impl Run {
     ) -> Result<EndReason, CliError> {
         tokio::select! {
             end = self.read_all(&mut consumer, context) => end,
-            () = signals::end_wanted() => Ok(EndReason::Interrupted),
+            () = signals::interrupted() => Ok(EndReason::Interrupted),
         }
     }
 
@@ -162,7 +162,7 @@ impl Run {
     ) -> Result<EndReason, CliError> {
         let end = tokio::select! {
             end = self.follow_group(&mut member, commits, context) => end,
-            () = signals::end_wanted() => Ok(EndReason::Interrupted),
+            () = signals::interrupted() => Ok(EndReason::Interrupted),
         };
         // Commit the printed records even if the run ended with an error.
         let leaving = async {

@@ -70,7 +70,7 @@ pub async fn read_as_share_member(
     let mut work = Work { member: ShareConsumer::new(client, options), ack: args.ack, kept: Vec::new() };
     let end = tokio::select! {
         end = work.follow(args.follow, run, context) => end,
-        () = signals::end_wanted() => Ok(EndReason::Interrupted),
+        () = signals::interrupted() => Ok(EndReason::Interrupted),
     };
     if let Ok(EndReason::Quiet) = end {
         for place in work.member.offline() {
@@ -173,10 +173,7 @@ impl Work {
 /// Adds a hint if the cluster supports share groups but has not enabled them.
 fn with_hint(error: CliError, group: &str) -> CliError {
     let source = error.source.as_ref().and_then(|source| source.downcast_ref::<kr_client::Error>());
-    // The error already contains a hint.
-    let is_dev = source.is_some_and(|source| source.to_string().contains("kr dev"));
     match source.and_then(kr_client::Error::code) {
-        Some(ErrorCode::UNSUPPORTED_VERSION) if is_dev => error,
         Some(ErrorCode::UNSUPPORTED_VERSION) => {
             error.hint("enable share groups with `kr feature upgrade share.version=1` (Kafka 4.1 and newer)")
         }

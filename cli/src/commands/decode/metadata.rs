@@ -78,7 +78,7 @@ pub(super) async fn run(args: &DecodeArgs, context: &mut Context) -> Result<Exit
     };
     let exit = tokio::select! {
         read = print_records(&client, leader, from, until, bounds, context) => read.map(|()| Exit::DONE)?,
-        () = crate::signals::end_wanted() => Exit::INTERRUPTED,
+        () = crate::signals::interrupted() => Exit::INTERRUPTED,
     };
     context.io.flush()?;
     Ok(exit)

@@ -9,7 +9,7 @@ use crate::commands::prelude::*;
 use crate::config::{ValueSource, forget_dev_context};
 
 /// Default time to wait for readiness, which normally takes a fraction of a second.
-pub const READY_PATIENCE: Duration = Duration::from_secs(60);
+pub const READY_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Name of a cluster that may not exist yet.
 #[derive(Clone, Debug, Args)]

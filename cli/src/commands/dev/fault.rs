@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use kr_devcluster::{Action, NodeReport, Remote, Target};
 
-use super::clusters::{READY_PATIENCE, WhichArgs, remote_error, running};
+use super::clusters::{READY_TIMEOUT, WhichArgs, remote_error, running};
 use crate::commands::broker::set::BrokerSet;
 use crate::commands::prelude::*;
 use crate::spans::parse_duration;
@@ -35,7 +35,7 @@ impl WaitArgs {
     /// Waits until the cluster is ready, if requested.
     pub(super) async fn wait_if_requested(&self, remote: &Remote) -> Result<(), CliError> {
         let Some(ready_timeout) = self.wait else { return Ok(()) };
-        let ready = remote.ready(ready_timeout.unwrap_or(READY_PATIENCE)).await;
+        let ready = remote.ready(ready_timeout.unwrap_or(READY_TIMEOUT)).await;
         ready.map_err(|error| CliError { kind: Kind::Condition, ..remote_error(error) })
     }
 }

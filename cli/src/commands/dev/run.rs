@@ -13,7 +13,7 @@ use kr_devcluster::{Cluster, End, RUN_PREFIX, RUN_VARIABLE, Spec, Up, UpError, u
 use rustix::process::{Pid, Signal, kill_process};
 use tokio::process::{Child, Command};
 
-use super::clusters::{READY_PATIENCE, remove_leftovers, root, up_error};
+use super::clusters::{READY_TIMEOUT, remove_leftovers, root, up_error};
 use super::env::variables;
 use super::foreground::DIRECTORY_DELETED;
 use super::up::{ShapeArgs, wait_until_ready};
@@ -90,7 +90,7 @@ async fn with_cluster(
     context: &mut Context,
 ) -> Result<Exit, CliError> {
     let topics = args.shape.spec(&cluster.state().name).topics;
-    wait_until_ready(cluster, &topics, READY_PATIENCE, signals.next()).await?;
+    wait_until_ready(cluster, &topics, READY_TIMEOUT, signals.next()).await?;
     let (program, arguments) =
         args.command.split_first().ok_or_else(|| CliError::usage("specify a command"))?;
     let child = Command::new(program)

@@ -11,7 +11,7 @@ use kr_devcluster::{
 };
 use serde::Deserialize;
 
-use super::clusters::{NameArgs, READY_PATIENCE, remote_error, remove_leftovers, root, up_error};
+use super::clusters::{NameArgs, READY_TIMEOUT, remote_error, remove_leftovers, root, up_error};
 use super::detach;
 use super::foreground::{StatusLine, wait_until_stopped};
 use crate::commands::prelude::*;
@@ -259,7 +259,7 @@ impl UpArgs {
 
     /// Returns the time to wait for readiness.
     pub fn ready_timeout(&self) -> Duration {
-        self.wait.flatten().unwrap_or(READY_PATIENCE)
+        self.wait.flatten().unwrap_or(READY_TIMEOUT)
     }
 }
 
@@ -534,8 +534,8 @@ mod tests {
 
     #[test]
     fn wait_has_an_optional_duration() {
-        assert_eq!(parse(&["--wait", "-d"]).ready_timeout(), READY_PATIENCE);
-        assert_eq!(parse(&[]).ready_timeout(), READY_PATIENCE);
+        assert_eq!(parse(&["--wait", "-d"]).ready_timeout(), READY_TIMEOUT);
+        assert_eq!(parse(&[]).ready_timeout(), READY_TIMEOUT);
         assert_eq!(parse(&["--wait", "5"]).ready_timeout(), Duration::from_secs(5));
     }
 

@@ -91,5 +91,6 @@ fn refusal(group: &GroupDescription, verb: &str, waited: Option<Duration>) -> Fa
         target: id.clone(),
         hint: Some("stop its members first, or wait for them to leave with --wait-empty 5m".to_owned()),
         kind: if waited.is_some() { Kind::Condition } else { Kind::Refused },
+        unknown: None,
     }
 }

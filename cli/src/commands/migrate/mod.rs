@@ -56,7 +56,7 @@ pub enum MigrateCommand {
     Status(status::StatusArgs),
     /// Print every change of the migration as it happens
     Watch(watch::WatchArgs),
-    /// Check whether it is safe to take a step that cannot be undone
+    /// Check whether it is safe to start the next phase of the migration
     #[command(subcommand)]
     Gate(gate::GateCommand),
     /// Print the steps of the migration for this cluster, in order

@@ -20,9 +20,9 @@ pub struct WrittenRecords {
     pub partition: i32,
     /// Number of records.
     pub records: u64,
-    /// Offset of the first; null when the broker did not say.
+    /// Offset of the first record; null if the broker did not report it.
     pub first_offset: Option<i64>,
-    /// Offset of the last; null when the broker did not say.
+    /// Offset of the last record; null if the broker did not report it.
     pub last_offset: Option<i64>,
 }
 
@@ -178,7 +178,7 @@ impl Ledger {
     }
 
     /// Returns true if the cluster has rejected records and accepted none, so that continuing is useless.
-    pub fn is_hopeless(&self) -> bool {
+    pub fn has_only_rejections(&self) -> bool {
         self.rejected > 0 && self.written.is_empty()
     }
 
@@ -204,9 +204,8 @@ impl Ledger {
         let listed = u64::try_from(failures.len()).unwrap_or(u64::MAX);
         if self.failed > listed {
             let message = format!("{} more records were not written", self.failed - listed);
-            let (code, name, target) = (None, "MORE".to_owned(), String::new());
             let kind = failures.first().map_or(Kind::Failed, |failure| failure.kind);
-            failures.push(Failure { code, name, message, target, hint: None, kind });
+            failures.push(Failure { kind, ..Failure::new("MORE", "", message) });
         }
         Report { items: self.written.into_values().collect(), failures, applied: None }
     }

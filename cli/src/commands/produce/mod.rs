@@ -31,7 +31,7 @@ use crate::spans::{parse_duration, parse_time};
 use ledger::{Ledger, Origin};
 
 /// Maximum number of pending records.
-const UNSETTLED: usize = 20_000;
+const MAX_PENDING: usize = 20_000;
 
 /// Size from which a record is compared with the limit of its topic before it is sent; slightly below Kafka's default
 /// of `max.message.bytes`.
@@ -358,7 +358,7 @@ pub async fn run(args: ProduceArgs, context: &mut Context) -> Result<Exit, CliEr
     let sources = args.sources(context)?;
     let mut fed = tokio::select! {
         fed = feed.feed(input::read(sources, cut, recipe), context) => fed,
-        () = signals::end_wanted() => Err(CliError::new(Kind::Interrupted, "interrupted")),
+        () = signals::interrupted() => Err(CliError::new(Kind::Interrupted, "interrupted")),
     };
     let is_interrupted = fed.as_ref().is_err_and(|error| error.kind == Kind::Interrupted);
     if fed.is_err() && (transaction.is_some() || is_interrupted) {
@@ -414,9 +414,9 @@ impl Feed {
     ) -> Result<(), CliError> {
         while let Some(batch) = batches.recv().await {
             for input in batch.map_err(unreadable)? {
-                self.hand_over(input, context).await?;
+                self.send(input, context).await?;
                 let is_lost = self.all_or_nothing && self.ledger.has_failures();
-                if is_lost || self.ledger.is_hopeless() {
+                if is_lost || self.ledger.has_only_rejections() {
                     return Ok(());
                 }
             }
@@ -425,7 +425,7 @@ impl Feed {
         Ok(())
     }
 
-    async fn hand_over(&mut self, input: Input, context: &mut Context) -> Result<(), CliError> {
+    async fn send(&mut self, input: Input, context: &mut Context) -> Result<(), CliError> {
         let origin = Origin { unit: self.unit, number: input.number, file: input.file };
         let record = input.record.map_err(|why| {
             let error = CliError::failed(format!("cannot produce {origin}: {why}"));
@@ -450,7 +450,7 @@ impl Feed {
         }
         let delivery = self.producer.send(record).await?;
         self.ledger.enter(origin, topic, size, delivery);
-        self.ledger.settle(UNSETTLED).await;
+        self.ledger.settle(MAX_PENDING).await;
         Ok(())
     }
 

@@ -258,7 +258,7 @@ impl PlanExecution<'_> {
     async fn pause(&self) -> Result<(), CliError> {
         tokio::select! {
             () = tokio::time::sleep(self.how.interval) => Ok(()),
-            () = crate::signals::end_wanted() => Err(CliError::new(Kind::Interrupted, "interrupted")
+            () = crate::signals::interrupted() => Err(CliError::new(Kind::Interrupted, "interrupted")
                 .hint("the cluster continues with running reassignments; see `kr reassign status`")
                 .hint("run the same command again to wait for them, or cancel them with `kr reassign cancel`")),
         }

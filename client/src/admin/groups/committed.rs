@@ -13,6 +13,7 @@ use super::super::{all_results, by_partition, check_code, wire_text};
 use super::coordinators::PerGroup;
 use super::{TopicPartition, missing};
 use crate::Client;
+use crate::attempt::Attempt;
 use crate::calls::Call;
 use crate::error::Error;
 use crate::pool::ConnectionUse;
@@ -46,14 +47,14 @@ impl Client {
     /// Returns the committed offsets of a group. Empty if the group does not exist.
     pub async fn committed_offsets(&self, id: &str) -> Result<Offsets, Error> {
         let mut found = self.committed_offsets_of(&[id.to_owned()]).await;
-        found.remove(id).unwrap_or_else(|| Err(missing(&error_subject(id))))
+        found.remove(id).unwrap_or_else(|| Err(missing(error_subject(id))))
     }
 
     /// Like [`Client::committed_offsets`], but waits for offsets in open transactions (`require.stable`). Needed by a
     /// member that continues from these offsets, because it would otherwise read records twice.
     pub(crate) async fn stable_offsets(&self, id: &str) -> Result<Offsets, Error> {
         let mut found = self.fetch_offsets(&[id.to_owned()], true).await;
-        found.remove(id).unwrap_or_else(|| Err(missing(&error_subject(id))))
+        found.remove(id).unwrap_or_else(|| Err(missing(error_subject(id))))
     }
 
     /// Returns the committed offsets of several groups. The result contains every group.
@@ -149,6 +150,6 @@ fn committed(
     Some(Ok((place, CommittedOffset { offset, leader_epoch, metadata, lag: None })))
 }
 
-fn error_subject(id: &str) -> String {
-    format!("read the offsets of group \"{id}\"")
+fn error_subject(id: &str) -> Attempt {
+    Attempt::on_group("read the offsets of", id)
 }

@@ -10,6 +10,7 @@ use super::super::{by_partition, check_code, topics_of, wire_text};
 use super::TopicPartition;
 use super::coordinators::PerGroup;
 use crate::Client;
+use crate::attempt::Attempt;
 use crate::error::Error;
 use crate::routing::Route;
 
@@ -23,7 +24,7 @@ impl Client {
             let (_, response) = client.ask_node(node, build).await?;
             let result = |result: &kr_wire::messages::delete_groups_response::DeletableGroupResult| {
                 let id = result.group_id.as_str().to_owned();
-                let what = format!("delete group \"{id}\"");
+                let what = Attempt::on_group("delete", &id);
                 (id, check_code(what, result.error_code, result.error_message.as_ref()))
             };
             Ok(response.results.iter().map(result).collect())

@@ -21,6 +21,7 @@ use std::sync::Arc;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::PartitionId;
 
+use crate::attempt::Attempt;
 use crate::error::Error;
 
 pub use commit::NewOffset;
@@ -56,7 +57,7 @@ impl fmt::Display for TopicPartition {
 }
 
 /// Returns the error for a group that does not exist.
-fn missing(what: &str) -> Error {
+fn missing(what: Attempt) -> Error {
     Error::broker(what, ErrorCode::GROUP_ID_NOT_FOUND, None)
 }
 

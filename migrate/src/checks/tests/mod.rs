@@ -123,7 +123,7 @@ fn every_check_has_a_case() {
     assert_eq!(all().map(|check| check.id).collect::<BTreeSet<_>>(), cases);
 }
 
-/// The groups of `docs/migration.md` with the number of their checks.
+/// Groups of checks, with the number of checks in each.
 #[test]
 fn check_ids_are_unique_and_complete() {
     let groups = [("V", 10), ("Q", 17), ("B", 27), ("T", 20), ("C", 15), ("F", 6), ("S", 8), ("O", 12)];

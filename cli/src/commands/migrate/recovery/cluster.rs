@@ -7,7 +7,7 @@ use kr_wire::ids::NodeId;
 use tempfile::TempDir;
 
 use super::{RecoveryArgs, System};
-use crate::commands::dev::{READY_PATIENCE, RolesArg, ShapeArgs, start_temporary, up_error};
+use crate::commands::dev::{READY_TIMEOUT, RolesArg, ShapeArgs, start_temporary, up_error};
 use crate::commands::migrate::rehearse::site::{Stage, absolute, phase_files};
 use crate::context::Context;
 use crate::error::CliError;
@@ -76,7 +76,7 @@ impl TestCluster {
     /// Waits until all nodes run.
     pub(super) async fn ready(&self) -> Result<(), CliError> {
         match self {
-            Self::Dev(cluster) => cluster.ready(READY_PATIENCE).await.map_err(up_error),
+            Self::Dev(cluster) => cluster.ready(READY_TIMEOUT).await.map_err(up_error),
             Self::Kafka(kafka) => kafka.run(START, "").await,
         }
     }

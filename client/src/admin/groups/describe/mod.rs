@@ -18,6 +18,7 @@ use super::super::wire_text;
 use super::coordinators::PerGroup;
 use super::{TopicPartition, missing};
 use crate::Client;
+use crate::attempt::Attempt;
 use crate::calls::Call;
 use crate::error::Error;
 use crate::pool::ConnectionUse;
@@ -107,7 +108,7 @@ impl Client {
     /// Describes a group. Fails with [`ErrorCode::GROUP_ID_NOT_FOUND`] if it does not exist.
     pub async fn describe_group(&self, id: &str) -> Result<GroupDescription, Error> {
         let mut described = self.describe_groups(&[id.to_owned()]).await;
-        described.remove(id).unwrap_or_else(|| Err(missing(&error_subject(id))))
+        described.remove(id).unwrap_or_else(|| Err(missing(error_subject(id))))
     }
 
     /// Describes several groups. The result contains every group, with [`ErrorCode::GROUP_ID_NOT_FOUND`] if it does not
@@ -136,7 +137,7 @@ impl Client {
             }
         }
         described.extend(left.into_iter().map(|id| {
-            let error = missing(&error_subject(&id));
+            let error = missing(error_subject(&id));
             (id, Err(error))
         }));
         described
@@ -203,8 +204,8 @@ impl Client {
     }
 }
 
-fn error_subject(id: &str) -> String {
-    format!("describe group \"{id}\"")
+fn error_subject(id: &str) -> Attempt {
+    Attempt::on_group("describe", id)
 }
 
 fn is_not_of_that_type(error: &Error) -> bool {

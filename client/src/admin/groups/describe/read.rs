@@ -41,7 +41,7 @@ pub(super) fn classic(group: of_classic::DescribedGroup) -> DescribedGroup {
     let id = group.group_id.as_str().to_owned();
     let outcome = check_code(error_subject(&id), group.error_code, group.error_message.as_ref());
     let state = group.group_state.as_str().to_owned();
-    let outcome = if state == "Dead" { outcome.and(Err(missing(&error_subject(&id)))) } else { outcome };
+    let outcome = if state == "Dead" { outcome.and(Err(missing(error_subject(&id)))) } else { outcome };
     let protocol_type = group.protocol_type.as_str();
     let members = group.members.iter().map(|member| classic_member(member, protocol_type));
     let description = GroupDescription {
