@@ -4730,7 +4730,7 @@ module completions {
     --scan: string            # Scripts, runbooks, alert rules and dashboards to search for uses of ZooKeeper
     --certificates: string    # PEM certificates of planned controllers
     --kafka-release: string   # Kafka release that all nodes run, such as 3.9.2
-    --dir: path               # Directory for the results of all nights
+    --dir: path               # Directory for the results of all runs
     --fail-on: string@"nu-complete kr migrate nightly fail_on" # Exit with code 3 if a finding has at least this severity
     --waivers: path           # TOML file with accepted findings
     --output(-o): string@"nu-complete kr migrate nightly output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
@@ -5068,7 +5068,7 @@ module completions {
     --help(-h)                # Print help (see more with '--help')
   ]
 
-  # Check whether it is safe to take a step that cannot be undone
+  # Check whether it is safe to start the next phase of the migration
   export extern "kr migrate gate" [
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
@@ -5385,7 +5385,7 @@ module completions {
 
   # Print the steps back to ZooKeeper, and what would be lost
   export extern "kr migrate rollback plan" [
-    --from: string@"nu-complete kr migrate rollback plan from" # Last phase that was begun [default: detected from ZooKeeper]
+    --from: string@"nu-complete kr migrate rollback plan from" # Last phase that was started [default: detected from ZooKeeper]
     --properties: string      # server.properties files of brokers and planned controllers, or patterns such as 'nodes/*/server.properties'
     --zookeeper: string       # Running ensemble, as in zookeeper.connect: HOST:PORT,HOST:PORT/CHROOT. kr never writes to it
     --zk-config: path         # Use zookeeper.connect and zookeeper.ssl.* of this broker's server.properties
