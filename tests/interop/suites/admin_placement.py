@@ -155,7 +155,7 @@ class PlacementTests:
         self.assertEqual([10, 10, 10], [state["end_offset"] for state in described["replica_states"]])
         self.kr("partition", "explain", "looked-at-0", "--interval", "50ms")
         self.kr("partition", "verify", "looked-at-0")
-        self.assertEqual(2, self.item("key", "partition", "k", "-t", "looked-at")["partition"] + 2)
+        self.assertEqual(0, self.item("key", "partition", "k", "-t", "looked-at")["partition"])
 
     def test_y_killed_broker_is_reported_and_unregistered(self):
         self.assign("orphaned", (3, 1), (1, 2))
