@@ -77,7 +77,7 @@ pub async fn run(args: &DeleteArgs, context: &mut Context) -> Result<Exit, CliEr
             }),
             None if args.if_exists => {}
             None => {
-                let what = kr_client::Attempt::on_group("delete", &group);
+                let what = kr_client::Attempt::on_group("delete", group);
                 let error = Error::broker(what, ErrorCode::GROUP_ID_NOT_FOUND, None);
                 report.failures.push(Failure::of(group, &error));
             }
