@@ -66,11 +66,8 @@ const COLUMNS: &[Column] = &[
     .ranked(1)
     .about("partitions that are not on their preferred leader"),
     Column::number("epoch", "MAX-EPOCH", 9, |world, row| {
-        let epochs = topic_of(world, row).into_iter().flat_map(|topic| topic.columns.partitions());
-        Field::maybe(
-            epochs.filter_map(|(_, partition)| partition.epoch).max().map(|epoch| epoch.0.into()),
-            "?",
-        )
+        let highest = |topic: &TopicEntry| topic.columns.partitions().filter_map(|(_, p)| p.epoch).max();
+        Field::maybe(topic_of(world, row).and_then(highest).map(|epoch| epoch.0.into()), "?")
     })
     .ranked(4)
     .about("highest leader epoch of its partitions"),

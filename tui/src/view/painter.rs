@@ -233,9 +233,7 @@ impl<'a> Painter<'a> {
         if area.height == 0 || area.width == 0 {
             return;
         }
-        let rule = self.theme.rule();
-        let style = self.theme.part(Part::Rule);
-        self.text(area, 0, &rule.repeat(usize::from(area.width)), style);
+        self.rule(Rect { height: 1, ..area }, self.theme.rule());
         let inner = Rect { x: area.x + 2.min(area.width), width: area.width.saturating_sub(4), ..area };
         self.text(inner, 0, &format!(" {title} "), self.theme.part(Part::Title));
     }
@@ -243,10 +241,14 @@ impl<'a> Painter<'a> {
     /// Draws a vertical line to the left of the area.
     pub fn wall(&mut self, area: Rect) {
         let Some(column) = area.x.checked_sub(1) else { return };
+        self.rule(Rect { x: column, width: 1, ..area }, self.theme.wall());
+    }
+
+    /// Fills an area with the symbol of a line, which is one column wide.
+    fn rule(&mut self, area: Rect, symbol: &str) {
         let style = self.theme.part(Part::Rule);
-        let wall = self.theme.wall();
-        for row in 0..area.height {
-            self.text(Rect { x: column, width: 1, ..area }, row, wall, style);
+        for position in area.intersection(self.buffer.area).positions() {
+            self.buffer[position].set_symbol(symbol).set_style(style);
         }
     }
 
@@ -295,8 +297,11 @@ pub fn escaped(text: &str) -> Cow<'_, str> {
 
 /// Shortens text to a width. The last column then contains the mark.
 pub fn shorten<'a>(text: &'a str, room: u16, mark: &str) -> Cow<'a, str> {
-    let text = escaped(text);
     let room = usize::from(room);
+    if text.len() <= room && is_simple(text) {
+        return text.into();
+    }
+    let text = escaped(text);
     if columns_of(&text) <= room {
         return text;
     }
