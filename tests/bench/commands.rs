@@ -13,6 +13,7 @@ use kr_client::{Client, NewRecord, Producer, ProducerOptions};
 use kr_wire::ids::{Offset, PartitionId};
 
 use crate::options::{Options, System};
+use crate::percentile::median;
 use crate::system::{Running, peak};
 use crate::table::{Figure, Table};
 
@@ -59,11 +60,6 @@ impl Program {
         let status = self.command().status().map_err(|error| format!("{}: {error}", self.line[0]))?;
         self.took.push(began.elapsed());
         if status.success() { Ok(()) } else { Err(format!("{} ended: {status}", self.line.join(" "))) }
-    }
-
-    fn median(&mut self) -> Duration {
-        self.took.sort_unstable();
-        self.took[self.took.len() / 2]
     }
 
     fn fastest(&self) -> Duration {
@@ -135,7 +131,7 @@ impl Bench<'_> {
         let mut programs = self.programs("--version", Some("-V"), None);
         run_in_turns(&mut programs, SHORT_RUNS)?;
         for program in &mut programs {
-            note(program.name, Figure::millis("print the version", program.median()).at_most(5.0));
+            note(program.name, Figure::millis("print the version", median(&mut program.took)).at_most(5.0));
         }
         Ok(())
     }
@@ -151,7 +147,7 @@ impl Bench<'_> {
         run_in_turns(quick, SHORT_RUNS)?;
         run_in_turns(slow, LONG_RUNS)?;
         for program in &mut programs {
-            note(program.name, Figure::millis(format!("list {MANY} topics"), program.median()));
+            note(program.name, Figure::millis(format!("list {MANY} topics"), median(&mut program.took)));
         }
         let memory = peak(&mut programs[0].command())?;
         note(self.name, Figure::megabytes("memory to list them", memory).at_most(MEMORY));
@@ -162,7 +158,7 @@ impl Bench<'_> {
         let mut programs = self.programs("group lag -b {servers}", None, None);
         run_in_turns(&mut programs, SHORT_RUNS)?;
         let name = format!("lag of {MANY} groups in {PARTITIONS} partitions each");
-        note(self.name, Figure::millis(name, programs[0].median()));
+        note(self.name, Figure::millis(name, median(&mut programs[0].took)));
         let questions = max_requests(programs[0].command())?;
         note(self.name, Figure::count("requests per broker for the lag", questions).at_most(2.0));
         let memory = peak(&mut programs[0].command())?;

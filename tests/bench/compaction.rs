@@ -12,6 +12,7 @@ use kr_wire::ids::{NodeId, PartitionId};
 use crate::TIMEOUT;
 use crate::latency;
 use crate::options::Options;
+use crate::percentile::percentile;
 use crate::table::Figure;
 
 const TOPIC: &str = "compaction";
@@ -49,7 +50,7 @@ pub async fn measure(client: &Client, options: &Options) -> Result<Vec<Figure>, 
     let (busy, took) =
         tokio::join!(latency::times(client, "latency-busy", options), shrinks(client, began, before));
     let (took, after) = took?;
-    let p99 = |times: &[Duration]| latency::at(times, 0.99);
+    let p99 = |times: &[Duration]| percentile(times, 0.99).unwrap_or_default();
     Ok(vec![
         Figure::millis("compaction", took),
         Figure::megabytes("log before compaction", before as f64 / 1e6),

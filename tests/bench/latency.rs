@@ -9,6 +9,7 @@ use kr_wire::ids::PartitionId;
 
 use crate::TIMEOUT;
 use crate::options::Options;
+use crate::percentile::percentile;
 use crate::table::Figure;
 
 /// Number of records that are sent before the measurement starts.
@@ -20,7 +21,7 @@ const VALUE_BYTES: usize = 1024;
 /// Measures records of 1 KB that are sent one by one.
 pub async fn measure(client: &Client, options: &Options) -> Result<Vec<Figure>, String> {
     let times = times(client, "latency", options).await?;
-    let figure = |name, share| Figure::millis(name, at(&times, share));
+    let figure = |name, share| Figure::millis(name, percentile(&times, share).unwrap_or_default());
     Ok(vec![
         figure("one 1 KB record, acks=all, p50", 0.5),
         figure("one 1 KB record, acks=all, p99", 0.99),
@@ -51,10 +52,4 @@ pub async fn times(client: &Client, topic: &str, options: &Options) -> Result<Ve
     }
     times.sort();
     Ok(times)
-}
-
-/// The time within which this share of the records was acknowledged.
-pub fn at(sorted: &[Duration], share: f64) -> Duration {
-    let index = (sorted.len() as f64 * share).ceil() as usize;
-    sorted.get(index.saturating_sub(1)).copied().unwrap_or_default()
 }

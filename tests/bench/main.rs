@@ -17,6 +17,7 @@ mod compaction;
 mod latency;
 mod options;
 mod partitions;
+mod percentile;
 mod rebalance;
 mod silence;
 mod start;
@@ -49,8 +50,7 @@ async fn main() -> ExitCode {
         }
     };
     let (mut table, mut commands) = (Table::default(), Table::default());
-    // The systems take turns, so that other load on the machine affects all of them alike.
-    for system in (0..options.runs.get()).flat_map(|_| &options.systems) {
+    for system in options.turns() {
         if let Err(what) = measure(system, &options, &mut table, &mut commands).await {
             println!("{table}{commands}");
             eprintln!("error: {}: {what}", system.name());

@@ -93,7 +93,7 @@ pub struct Options {
     pub gate: bool,
     /// Number of cold starts of `kr dev`.
     pub rounds: usize,
-    /// Number of times that each system is measured. The table shows the medians.
+    /// Number of times that each system is measured. The table shows the medians and the spread.
     pub runs: NonZeroUsize,
     /// Path of `kcat`, if it is installed.
     pub kcat: Option<String>,
@@ -156,6 +156,13 @@ impl Options {
         Ok(options)
     }
 
+    /// Returns the systems in the order in which they are measured. They take turns, so that other load on the machine
+    /// affects all of them alike. Every second run has the reverse order, because the first position is a disadvantage.
+    pub fn turns(&self) -> Vec<&System> {
+        let there_and_back = self.systems.iter().chain(self.systems.iter().rev());
+        there_and_back.cycle().take(self.systems.len() * self.runs.get()).collect()
+    }
+
     /// Returns true if a part is wanted.
     pub fn wants(&self, part: Part) -> bool {
         self.only.contains(&part)
@@ -184,4 +191,16 @@ fn is_on_path(name: &str) -> bool {
 /// Returns the path of a program in the directory of `kr-bench`.
 fn sibling_program(name: &str) -> PathBuf {
     std::env::current_exe().map_or_else(|_| name.into(), |path| path.with_file_name(name))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_second_run_has_the_reverse_order() {
+        let options = Options::parse("--baseline old --runs 3".split(' ').map(str::to_owned)).unwrap();
+        let names: Vec<&str> = options.turns().into_iter().map(System::name).collect();
+        assert_eq!(names, ["kr", "baseline", "baseline", "kr", "kr", "baseline"]);
+    }
 }

@@ -10,6 +10,7 @@ use kr_client::{Client, NewRecord, Producer, ProducerOptions};
 
 use crate::TIMEOUT;
 use crate::options::{Options, Part, System};
+use crate::percentile::median;
 use crate::system::Running;
 use crate::table::Figure;
 
@@ -95,9 +96,4 @@ async fn create(client: &Client, topic: &str) {
         }
         tokio::time::sleep(RETRY_DELAY).await;
     }
-}
-
-fn median(times: &mut [Duration]) -> Duration {
-    times.sort();
-    times.get(times.len() / 2).copied().unwrap_or_default()
 }

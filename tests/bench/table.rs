@@ -3,6 +3,8 @@
 use std::fmt;
 use std::time::Duration;
 
+use crate::percentile::percentile;
+
 /// Unit of a figure.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Unit {
@@ -143,18 +145,22 @@ impl Table {
 
     /// Returns a figure for each column.
     fn row(&self, name: &str) -> Vec<Option<&Figure>> {
-        self.columns.iter().map(|(_, figures)| summary(figures, name)).collect()
+        self.columns.iter().map(|(_, figures)| summary(&runs(figures, name))).collect()
     }
 
     fn rows(&self) -> Vec<Vec<String>> {
         let mut head = vec!["figure".to_owned()];
         head.extend(self.columns.iter().map(|(name, _)| name.clone()));
-        head.extend(["ratio".to_owned(), "limit".to_owned()]);
+        head.extend(["ratio", "spread", "limit"].map(str::to_owned));
         let row = |name: &&str| {
             let found = self.row(name);
             let mut row = vec![(*name).to_owned()];
             row.extend(found.iter().map(|figure| figure.map_or("-".to_owned(), Figure::shown)));
             row.push(ratio(&found));
+            let spreads = self.columns.iter().filter_map(|(_, figures)| spread(&runs(figures, name)));
+            row.push(
+                spreads.reduce(f64::max).map_or("-".to_owned(), |share| format!("{:.0}%", share * 100.0)),
+            );
             let limit = found.first().copied().flatten().and_then(|figure| figure.limit);
             row.push(limit.map_or("-".to_owned(), |limit| format!("{limit}")));
             row
@@ -163,12 +169,24 @@ impl Table {
     }
 }
 
-/// Returns the median of all runs. For a count with a limit, such as lost records, returns the worst run.
-fn summary<'a>(figures: &'a [Figure], name: &str) -> Option<&'a Figure> {
+/// Returns all runs of a figure, the smallest value first.
+fn runs<'a>(figures: &'a [Figure], name: &str) -> Vec<&'a Figure> {
     let mut runs: Vec<&Figure> = figures.iter().filter(|figure| figure.name == name).collect();
     runs.sort_by(|a, b| a.value.total_cmp(&b.value));
-    let largest = *runs.last()?;
-    Some(if largest.unit == Unit::Count && largest.limit.is_some() { largest } else { runs[runs.len() / 2] })
+    runs
+}
+
+/// Returns the median of all runs. For a count with a limit, such as lost records, returns the worst run.
+fn summary<'a>(runs: &[&'a Figure]) -> Option<&'a Figure> {
+    let is_error_count = runs.first().is_some_and(|run| run.unit == Unit::Count && run.limit.is_some());
+    percentile(runs, if is_error_count { 1.0 } else { 0.5 })
+}
+
+/// Returns the interquartile range of several runs as a share of their median.
+fn spread(runs: &[&Figure]) -> Option<f64> {
+    let value = |share| percentile(runs, share).map(|run| run.value);
+    let share = (value(0.75)? - value(0.25)?) / value(0.5)?;
+    (runs.len() > 1 && share.is_finite()).then_some(share)
 }
 
 /// Factor by which the first column is better than the second.
@@ -238,11 +256,18 @@ mod tests {
     }
 
     #[test]
+    fn spread_ignores_the_best_and_the_worst_runs() {
+        let figures = [1.0, 95.0, 100.0, 110.0, 900.0].map(|rate| Figure::rate("produce", rate));
+        assert_eq!(spread(&runs(&figures, "produce")), Some(0.15));
+        assert_eq!(spread(&runs(&figures[..1], "produce")), None);
+    }
+
+    #[test]
     fn ratio_is_above_one_if_kr_is_better() {
         let shown = table().to_string();
         let cells: Vec<Vec<&str>> = shown.lines().map(|line| line.split_whitespace().collect()).collect();
-        assert_eq!(cells[1], ["ready", "310.0", "ms", "3100", "ms", "10.00x", "300"]);
-        assert_eq!(cells[2], ["produce", "100.0", "MB/s", "125.0", "MB/s", "0.80x", "-"]);
-        assert_eq!(cells[3], ["lost", "0", "-", "-", "0"]);
+        assert_eq!(cells[1], ["ready", "310.0", "ms", "3100", "ms", "10.00x", "-", "300"]);
+        assert_eq!(cells[2], ["produce", "100.0", "MB/s", "125.0", "MB/s", "0.80x", "-", "-"]);
+        assert_eq!(cells[3], ["lost", "0", "-", "-", "-", "0"]);
     }
 }

@@ -9,24 +9,26 @@ use crate::TIMEOUT;
 use crate::options::Options;
 use crate::table::Figure;
 
-/// Duration of the load before the measurement.
-const WARM_UP: Duration = Duration::from_secs(2);
-
 /// Number of passes. The fastest one counts: a pass takes half a second, during which the disk may still be busy with
 /// earlier writes.
 const PASSES: usize = 5;
 
 /// Writes small and large records, without compression.
+///
+/// A quick run writes little enough to reuse the page cache that the previous run has freed. In a virtual machine, the
+/// first access to other memory is so slow that it hides the differences between brokers.
 pub async fn measure(client: &Client, options: &Options) -> Result<Vec<Figure>, String> {
+    let warm_up = options.scaled(Duration::from_secs(2), Duration::from_millis(200));
+    let duration = options.scaled(Duration::from_secs(6), Duration::from_millis(800));
     let mut figures = Vec::new();
     for value_bytes in [200, 1000] {
         let topic = format!("throughput-{value_bytes}");
         let shape = Shape { topic, partitions: 6, producers: 2, window: 10_000, value_bytes };
         traffic::create_topic(client, &shape.topic, shape.partitions, TIMEOUT).await?;
         let traffic = Traffic::start(client, shape.clone());
-        tokio::time::sleep(WARM_UP).await;
+        tokio::time::sleep(warm_up).await;
         let (began, before) = (Instant::now(), traffic.acknowledged());
-        tokio::time::sleep(options.scaled(Duration::from_secs(6), Duration::from_secs(3))).await;
+        tokio::time::sleep(duration).await;
         let written = traffic.acknowledged() - before;
         let took = began.elapsed();
         let ledgers = traffic.stop().await;
