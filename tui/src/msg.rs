@@ -28,7 +28,6 @@ use crate::model::world::ClusterState;
 use crate::probe::report::Report;
 use crate::requests::{Failure, TrafficSummary};
 use crate::snapshot::{Observation, Time};
-pub use crate::stored_as::KEYS;
 use crate::stored_as::KeyNumber;
 
 /// Event that the core processes.

@@ -71,10 +71,15 @@ impl<'de, T, E: Deserialize<'de>, A: DeserializeAs<'de, T>> DeserializeAs<'de, R
 }
 
 /// Keys that the program uses, besides characters. Recordings contain their positions, so new ones belong at the end.
-pub const KEYS: [KeyCode; 14] = {
+const KEYS: [KeyCode; 14] = {
     use KeyCode::*;
     [Enter, Esc, Tab, BackTab, Backspace, Delete, Up, Down, Left, Right, Home, End, PageUp, PageDown]
 };
+
+/// Returns true if the program uses this key, so that recordings can store it.
+pub fn is_known_key(code: KeyCode) -> bool {
+    matches!(code, KeyCode::Char(_)) || KEYS.contains(&code)
+}
 
 /// Stores a character as 0 and its code point, and any other key as its position in [`KEYS`], starting at 1.
 pub struct KeyNumber;

@@ -26,7 +26,8 @@ use crossterm::{execute, queue};
 
 use crate::canvas::Canvas;
 use crate::model::Model;
-use crate::msg::{KEYS, Key, KeyCode, Mouse, MouseAction, Msg};
+use crate::msg::{Key, Mouse, MouseAction, Msg};
+use crate::stored_as::is_known_key;
 
 /// Reports button presses and wheel movements, without a limit on the column number. The terminal handles mouse moves.
 const MOUSE_ON: &str = "\x1b[?1000h\x1b[?1006h";
@@ -232,7 +233,7 @@ pub fn read(tell: tokio::sync::mpsc::Sender<Msg>) -> io::Result<()> {
 fn message(event: Event) -> Option<Msg> {
     match event {
         Event::Key(key) if key.kind != KeyEventKind::Release => {
-            if !matches!(key.code, KeyCode::Char(_)) && !KEYS.contains(&key.code) {
+            if !is_known_key(key.code) {
                 return None;
             }
             let ctrl = key.modifiers.contains(KeyModifiers::CONTROL);

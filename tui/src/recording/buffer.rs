@@ -134,7 +134,10 @@ pub struct RecordingBuffer {
 
 impl std::fmt::Debug for RecordingBuffer {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("Tape").field("frames", &self.frames.len()).field("bytes", &self.bytes).finish()
+        f.debug_struct("RecordingBuffer")
+            .field("frames", &self.frames.len())
+            .field("bytes", &self.bytes)
+            .finish()
     }
 }
 

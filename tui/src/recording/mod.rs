@@ -35,7 +35,7 @@ use crate::msg::{Key, Mouse, Msg, PastState};
 use crate::probe::report::Report;
 use crate::requests::{Failure, TrafficSummary};
 use crate::snapshot::{Observation, ObservedValue, Time, TopicColumns, Topics};
-use crate::stored_as::ErrFirst;
+use crate::stored_as::{ErrFirst, is_known_key};
 
 pub use buffer::{Frame, FrameKind, RecordingBuffer};
 pub use file::read;
@@ -123,6 +123,7 @@ impl RecordedEntry {
             Msg::Observed(seen) => Self::Observed(seen.clone()),
             Msg::Events(events) => Self::Events(events.clone()),
             Msg::Failed(failure) => Self::Failed(failure.clone()),
+            Msg::Key(key) if !is_known_key(key.code) => return None,
             Msg::Key(key) => Self::Key(*key),
             Msg::Resize { columns, rows } => Self::Resize { columns: *columns, rows: *rows },
             Msg::Tick(time) => Self::Tick(*time),

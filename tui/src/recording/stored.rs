@@ -30,12 +30,9 @@ pub enum RecordingError {
     },
 }
 
-/// Appends a value. Appends nothing if the format cannot represent it.
+/// Appends a value.
 pub(super) fn write(value: &impl Serialize, out: &mut Vec<u8>) {
-    let length = out.len();
-    if postcard::to_io(value, &mut *out).is_err() {
-        out.truncate(length);
-    }
+    postcard::to_io(value, out).expect("only unknown keys cannot be stored, and entries do not contain them");
 }
 
 /// Reads a value and removes its bytes from the input.

@@ -9,6 +9,7 @@ use proptest::prelude::*;
 use super::*;
 use crate::event::{Change, Event, EventTime};
 use crate::model::playback::PlaybackPosition;
+use crate::msg::{Key, KeyCode};
 use crate::requests::TrafficSummary;
 use crate::snapshot::{
     Broker, BrokerPulse, Cluster, Observation, ObservedValue, Partition, PartitionEnds, Quorum,
@@ -115,6 +116,16 @@ fn recorded_messages_are_restored() {
     let expected: Vec<_> = (1000..).map(Time).zip(told).collect();
     assert_eq!(messages(&buffer), expected);
     assert_eq!(buffer.span(), Some((Time(1000), Time(1007))));
+}
+
+#[test]
+fn unknown_key_does_not_shift_the_times_of_later_messages() {
+    let mut buffer = new();
+    buffer.record(Time(1000), &Msg::Tick(Time(1000)));
+    buffer.record(Time(1500), &Msg::Key(Key { code: KeyCode::F(5), ctrl: false, alt: false }));
+    buffer.record(Time(2000), &Msg::Tick(Time(2000)));
+    buffer.close();
+    assert_eq!(messages(&buffer), [1000, 2000].map(|at| (Time(at), Msg::Tick(Time(at)))));
 }
 
 #[test]
