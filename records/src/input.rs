@@ -4,9 +4,11 @@
 //! the length of a record, because the buffer grows as needed. Byte-order marks and the CR of line ends are removed
 //! from text.
 
+use std::fmt;
 use std::fs::File;
 use std::io::{self, Read};
 use std::path::PathBuf;
+use std::sync::Arc;
 
 use kr_client::NewRecord;
 use kr_text::stream::TextStream;
@@ -40,13 +42,31 @@ pub enum Cut {
     File,
 }
 
-/// Record with its position in the input, such as `line 7` or `orders.txt line 7`.
+/// Position of a record in the input, such as `line 7` or `orders.txt line 7`.
+#[derive(Clone, Debug)]
+pub struct Origin {
+    /// Unit of the input: `line` or `record`.
+    unit: &'static str,
+    /// Number of the unit in its source, starting at 1.
+    number: u64,
+    /// File name, unless the input is standard input.
+    file: Option<Arc<str>>,
+}
+
+impl fmt::Display for Origin {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if let Some(file) = &self.file {
+            write!(f, "{file} ")?;
+        }
+        write!(f, "{} {}", self.unit, self.number)
+    }
+}
+
+/// Record with its position in the input.
 #[derive(Debug)]
 pub struct Input {
-    /// Number in its source, starting at 1.
-    pub number: u64,
-    /// File name, unless the input is standard input.
-    pub file: Option<String>,
+    /// Position in the input.
+    pub origin: Origin,
     /// Record, or the reason why the input is invalid.
     pub record: Result<NewRecord, String>,
     /// True for the first record of a text that is not UTF-8: the text is probably in a legacy code page.
@@ -63,8 +83,11 @@ pub struct Unreadable {
     pub source: io::Error,
 }
 
-/// Name of an input unit: line, record or file.
-pub fn name_of(cut: &Cut) -> &'static str {
+/// Records of the input, several at a time.
+pub type InputBatches = mpsc::Receiver<Result<Vec<Input>, Unreadable>>;
+
+/// Returns the name of an input unit: line or record.
+fn unit_name(cut: &Cut) -> &'static str {
     match cut {
         Cut::Delimiter(delimiter) if delimiter == b"\n" => "line",
         Cut::Format(reader) if reader.reads_lines() => "line",
@@ -73,11 +96,7 @@ pub fn name_of(cut: &Cut) -> &'static str {
 }
 
 /// Starts reading. The receiver gets batches of records until the end of the input. Reading stops if it is dropped.
-pub fn read(
-    sources: Vec<Source>,
-    cut: Cut,
-    recipe: Recipe,
-) -> mpsc::Receiver<Result<Vec<Input>, Unreadable>> {
+pub fn read(sources: Vec<Source>, cut: Cut, recipe: Recipe) -> InputBatches {
     let (sender, batches) = mpsc::channel(READ_AHEAD);
     std::thread::spawn(move || {
         for source in sources {
@@ -105,12 +124,12 @@ fn is_text(cut: &Cut, recipe: &Recipe) -> bool {
 type Batches = mpsc::Sender<Result<Vec<Input>, Unreadable>>;
 
 fn read_source(source: Source, cut: &Cut, recipe: &Recipe, batches: &Batches) -> Result<(), Unreadable> {
-    let (mut reader, file): (Box<dyn Read>, Option<String>) = match source {
+    let (mut reader, file): (Box<dyn Read>, Option<Arc<str>>) = match source {
         Source::Stdin(reader) => (reader, None),
         Source::File(path) => {
             let name = path.display().to_string();
             match File::open(&path) {
-                Ok(opened) => (Box::new(opened), Some(name)),
+                Ok(opened) => (Box::new(opened), Some(name.into())),
                 Err(source) => return Err(Unreadable { name, source }),
             }
         }
@@ -133,7 +152,7 @@ fn read_source(source: Source, cut: &Cut, recipe: &Recipe, batches: &Batches) ->
     };
     loop {
         let is_all = splitter.fill(&mut *reader).map_err(|source| {
-            let name = splitter.file.clone().unwrap_or_else(|| "standard input".to_owned());
+            let name = splitter.file.as_deref().unwrap_or("standard input").to_owned();
             Unreadable { name, source }
         })?;
         let mut batch = Vec::new();
@@ -163,7 +182,7 @@ struct Splitter<'a> {
     has_returns: bool,
     /// True if the input is text and was valid UTF-8 so far.
     may_be_in_code_page: bool,
-    file: Option<String>,
+    file: Option<Arc<str>>,
     buffer: Vec<u8>,
     /// Start of the next record in the buffer.
     start: usize,
@@ -202,12 +221,9 @@ impl Splitter<'_> {
             self.searched = self.start;
             self.number += 1;
             if let Some(record) = record {
-                return Some(Input {
-                    number: self.number,
-                    file: self.file.clone(),
-                    record,
-                    is_first_in_code_page,
-                });
+                let origin =
+                    Origin { unit: unit_name(self.cut), number: self.number, file: self.file.clone() };
+                return Some(Input { origin, record, is_first_in_code_page });
             }
         }
     }
@@ -334,8 +350,8 @@ mod tests {
             |data: Option<bytes::Bytes>| data.map_or("null".into(), |data| data.escape_ascii().to_string());
         while let Some(batch) = batches.blocking_recv() {
             records.extend(batch.unwrap().into_iter().map(|input| match input.record {
-                Ok(record) => format!("{} {}={}", input.number, text(record.key), text(record.value)),
-                Err(why) => format!("{} {why}", input.number),
+                Ok(record) => format!("{} {}={}", input.origin.number, text(record.key), text(record.value)),
+                Err(why) => format!("{} {why}", input.origin.number),
             }));
         }
         records
@@ -369,7 +385,7 @@ mod tests {
             let mut marked = Vec::new();
             while let Some(batch) = batches.blocking_recv() {
                 let first = batch.unwrap().into_iter().filter(|input| input.is_first_in_code_page);
-                marked.extend(first.map(|input| input.number));
+                marked.extend(first.map(|input| input.origin.number));
             }
             marked
         };
@@ -390,7 +406,7 @@ mod tests {
     fn line_with_a_wrong_format_is_named_in_the_error() {
         let cut = || Cut::Format(RecordReader::parse("%k,%v\\n").unwrap());
         let recipe = || Recipe::plain("t");
-        assert_eq!(name_of(&cut()), "line");
+        assert_eq!(unit_name(&cut()), "line");
         assert_eq!(records(b"\xef\xbb\xbf1,a\r\n\r\n3,b\r\n", cut(), recipe()), ["1 1=a", "3 3=b"]);
         assert_eq!(
             records(b"1,apples\nbroken line\n3,pears\n", cut(), recipe()),

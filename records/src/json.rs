@@ -28,7 +28,7 @@ use kr_text::whole::Whole;
 
 /// Selection of the fields to write.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct JsonLook {
+pub struct JsonStyle {
     /// True if keys and values that are JSON are embedded.
     pub embeds_json: bool,
     /// True if the value is omitted.
@@ -38,8 +38,8 @@ pub struct JsonLook {
 }
 
 /// Formats a record as one line.
-pub fn write(record: &RecordRef<'_>, look: JsonLook) -> serde_json::Result<Vec<u8>> {
-    json::line(&Out { record, look })
+pub fn write(record: &RecordRef<'_>, style: JsonStyle) -> serde_json::Result<Vec<u8>> {
+    json::line(&Out { record, style })
 }
 
 /// Converts bytes to a string, or to an object with their base64 form.
@@ -53,13 +53,13 @@ pub fn data(bytes: &[u8]) -> serde_json::Value {
 /// Record to serialize.
 struct Out<'a> {
     record: &'a RecordRef<'a>,
-    look: JsonLook,
+    style: JsonStyle,
 }
 
 impl Serialize for Out<'_> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        let Self { record, look } = self;
-        let data = |bytes| DataOut { bytes, embeds_json: look.embeds_json };
+        let Self { record, style } = self;
+        let data = |bytes| DataOut { bytes, embeds_json: style.embeds_json };
         let mut line = serializer.serialize_struct("record", 8)?;
         line.serialize_field("topic", &**record.topic)?;
         line.serialize_field("partition", &record.partition.0)?;
@@ -70,9 +70,9 @@ impl Serialize for Out<'_> {
             TimestampType::LogAppendTime => "log_append",
         };
         line.serialize_field("timestamp_type", timestamp_type)?;
-        if !look.headers_only {
+        if !style.headers_only {
             line.serialize_field("key", &record.key.map(data))?;
-            if !look.no_value {
+            if !style.no_value {
                 line.serialize_field("value", &record.value.map(data))?;
             }
         }
@@ -335,7 +335,7 @@ mod tests {
                 value: value.clone(),
                 headers: headers.clone(),
             };
-            let line = write(&record.borrow(), JsonLook { embeds_json, ..JsonLook::default() }).unwrap();
+            let line = write(&record.borrow(), JsonStyle { embeds_json, ..JsonStyle::default() }).unwrap();
             prop_assert_eq!(line.iter().filter(|byte| **byte == b'\n').count(), 1);
             let text = std::str::from_utf8(&line).unwrap();
             prop_assert!(!text.trim_end_matches('\n').contains(is_unsafe), "{}", text);
@@ -352,7 +352,7 @@ mod tests {
         }
     }
 
-    fn line_of(value: &'static [u8], look: JsonLook) -> String {
+    fn line_of(value: &'static [u8], style: JsonStyle) -> String {
         let record = ConsumedRecord {
             topic: "t".into(),
             partition: PartitionId(0),
@@ -363,24 +363,24 @@ mod tests {
             value: Some(Bytes::from_static(value)),
             headers: Vec::new(),
         };
-        String::from_utf8(write(&record.borrow(), look).unwrap()).unwrap()
+        String::from_utf8(write(&record.borrow(), style).unwrap()).unwrap()
     }
 
     #[test]
     fn json_writes_bytes_as_text_or_base64() {
-        let binary = line_of(b"ab\xff", JsonLook::default());
+        let binary = line_of(b"ab\xff", JsonStyle::default());
         assert!(binary.contains(r#""value":{"base64":"YWL/"}"#), "{binary}");
-        let text = line_of("aä\u{202e}".as_bytes(), JsonLook::default());
+        let text = line_of("aä\u{202e}".as_bytes(), JsonStyle::default());
         assert!(text.contains("\"value\":\"aä\\u202e\""), "{text}");
     }
 
     #[test]
     fn json_values_are_embedded_unchanged() {
-        let look = JsonLook { embeds_json: true, ..JsonLook::default() };
-        assert!(line_of(br#"{"a": 1.50}"#, look).contains(r#""value":{"json":{"a": 1.50}},"#));
-        assert!(line_of(b"not json", look).contains(r#""value":"not json","#));
+        let style = JsonStyle { embeds_json: true, ..JsonStyle::default() };
+        assert!(line_of(br#"{"a": 1.50}"#, style).contains(r#""value":{"json":{"a": 1.50}},"#));
+        assert!(line_of(b"not json", style).contains(r#""value":"not json","#));
         assert!(
-            line_of(b"[1,\n2]", look).contains(r#""value":"[1,\n2]","#),
+            line_of(b"[1,\n2]", style).contains(r#""value":"[1,\n2]","#),
             "JSON with line breaks is not embedded"
         );
     }
@@ -400,10 +400,10 @@ mod tests {
 
     #[test]
     fn line_without_value_is_not_read_as_a_tombstone() {
-        let line = line_of(b"v", JsonLook { no_value: true, ..JsonLook::default() });
+        let line = line_of(b"v", JsonStyle { no_value: true, ..JsonStyle::default() });
         assert!(line.contains(r#""key":"k","headers""#), "{line}");
         assert_eq!(read(line.as_bytes(), None).unwrap_err(), "`value` is missing; use null for a tombstone");
-        let line = line_of(b"v", JsonLook { headers_only: true, ..JsonLook::default() });
+        let line = line_of(b"v", JsonStyle { headers_only: true, ..JsonStyle::default() });
         assert!(!line.contains("key\":\"k") && line.contains("headers"), "{line}");
     }
 

@@ -1,12 +1,20 @@
-//! Records as text, in both directions: what `kr produce` reads and `kr consume` prints.
+//! Converts text to records for `kr produce`, and records to text for `kr consume`.
 //!
-//! This runs for each record, so it is a crate of its own that release builds optimise. [`input`] cuts files and
-//! standard input into records by the rules of a [`recipe`]. [`format`](mod@format) is the language of `-f`, [`json`] that of
-//! `-J`, [`filter`] that of `--where`. [`decode`] shows the records of Kafka's internal topics.
+//! All code that runs for each record belongs here, because release builds optimise this crate and not `cli`.
+//!
+//! - Writing: [`input`] splits files and standard input, [`recipe`] builds the records, [`feed`] sends them, and
+//!   [`deliveries`] collects the results.
+//! - Reading: [`output`] selects and prints records, with [`filter`] for `--where` and [`decode`] for Kafka's internal
+//!   topics.
+//! - Both: [`format`](mod@format) is the language of `-f`, [`json`] that of `-J`, and [`rate`] implements `--rate`.
 
 pub mod decode;
+pub mod deliveries;
+pub mod feed;
 pub mod filter;
 pub mod format;
 pub mod input;
 pub mod json;
+pub mod output;
+pub mod rate;
 pub mod recipe;

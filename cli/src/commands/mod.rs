@@ -30,7 +30,6 @@ pub mod pulse;
 pub mod quorum;
 pub mod quota;
 pub mod reassign;
-mod record_pace;
 pub mod throttle;
 pub mod token;
 pub mod topic;

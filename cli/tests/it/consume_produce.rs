@@ -8,7 +8,7 @@ use rustix::process::Signal;
 
 use super::fake::world::TxnStep;
 use super::fake::{Reply, batch};
-use super::process::Started;
+use super::process::{self, Started};
 use super::{FakeCluster, Setting, kr_on, kr_with};
 
 pub fn cluster() -> FakeCluster {
@@ -154,6 +154,36 @@ fn group_commits_only_on_request() {
     let ran = kr_on(&cluster, &["consume", "t", "-g", "g"]);
     assert_eq!(ran.stdout, "three\n");
     assert_eq!(cluster.world().groups["g"].member, None);
+}
+
+#[test]
+#[cfg(target_os = "linux")]
+fn group_does_not_commit_records_that_could_not_be_written() {
+    for more in [&[][..], &["-J"], &["-n", "1"], &["--rate", "1000"]] {
+        let cluster = cluster();
+        let full_disk = std::fs::File::options().write(true).open("/dev/full").unwrap();
+        let args = [&["consume", "t", "-g", "g", "--commit"], more].concat();
+        let status = process::command(&cluster, &args).stdout(full_disk).status().unwrap();
+        assert_eq!(status.code(), Some(1), "{more:?}");
+        assert!(cluster.world().groups["g"].committed.is_empty(), "{more:?}");
+    }
+}
+
+#[test]
+fn batch_larger_than_the_output_buffer_is_printed_once_and_committed() {
+    let cluster = cluster();
+    let values: Vec<String> = (0..300).map(|number| format!("{number:01000}")).collect();
+    let values: Vec<&str> = values.iter().map(String::as_str).collect();
+    cluster.world().partition("u", 0).append(&batch(&values, Codec::None)).unwrap();
+    let ran = kr_on(&cluster, &["consume", "u", "-g", "g", "--commit", "-n", "200"]);
+    assert!(ran.stdout.lines().eq(values[..200].iter().copied()), "{}", ran.stderr);
+    assert_eq!(cluster.world().groups["g"].committed[&("u".to_owned(), 0)], 200);
+}
+
+#[test]
+fn newest_records_respect_the_limit_per_partition() {
+    let ran = kr_on(&timed(), &["consume", "t", "--tail", "5", "--per-partition", "1", "--rate", "1000"]);
+    assert_eq!((ran.code, ran.stdout.as_str()), (0, "{\"n\":1}\nc\nd\n"), "{}", ran.stderr);
 }
 
 #[test]

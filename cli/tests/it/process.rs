@@ -1,4 +1,4 @@
-//! Runs `kr` as its own process, for tests with signals.
+//! Runs `kr` as its own process, for tests with signals and real files.
 
 use std::io::{BufRead, BufReader};
 use std::process::{Child, ChildStdout, Command, Stdio};
@@ -7,6 +7,14 @@ use std::time::{Duration, Instant};
 use rustix::process::{Pid, Signal, kill_process};
 
 use super::FakeCluster;
+
+/// Returns the command that runs `kr` with a cluster, in a clean environment.
+pub fn command(cluster: &FakeCluster, args: &[&str]) -> Command {
+    let mut command = Command::new(env!("CARGO_BIN_EXE_kr"));
+    command.args(args).env_clear().env("KR_BOOTSTRAP_SERVERS", cluster.bootstrap().join(","));
+    command.stdin(Stdio::null()).stderr(Stdio::null());
+    command
+}
 
 /// Process with a clean environment, whose output can be read.
 pub struct Started {
@@ -17,15 +25,7 @@ pub struct Started {
 impl Started {
     /// Starts `kr` with a cluster.
     pub fn new(cluster: &FakeCluster, args: &[&str]) -> Self {
-        let mut child = Command::new(env!("CARGO_BIN_EXE_kr"))
-            .args(args)
-            .env_clear()
-            .env("KR_BOOTSTRAP_SERVERS", cluster.bootstrap().join(","))
-            .stdin(Stdio::null())
-            .stdout(Stdio::piped())
-            .stderr(Stdio::null())
-            .spawn()
-            .expect("the program starts");
+        let mut child = command(cluster, args).stdout(Stdio::piped()).spawn().expect("the program starts");
         let stdout = BufReader::new(child.stdout.take().expect("standard output is piped"));
         Self { child, stdout }
     }

@@ -438,7 +438,7 @@ mod tests {
     use kr_wire::ids::{Offset, PartitionId};
     use proptest::prelude::*;
 
-    use super::super::write::{Look, RecordWriter, Subject};
+    use super::super::write::{DataStyle, RecordWriter, Subject};
     use super::*;
 
     fn read(format: &str, input: &str) -> Vec<(Option<String>, Option<String>)> {
@@ -557,7 +557,7 @@ mod tests {
             };
             let subject = Subject { record: &record.borrow(), marks: LogMarks::default(), count: 1 };
             let mut line = Vec::new();
-            RecordWriter::parse(format, Look::default()).unwrap().write(&mut line, subject);
+            RecordWriter::parse(format, DataStyle::default()).unwrap().write(&mut line, subject);
             let found = RecordReader::parse(format).unwrap().read(&line, false);
             let fields = Fields {
                 topic: Some("t".to_owned()),

@@ -16,7 +16,7 @@ use kr_text::escape::escape;
 
 /// Presentation of keys and values.
 #[derive(Clone, Copy, Debug, Default)]
-pub struct Look {
+pub struct DataStyle {
     /// True if the output is a terminal.
     pub for_terminal: bool,
     /// Print NULL for missing values.
@@ -40,7 +40,7 @@ pub struct Subject<'a> {
 #[derive(Debug)]
 pub struct RecordWriter {
     parts: Vec<Part>,
-    look: Look,
+    style: DataStyle,
 }
 
 #[derive(Debug)]
@@ -79,9 +79,9 @@ enum Attribute {
 
 impl RecordWriter {
     /// Parses a format. The error is a message for the user.
-    pub fn parse(text: &str, look: Look) -> Result<Self, String> {
+    pub fn parse(text: &str, style: DataStyle) -> Result<Self, String> {
         let parts = parse(text)?.into_iter().map(part).collect::<Result<_, _>>()?;
-        Ok(Self { parts, look })
+        Ok(Self { parts, style })
     }
 
     /// Prints a record.
@@ -132,12 +132,12 @@ impl RecordWriter {
         let Some(bytes) = bytes else {
             let null: &[u8] = match form {
                 DataForm::Json => b"null",
-                _ if self.look.shows_null => b"NULL",
+                _ if self.style.shows_null => b"NULL",
                 _ => b"",
             };
             return out.extend_from_slice(null);
         };
-        let shown = self.look.truncate.map_or(bytes, |most| &bytes[..bytes.len().min(most)]);
+        let shown = self.style.truncate.map_or(bytes, |most| &bytes[..bytes.len().min(most)]);
         self.whole(out, shown, form);
         let cut = bytes.len() - shown.len();
         if cut > 0 {
@@ -148,7 +148,7 @@ impl RecordWriter {
     /// Writes names, which are never truncated, because a part of a name would be a different one.
     fn whole(&self, out: &mut Vec<u8>, bytes: &[u8], form: &DataForm) {
         match form {
-            DataForm::Plain if self.look.for_terminal => safe(out, bytes),
+            DataForm::Plain if self.style.for_terminal => safe(out, bytes),
             DataForm::Plain => out.extend_from_slice(bytes),
             DataForm::Hex => {
                 bytes.iter().for_each(|byte| out.extend_from_slice(format!("{byte:02x}").as_bytes()))
@@ -375,22 +375,22 @@ mod tests {
         }
     }
 
-    fn render_with(format: &str, value: &'static [u8], look: Look) -> Vec<u8> {
+    fn render_with(format: &str, value: &'static [u8], style: DataStyle) -> Vec<u8> {
         let record = record(value);
         let marks = LogMarks { high_watermark: Some(Offset(20)), ..LogMarks::default() };
         let subject = Subject { record: &record.borrow(), marks, count: 3 };
         let mut out = Vec::new();
-        RecordWriter::parse(format, look).unwrap().write(&mut out, subject);
+        RecordWriter::parse(format, style).unwrap().write(&mut out, subject);
         out
     }
 
-    fn render(format: &str, look: Look) -> String {
-        String::from_utf8(render_with(format, b"a\x1b[2J\tb\n", look)).unwrap()
+    fn render(format: &str, style: DataStyle) -> String {
+        String::from_utf8(render_with(format, b"a\x1b[2J\tb\n", style)).unwrap()
     }
 
     #[test]
     fn tokens_of_kcat_and_rpk_are_replaced() {
-        let plain = Look::default();
+        let plain = DataStyle::default();
         assert_eq!(
             render("%t-%p@%o %T [%h] %K/%S/%V 100%%\\n", plain),
             "orders-2@17 1700000000000 [x=1,y=] -1/8/8 100%\n"
@@ -403,7 +403,7 @@ mod tests {
     #[test]
     fn modifiers_format_data_numbers_and_times() {
         let value = b"\x00\x00\x00\x05\xff\xfehi";
-        let render = |format: &str| render_with(format, value, Look::default());
+        let render = |format: &str| render_with(format, value, DataStyle::default());
         assert_eq!(render("%v{hex} %v{base64}"), b"00000005fffe6869 AAAABf/+aGk=");
         assert_eq!(render("%v{unpack[>iBbs]} %v{unpack[<i]}"), b"5 255 -2 hi 83886080");
         assert_eq!(
@@ -416,26 +416,26 @@ mod tests {
 
     #[test]
     fn control_characters_are_escaped_on_a_terminal() {
-        assert_eq!(render("%v", Look { for_terminal: true, ..Look::default() }), "a\\x1b[2J\tb\n");
+        assert_eq!(render("%v", DataStyle { for_terminal: true, ..DataStyle::default() }), "a\\x1b[2J\tb\n");
     }
 
     #[test]
     fn null_is_printed_as_empty_or_as_a_marker() {
-        assert_eq!(render("[%k] %k{json}", Look::default()), "[] null");
-        assert_eq!(render("[%k]", Look { shows_null: true, ..Look::default() }), "[NULL]");
+        assert_eq!(render("[%k] %k{json}", DataStyle::default()), "[] null");
+        assert_eq!(render("[%k]", DataStyle { shows_null: true, ..DataStyle::default() }), "[NULL]");
     }
 
     #[test]
     fn truncated_values_are_marked() {
-        let look = Look { truncate: Some(3), ..Look::default() };
-        assert_eq!(render("%v{hex}", look), "611b5b…[+5 bytes]");
-        assert_eq!(render("%t %t{hex}", look), "orders 6f7264657273", "topic names are not truncated");
+        let style = DataStyle { truncate: Some(3), ..DataStyle::default() };
+        assert_eq!(render("%v{hex}", style), "611b5b…[+5 bytes]");
+        assert_eq!(render("%t %t{hex}", style), "orders 6f7264657273", "topic names are not truncated");
     }
 
     #[test]
     fn invalid_modifier_is_rejected() {
         for format in ["%v{go}", "%o{base64}", "%v{unpack[z]}", "%a", "%a{z}"] {
-            assert!(RecordWriter::parse(format, Look::default()).is_err(), "{format}");
+            assert!(RecordWriter::parse(format, DataStyle::default()).is_err(), "{format}");
         }
     }
 }

@@ -2,16 +2,15 @@
 //! and follows.
 //!
 //! `-g` joins a group; offsets are committed only with `--commit`. [`place`] parses start and end positions,
-//! [`printer`] prints records, [`run`] contains the main loop, and [`newest`] finds the last records of all partitions.
+//! [`layout`] selects the text form, [`run`] contains the main loop, and [`newest`] finds the last records of all partitions.
 //! [`share`] supports share groups, whose records are acknowledged individually.
 
+mod layout;
 mod newest;
 pub mod place;
-mod printer;
 mod run;
 pub mod share;
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -23,16 +22,16 @@ use kr_wire::fetch::IsolationLevel;
 use kr_wire::ids::{Offset, PartitionId};
 
 use super::produce::PartitionerArg;
-use super::record_pace::{Pace, Rate, parse_rate};
 use super::topic::partition_set::PartitionSet;
 use super::topic::select::TopicSelection;
 use crate::commands::prelude::*;
 use crate::log_position::{check_offset, may_be_time};
 use kr_records::filter::Filter;
 use kr_records::format as record_format;
+use kr_records::output::{RecordOutput, RecordSelection};
+use kr_records::rate::{Rate, RateLimiter, parse_rate};
 
 use place::{PlaceError, Until, Window};
-use printer::Printer;
 use run::{EndReason, Run};
 
 /// Number of records that `kr tail` prints first.
@@ -233,19 +232,15 @@ pub async fn tail(mut args: ConsumeArgs, context: &mut Context) -> Result<Exit, 
 pub async fn run(args: ConsumeArgs, context: &mut Context) -> Result<Exit, CliError> {
     let now = Timestamp::now();
     let window = args.window(now)?;
-    let mut run = Run {
-        printer: Printer::of(&args, context.io.stdout_is_terminal)?,
-        filter: args.filter(now)?,
+    let layout = layout::record_layout(&args, context.io.stdout_is_terminal)?;
+    let selection = RecordSelection {
         key: args.key.clone(),
-        pace: args.rate.map(Pace::new),
-        left: args.count,
-        per_partition: args.per_partition,
-        taken: BTreeMap::new(),
-        printed: 0,
-        positions: BTreeMap::new(),
-        follows: args.follow,
-        lost: None,
+        filter: args.filter(now)?,
+        limit: args.count,
+        partition_limit: args.per_partition,
     };
+    let mut run =
+        Run::new(RecordOutput::new(layout, selection, args.rate.map(RateLimiter::new)), args.follow);
     let topics = topics(&args, context).await?;
     let client = context.client_for(args.operations()).await?;
     let options = ConsumerOptions {
@@ -281,9 +276,9 @@ pub async fn run(args: ConsumeArgs, context: &mut Context) -> Result<Exit, CliEr
         end = reading => end?,
         () = deadline => EndReason::Reached,
     };
-    context.io.flush()?;
+    run.flush(context)?;
     if context.io.stdout_is_terminal || context.io.stdin_is_terminal {
-        context.note(&format!("{}: {}", counted(run.printed, "record"), end.why()));
+        context.note(&format!("{}: {}", counted(run.output.count(), "record"), end.why()));
     }
     Ok(if end == EndReason::Interrupted { Exit::INTERRUPTED } else { run.exit() })
 }
@@ -321,10 +316,13 @@ async fn read_without_group(
     let mut plans: Vec<ReadPlan> = places.into_iter().map(|place| plan(place, window, args.follow)).collect();
     if let Some(count) = args.tail {
         let found = tokio::select! {
-            found = newest::records(client, &plans, count, &options, run) => found?,
+            found = newest::records(client, &plans, count, &options, run.output.selection()) => found?,
             () = crate::signals::interrupted() => return Ok(EndReason::Interrupted),
         };
-        let is_enough = run.print_newest(found.records, context)?;
+        let is_enough = tokio::select! {
+            is_enough = run.print_newest(&found.records, context) => is_enough?,
+            () = crate::signals::interrupted() => return Ok(EndReason::Interrupted),
+        };
         // A run that follows reports these errors when the partition remains unavailable.
         for (place, error) in found.lost.iter().filter(|_| is_enough || !args.follow) {
             run.lose(place, error, context);

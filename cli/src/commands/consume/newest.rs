@@ -11,9 +11,9 @@ use kr_client::admin::TopicPartition;
 use kr_client::{
     Client, ConsumedRecord, Consumer, ConsumerOptions, Error, OffsetRange, ReadEvent, ReadPlan, StartAt,
 };
+use kr_records::output::RecordSelection;
 use kr_wire::ids::Offset;
 
-use super::run::Run;
 use crate::error::CliError;
 
 /// Number of additional offsets in the first window, for a few transaction markers.
@@ -51,7 +51,7 @@ pub async fn records(
     plans: &[ReadPlan],
     count: usize,
     options: &ConsumerOptions,
-    run: &Run,
+    selection: &RecordSelection,
 ) -> Result<Newest, CliError> {
     let whole =
         |plan: &ReadPlan| ReadPlan { start: StartAt::Earliest, to_the_end: true, stop: None, ..plan.clone() };
@@ -93,7 +93,7 @@ pub async fn records(
             for batch in &chunk.batches {
                 for record in batch.open()?.records() {
                     let record = record?;
-                    if !run.wants(&record) {
+                    if !selection.matches(&record) {
                         continue;
                     }
                     if let Some(search) = searches.get_mut(&chunk.place) {

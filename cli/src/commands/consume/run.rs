@@ -4,17 +4,13 @@ use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
 use kr_client::admin::TopicPartition;
-use kr_client::consume::{LogMarks, OpenBatch};
-use kr_client::{
-    Chunk, ConsumedRecord, Consumer, ErrorClass, GroupConsumer, GroupEvent, ReadEvent, RecordRef,
-};
+use kr_client::consume::LogMarks;
+use kr_client::{Chunk, ConsumedRecord, Consumer, ErrorClass, GroupConsumer, GroupEvent, ReadEvent};
+use kr_records::output::{BatchCursor, BatchStop, RecordOutput};
 use kr_wire::ids::Offset;
 
-use super::printer::Printer;
 use crate::commands::prelude::*;
-use crate::commands::record_pace::Pace;
 use crate::signals;
-use kr_records::filter::Filter;
 
 /// Interval between offset commits.
 const COMMIT_INTERVAL: Duration = Duration::from_secs(5);
@@ -58,35 +54,22 @@ enum PrintResult {
 /// State of a run.
 #[derive(Debug)]
 pub struct Run {
-    /// Output format.
-    pub printer: Printer,
-    /// Filter of `--where`.
-    pub filter: Option<Filter>,
-    /// Key to search for.
-    pub key: Option<String>,
-    /// Rate limit.
-    pub pace: Option<Pace>,
-    /// Number of records left to print.
-    pub left: Option<u64>,
-    /// Limit per partition.
-    pub per_partition: Option<u64>,
-    /// Number of printed records per partition.
-    pub taken: BTreeMap<TopicPartition, u64>,
-    /// Number of printed records.
-    pub printed: u64,
-    /// Next offset of each partition.
-    pub positions: BTreeMap<TopicPartition, Offset>,
+    /// Selected records as text.
+    pub output: RecordOutput,
+    /// Offsets to commit: all earlier records have been written to standard output, or were not selected.
+    positions: BTreeMap<TopicPartition, Offset>,
+    /// Position after the records that have not been written yet.
+    unflushed: Option<(TopicPartition, Offset)>,
     /// True if the run continues after the end.
-    pub follows: bool,
+    follows: bool,
     /// Reason why the first failed partition cannot be read.
-    pub lost: Option<Kind>,
+    lost: Option<Kind>,
 }
 
 impl Run {
-    /// Returns true if the record matches key and filter.
-    pub fn wants(&self, record: &RecordRef<'_>) -> bool {
-        self.key.as_ref().is_none_or(|key| record.key == Some(key.as_bytes()))
-            && self.filter.as_ref().is_none_or(|filter| filter.holds(record))
+    /// Creates a run that has not read anything.
+    pub fn new(output: RecordOutput, follows: bool) -> Self {
+        Self { output, positions: BTreeMap::new(), unflushed: None, follows, lost: None }
     }
 
     /// Reports that a partition can no longer be read. The others continue.
@@ -101,7 +84,7 @@ impl Run {
     pub fn exit(&self) -> Exit {
         match self.lost {
             None => Exit::DONE,
-            Some(kind) if self.printed == 0 => kind.exit(),
+            Some(kind) if self.output.count() == 0 => kind.exit(),
             Some(_) => Exit::FAILED,
         }
     }
@@ -135,7 +118,7 @@ impl Run {
         consumer: &mut Consumer,
         context: &mut Context,
     ) -> Result<EndReason, CliError> {
-        if self.left == Some(0) || self.per_partition == Some(0) {
+        if self.output.is_complete() || self.output.selection().partition_limit == Some(0) {
             return Ok(EndReason::Counted);
         }
         while let Some(event) = consumer.next_event().await? {
@@ -143,7 +126,7 @@ impl Run {
             if self.print(&chunk, None, context).await? == PrintResult::Enough {
                 return Ok(EndReason::Counted);
             }
-            if self.has_all_of(&chunk.place) {
+            if self.output.is_partition_complete(&chunk.place) {
                 consumer.finish(&chunk.place);
                 if consumer.assignment().next().is_none() {
                     return Ok(EndReason::Counted);
@@ -165,6 +148,7 @@ impl Run {
             () = signals::interrupted() => Ok(EndReason::Interrupted),
         };
         // Commit the printed records even if the run ended with an error.
+        let flushed = self.flush(context);
         let leaving = async {
             let committed = if commits { member.commit(&self.positions).await } else { Ok(()) };
             (committed, member.leave().await)
@@ -180,6 +164,7 @@ impl Run {
             leaving.await
         };
         let end = end?;
+        flushed?;
         committed?;
         if let Err(error) = left {
             context.note(&format!("waiting for the previous session of this member to expire: {error}"));
@@ -250,137 +235,81 @@ impl Run {
         }
     }
 
-    fn has_all_of(&self, place: &TopicPartition) -> bool {
-        self.per_partition.is_some_and(|most| self.taken.get(place).is_some_and(|taken| *taken >= most))
+    /// Prints the records of a chunk and flushes the output, also after an error.
+    async fn print(
+        &mut self,
+        chunk: &Chunk,
+        member: Option<&mut GroupConsumer>,
+        context: &mut Context,
+    ) -> Result<PrintResult, CliError> {
+        let printed = self.print_batches(chunk, member, context).await;
+        self.flush(context)?;
+        printed
     }
 
-    /// Prints records and flushes the output after each chunk. A group member continues to send heartbeats, and stops
-    /// if its partitions were revoked.
-    async fn print(
+    /// Prints records. A group member continues to send heartbeats, and stops if its partitions were revoked.
+    async fn print_batches(
         &mut self,
         chunk: &Chunk,
         mut member: Option<&mut GroupConsumer>,
         context: &mut Context,
     ) -> Result<PrintResult, CliError> {
         for batch in &chunk.batches {
-            if !pause_with_heartbeats(member.as_deref_mut(), Duration::ZERO).await? {
-                return Ok(PrintResult::CutShort);
-            }
-            let mut reached = None;
-            let printed =
-                self.print_batch(&batch.open()?, chunk, member.as_deref_mut(), &mut reached, context).await;
-            self.reach(&chunk.place, reached);
-            self.printer.flush(context)?;
-            match printed? {
-                PrintResult::All => {}
-                printed => {
-                    context.io.flush()?;
-                    return Ok(printed);
+            let batch = batch.open()?;
+            let mut cursor = BatchCursor::new(&batch, &chunk.place, chunk.marks);
+            let mut pause = Duration::ZERO;
+            loop {
+                if !pause_with_heartbeats(member.as_deref_mut(), pause).await? {
+                    return Ok(PrintResult::CutShort);
                 }
+                let stop = self.output.append_batch(&mut cursor);
+                if let Some(next) = cursor.next_offset() {
+                    self.unflushed = Some((chunk.place.clone(), next));
+                }
+                pause = match stop? {
+                    BatchStop::End => break,
+                    BatchStop::Limit => return Ok(PrintResult::Enough),
+                    BatchStop::Pause(pause) => pause,
+                };
+                self.flush(context)?;
             }
         }
-        self.reach(&chunk.place, Some(chunk.next));
-        context.io.flush()?;
+        self.unflushed = Some((chunk.place.clone(), chunk.next));
         Ok(PrintResult::All)
-    }
-
-    /// Prints the records of a batch. `reached` is set to the offset after the last processed record, also in case of
-    /// errors.
-    async fn print_batch(
-        &mut self,
-        batch: &OpenBatch<'_>,
-        chunk: &Chunk,
-        mut member: Option<&mut GroupConsumer>,
-        reached: &mut Option<Offset>,
-        context: &mut Context,
-    ) -> Result<PrintResult, CliError> {
-        for record in batch.records() {
-            let record = record?;
-            if self.has_all_of(&chunk.place) {
-                break;
-            }
-            if self.wants(&record) {
-                if self.left == Some(0) {
-                    return Ok(PrintResult::Enough);
-                }
-                if self.pace.is_some() {
-                    // The process may be stopped during the pause, so save the position of the printed records first.
-                    self.reach(&chunk.place, *reached);
-                    if !self.pace(&record, member.as_deref_mut(), context).await? {
-                        return Ok(PrintResult::CutShort);
-                    }
-                }
-                self.print_one(&record, chunk.marks, context)?;
-            }
-            *reached = Some(record.offset + 1);
-            if self.left == Some(0) {
-                return Ok(PrintResult::Enough);
-            }
-        }
-        Ok(PrintResult::All)
-    }
-
-    /// Stores the next offset of a partition.
-    fn reach(&mut self, place: &TopicPartition, next: Option<Offset>) {
-        let Some(next) = next else { return };
-        match self.positions.get_mut(place) {
-            Some(position) => *position = next,
-            None => drop(self.positions.insert(place.clone(), next)),
-        }
-    }
-
-    /// Waits until the record may be printed. Returns false if the group member lost the partition.
-    async fn pace(
-        &mut self,
-        record: &RecordRef<'_>,
-        member: Option<&mut GroupConsumer>,
-        context: &mut Context,
-    ) -> Result<bool, CliError> {
-        let Some(pace) = &mut self.pace else { return Ok(true) };
-        let size = record.key.map_or(0, <[u8]>::len) + record.value.map_or(0, <[u8]>::len);
-        let pause = pace.pause(size);
-        if !pause.is_zero() {
-            self.flush(context)?;
-        }
-        pause_with_heartbeats(member, pause).await
-    }
-
-    /// Prints a matching record.
-    pub fn print_one(
-        &mut self,
-        record: &RecordRef<'_>,
-        marks: LogMarks,
-        context: &mut Context,
-    ) -> Result<(), CliError> {
-        self.printed += 1;
-        self.left = self.left.map(|left| left - 1);
-        if self.per_partition.is_some() {
-            let place = TopicPartition::new(std::sync::Arc::clone(record.topic), record.partition);
-            *self.taken.entry(place).or_default() += 1;
-        }
-        self.printer.print(record, marks, self.printed, context)
     }
 
     /// Prints the newest records, which were searched before. Returns true if there are enough.
-    pub fn print_newest(
+    pub async fn print_newest(
         &mut self,
-        records: Vec<ConsumedRecord>,
+        records: &[ConsumedRecord],
         context: &mut Context,
     ) -> Result<bool, CliError> {
         for record in records {
-            if self.left == Some(0) {
+            if self.output.is_complete() {
                 break;
             }
-            self.print_one(&record.borrow(), LogMarks::default(), context)?;
+            if self.output.is_partition_complete(&TopicPartition::new(record.topic.clone(), record.partition))
+            {
+                continue;
+            }
+            let record = record.borrow();
+            if let Some(pause) = self.output.pause_before(&record) {
+                self.flush(context)?;
+                tokio::time::sleep(pause).await;
+            }
+            self.output.append(&record, LogMarks::default())?;
         }
         self.flush(context)?;
-        Ok(self.left == Some(0))
+        Ok(self.output.is_complete())
     }
 
-    /// Writes the buffered output. Records may be committed or acknowledged only after this.
+    /// Writes the buffered output. Records may be committed or acknowledged only after this has succeeded.
     pub fn flush(&mut self, context: &mut Context) -> Result<(), CliError> {
-        self.printer.flush(context)?;
-        context.io.flush()
+        let position = self.unflushed.take();
+        self.output.drain(|text| context.io.print(text))?;
+        context.io.flush()?;
+        self.positions.extend(position);
+        Ok(())
     }
 }
 

@@ -60,11 +60,11 @@ pub async fn read_as_share_member(
         )
         .hint("leave out -F, or limit the number of records with -n"));
     }
-    if run.left == Some(0) {
+    if run.output.is_complete() {
         return Ok(EndReason::Counted);
     }
     let mut options = ShareOptions { rack: args.rack.clone(), ..ShareOptions::new(group, topics) };
-    if let Some(count) = run.left.and_then(|left| i32::try_from(left).ok()) {
+    if let Some(count) = args.count.and_then(|count| i32::try_from(count).ok()) {
         options.max_records = options.max_records.min(count);
     }
     let mut work = Work { member: ShareConsumer::new(client, options), ack: args.ack, kept: Vec::new() };
@@ -86,7 +86,7 @@ pub async fn read_as_share_member(
     };
     let end = end.map_err(|error| with_hint(error, group))?;
     closed?;
-    if end == EndReason::Quiet && run.printed == 0 && !starts_at_the_beginning(client, group).await {
+    if end == EndReason::Quiet && run.output.count() == 0 && !starts_at_the_beginning(client, group).await {
         context.note(&format!(
             "hint: a new share group starts at the end of the topics; to read existing records, first run \
         `kr group config set {group} {OFFSET_RESET}=earliest`"
@@ -140,16 +140,16 @@ impl Work {
         'records: for batch in &chunk.batches {
             let batch = batch.open()?;
             for record in batch.records() {
-                if run.left == Some(0) {
+                if run.output.is_complete() {
                     break 'records;
                 }
                 let record = record?;
-                run.print_one(&record, LogMarks::default(), context)?;
+                run.output.append(&record, LogMarks::default())?;
                 printed = Some(record.offset);
             }
         }
         run.flush(context)?;
-        let is_enough = run.left == Some(0);
+        let is_enough = run.output.is_complete();
         // The acquired range may end with offsets without records, such as transaction markers. They are acknowledged
         // as well.
         let last = chunk.acquired.last().map(|range| range.last);

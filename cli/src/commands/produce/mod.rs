@@ -1,41 +1,32 @@
 //! `kr produce`: writes records from standard input or files with acks=all and idempotence, optionally in a
 //! transaction.
 //!
-//! [`kr_records`] splits the input and converts it to records; [`ledger`] collects the results.
+//! [`kr_records`] converts the input to records and sends them; [`report`] presents the results.
 
-mod ledger;
+mod report;
 
-use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
 use jiff::Timestamp;
-use kr_client::admin::ConfigTarget;
 use kr_client::produce::Acks;
 use kr_client::produce::partitioner::Partitioner;
 use kr_client::{Header, Producer, ProducerOptions};
+use kr_records::deliveries::Deliveries;
+use kr_records::feed::{FeedError, RecordFeed, SizeLimits};
 use kr_records::format::{self as record_format, read::RecordReader};
-use kr_records::input::{self, Cut, Input, Source, name_of};
+use kr_records::input::{self, Cut, InputBatches, Origin, Source};
+use kr_records::rate::{Rate, RateLimiter, parse_rate};
 use kr_records::recipe::{Ignored, Recipe};
 use kr_wire::compression::Codec;
 use kr_wire::ids::PartitionId;
 
-use super::record_pace::{Pace, Rate, parse_rate};
 use crate::commands::prelude::*;
 use crate::output::Format;
 use crate::signals;
 use crate::spans::{parse_duration, parse_time};
-
-use ledger::{Ledger, Origin};
-
-/// Maximum number of pending records.
-const MAX_PENDING: usize = 20_000;
-
-/// Size from which a record is compared with the limit of its topic before it is sent; slightly below Kafka's default
-/// of `max.message.bytes`.
-const LARGE: usize = 1_000_000;
 
 /// Arguments of `kr produce`.
 #[derive(Debug, Args)]
@@ -289,10 +280,6 @@ impl ProduceArgs {
     }
 }
 
-fn unreadable(error: input::Unreadable) -> CliError {
-    CliError::failed(format!("cannot read {}", error.name)).caused_by(error.source)
-}
-
 fn take_stdin(context: &mut Context) -> Result<Source, CliError> {
     let stdin = context.io.stdin.take();
     stdin.map(Source::Stdin).ok_or_else(|| CliError::usage("standard input can be read only once"))
@@ -342,22 +329,17 @@ pub async fn run(args: ProduceArgs, context: &mut Context) -> Result<Exit, CliEr
         Some(transaction) => transaction.producer(options),
         None => Producer::new(&client, options),
     };
-    let mut feed = Feed {
-        limits: Limits {
-            client: client.clone(),
-            is_compressed: args.compression.codec() != Codec::None,
-            known: BTreeMap::new(),
-        },
-        unit: name_of(&cut),
-        is_json: recipe.is_json,
+    let mut feed = RecordFeed {
         producer,
-        pace: args.rate.map(Pace::new),
-        ledger: Ledger::default(),
-        all_or_nothing: transaction.is_some(),
+        limits: SizeLimits::new(&client),
+        limiter: args.rate.map(RateLimiter::new),
+        deliveries: Deliveries::default(),
+        is_compressed: args.compression.codec() != Codec::None,
+        is_transactional: transaction.is_some(),
     };
     let sources = args.sources(context)?;
     let mut fed = tokio::select! {
-        fed = feed.feed(input::read(sources, cut, recipe), context) => fed,
+        fed = send_input(&mut feed, input::read(sources, cut, recipe), args.json, context) => fed,
         () = signals::interrupted() => Err(CliError::new(Kind::Interrupted, "interrupted")),
     };
     let is_interrupted = fed.as_ref().is_err_and(|error| error.kind == Kind::Interrupted);
@@ -367,13 +349,13 @@ pub async fn run(args: ProduceArgs, context: &mut Context) -> Result<Exit, CliEr
     }
     // Records that were sent before a failure may still be written, so wait for their results.
     if is_interrupted {
-        signals::leave(feed.ledger.settle(0)).await;
-        feed.ledger.give_up();
+        signals::leave(feed.wait_for_results()).await;
+        feed.deliveries.give_up();
     } else {
-        feed.ledger.settle(0).await;
+        feed.wait_for_results().await;
     }
     if let Some(transaction) = transaction {
-        let is_whole = fed.is_ok() && !feed.ledger.has_failures();
+        let is_whole = fed.is_ok() && feed.deliveries.failed == 0;
         let ended = match is_whole {
             true => transaction.commit().await,
             false if is_interrupted => signals::leave(transaction.abort()).await.unwrap_or_else(|| {
@@ -383,141 +365,55 @@ pub async fn run(args: ProduceArgs, context: &mut Context) -> Result<Exit, CliEr
             false => transaction.abort().await,
         };
         if !is_whole || ended.is_err() {
-            feed.ledger.forget_written();
+            feed.deliveries.forget_written();
         }
         if !is_whole && ended.is_ok() {
             context.note("the transaction was aborted: consumers will not see its records");
         }
         fed = fed.and(ended.map_err(CliError::from));
     }
-    feed.finish(args.output, fed, context).await
+    let exit = print_results(feed, args.output, context).await?;
+    fed.map(|()| exit)
 }
 
-/// Passes records to the producer.
-struct Feed {
-    limits: Limits,
-    unit: &'static str,
+/// Passes records to the producer until the end of the input.
+async fn send_input(
+    feed: &mut RecordFeed,
+    batches: InputBatches,
     is_json: bool,
-    producer: Producer,
-    pace: Option<Pace>,
-    ledger: Ledger,
-    /// True in a transaction, which is aborted after the first failure.
-    all_or_nothing: bool,
+    context: &mut Context,
+) -> Result<(), CliError> {
+    let mut warn = |origin: &Origin| {
+        context.warn(&format!("warning: {origin} is not UTF-8: its bytes are written unchanged"));
+        context.warn(
+            "hint: convert the text to UTF-8 first, for example with iconv; --binary omits this warning",
+        );
+    };
+    feed.send_all(batches, &mut warn).await.map_err(|error| match error {
+        FeedError::Unreadable(error) => CliError::failed(error.to_string()).caused_by(error.source),
+        FeedError::Invalid { .. } if is_json => CliError::failed(error.to_string())
+            .hint("-J expects records as `kr consume -J` prints them; for other JSON leave -J out"),
+        FeedError::Invalid { .. } => CliError::failed(error.to_string()),
+        FeedError::Producer(error) => error.into(),
+    })
 }
 
-impl Feed {
-    /// Passes records to the producer until the end of the input.
-    async fn feed(
-        &mut self,
-        mut batches: tokio::sync::mpsc::Receiver<Result<Vec<Input>, input::Unreadable>>,
-        context: &mut Context,
-    ) -> Result<(), CliError> {
-        while let Some(batch) = batches.recv().await {
-            for input in batch.map_err(unreadable)? {
-                self.send(input, context).await?;
-                let is_lost = self.all_or_nothing && self.ledger.has_failures();
-                if is_lost || self.ledger.has_only_rejections() {
-                    return Ok(());
-                }
-            }
-        }
-        self.producer.flush().await?;
-        Ok(())
+async fn print_results(feed: RecordFeed, format: Format, context: &mut Context) -> Result<Exit, CliError> {
+    let RecordFeed { deliveries, mut limits, .. } = feed;
+    let report = report::report(&deliveries, &mut limits).await;
+    if deliveries.abandoned > 0 {
+        context.note(&format!("{} read but not written", deliveries.abandoned));
     }
-
-    async fn send(&mut self, input: Input, context: &mut Context) -> Result<(), CliError> {
-        let origin = Origin { unit: self.unit, number: input.number, file: input.file };
-        let record = input.record.map_err(|why| {
-            let error = CliError::failed(format!("cannot produce {origin}: {why}"));
-            let hint = "-J expects records as `kr consume -J` prints them; for other JSON leave -J out";
-            if self.is_json { error.hint(hint) } else { error }
-        })?;
-        if input.is_first_in_code_page {
-            context.warn(&format!("warning: {origin} is not UTF-8: its bytes are written unchanged"));
-            context.warn(
-                "hint: convert the text to UTF-8 first, for example with iconv; --binary omits this warning",
-            );
-        }
-        let (topic, size) = (Arc::clone(&record.topic), record.size());
-        if let Some(pace) = &mut self.pace {
-            pace.wait(size).await;
-        }
-        if size > LARGE
-            && let Some(refusal) = self.limits.refuse(&origin, &topic, size).await
-        {
-            self.ledger.fail(refusal);
-            return Ok(());
-        }
-        let delivery = self.producer.send(record).await?;
-        self.ledger.enter(origin, topic, size, delivery);
-        self.ledger.settle(MAX_PENDING).await;
-        Ok(())
+    let more = match deliveries.unconfirmed {
+        0 => String::new(),
+        count => format!(", {count} more may have been written: check before you send them again"),
+    };
+    context.note(&format!("{} written{more}", counted(deliveries.acknowledged(), "record")));
+    // In text output, the number of records is sufficient, and standard output remains empty.
+    if format.is_for_people() {
+        context.print_failures(&report.failures);
+        return Ok(report.exit());
     }
-
-    /// Reports the results.
-    async fn finish(
-        mut self,
-        format: Format,
-        fed: Result<(), CliError>,
-        context: &mut Context,
-    ) -> Result<Exit, CliError> {
-        for topic in std::mem::take(&mut self.ledger.too_large) {
-            if let Some(limit) = self.limits.of(&topic).await {
-                let hint = format!("max.message.bytes of topic \"{topic}\" is {limit}");
-                self.ledger.hint("MESSAGE_TOO_LARGE", &hint);
-            }
-        }
-        if self.ledger.abandoned() > 0 {
-            context.note(&format!("{} read but not written", self.ledger.abandoned()));
-        }
-        let (count, unsure) = (self.ledger.records(), self.ledger.unsure());
-        let more = if unsure > 0 {
-            format!(", {unsure} more may have been written: check before you send them again")
-        } else {
-            String::new()
-        };
-        context.note(&format!("{} written{more}", counted(count, "record")));
-        let report = self.ledger.into_report();
-        // In text output, the number of records is sufficient, and standard output remains empty.
-        let exit = if format.is_for_people() {
-            context.print_failures(&report.failures);
-            report.exit()
-        } else {
-            context.view.format = format;
-            context.show(&report)?
-        };
-        fed.map(|()| exit)
-    }
-}
-
-/// Maximum record sizes of topics.
-struct Limits {
-    client: Client,
-    is_compressed: bool,
-    known: BTreeMap<Arc<str>, Option<usize>>,
-}
-
-impl Limits {
-    /// Returns `max.message.bytes` of a topic, if it is readable.
-    async fn of(&mut self, topic: &Arc<str>) -> Option<usize> {
-        if let Some(known) = self.known.get(topic) {
-            return *known;
-        }
-        let configs = self.client.describe_configs(&ConfigTarget::Topic(topic.to_string())).await;
-        let limit = configs.ok().and_then(|configs| {
-            let entry = configs.into_iter().find(|entry| entry.name == "max.message.bytes")?;
-            entry.value?.parse().ok()
-        });
-        self.known.insert(Arc::clone(topic), limit);
-        limit
-    }
-
-    /// Returns a failure for a record that exceeds the limit and is not compressed. The broker would close the
-    /// connection if a request is too large.
-    async fn refuse(&mut self, origin: &Origin, topic: &Arc<str>, size: usize) -> Option<Failure> {
-        let limit = self.of(topic).await.filter(|limit| size > *limit && !self.is_compressed)?;
-        let message = format!("{origin}: {size} bytes exceed the record limit of topic \"{topic}\"");
-        let hint = format!("max.message.bytes of topic \"{topic}\" is {limit}; try -z zstd");
-        Some(Failure::new("MESSAGE_TOO_LARGE", origin.to_string(), message).hint(hint))
-    }
+    context.view.format = format;
+    context.show(&report)
 }

@@ -2,9 +2,8 @@
 
 use std::time::Duration;
 
+use kr_text::size::parse_bytes;
 use tokio::time::Instant;
-
-use crate::sizes::parse_bytes;
 
 /// Maximum delay that is compensated for, so that a pause is not followed by a burst.
 const BURST: Duration = Duration::from_millis(200);
@@ -41,12 +40,12 @@ pub fn parse_rate(text: &str) -> Result<Rate, String> {
 
 /// Enforces a rate.
 #[derive(Debug)]
-pub struct Pace {
+pub struct RateLimiter {
     rate: Rate,
     due: Instant,
 }
 
-impl Pace {
+impl RateLimiter {
     /// Creates a limit that starts now.
     pub fn new(rate: Rate) -> Self {
         Self { rate, due: Instant::now() }
@@ -100,11 +99,11 @@ mod tests {
     #[test]
     fn records_are_evenly_distributed_without_a_burst_after_a_pause() {
         let now = Instant::now();
-        let mut pace = Pace { rate: Rate::Records(10.0), due: now };
-        let pauses: Vec<u128> = (0..3).map(|_| pace.pause_at(1, now).as_millis()).collect();
+        let mut limiter = RateLimiter { rate: Rate::Records(10.0), due: now };
+        let pauses: Vec<u128> = (0..3).map(|_| limiter.pause_at(1, now).as_millis()).collect();
         assert_eq!(pauses, [0, 100, 200]);
         let later = now + Duration::from_secs(60);
-        let waits = (0..100).map(|_| pace.pause_at(1, later)).take_while(Duration::is_zero).count();
+        let waits = (0..100).map(|_| limiter.pause_at(1, later)).take_while(Duration::is_zero).count();
         assert_eq!(waits, 3, "two records for 200 ms at 10 per second, and the current one");
     }
 }

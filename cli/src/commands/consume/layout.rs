@@ -1,0 +1,40 @@
+//! Converts the output options of `kr consume` to a layout: values, formatted text, JSON, or decoded internal records.
+
+use kr_records::format::write::{DataStyle, RecordWriter};
+use kr_records::json::JsonStyle;
+use kr_records::output::{OutputError, RecordLayout};
+
+use super::ConsumeArgs;
+use crate::error::CliError;
+
+/// Returns the layout that the arguments select.
+pub fn record_layout(args: &ConsumeArgs, for_terminal: bool) -> Result<RecordLayout, CliError> {
+    if args.decode {
+        return Ok(if args.is_json() { RecordLayout::DecodedJson } else { RecordLayout::DecodedText });
+    }
+    if args.is_json() {
+        return Ok(RecordLayout::Json(JsonStyle {
+            embeds_json: args.json_values,
+            no_value: args.no_value,
+            headers_only: args.headers_only,
+        }));
+    }
+    let text = match &args.format {
+        Some(text) => text,
+        None if args.headers_only => "%h\\n",
+        None if args.no_value => "%k\\n",
+        None => "%v\\n",
+    };
+    let style = DataStyle { for_terminal, shows_null: args.shows_null, truncate: args.truncate };
+    let writer = RecordWriter::parse(text, style);
+    writer.map(RecordLayout::Format).map_err(|why| CliError::usage(format!("-f {text}: {why}")))
+}
+
+impl From<OutputError> for CliError {
+    fn from(error: OutputError) -> Self {
+        match error {
+            OutputError::Batch(error) => error.into(),
+            OutputError::Json(error) => Self::json(error),
+        }
+    }
+}

@@ -1,0 +1,149 @@
+//! Results of the records that `kr produce` has sent: partitions, offsets and failures.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::sync::Arc;
+
+use kr_client::admin::TopicPartition;
+use kr_client::produce::{Ack, Delivery};
+use kr_client::{Error, ErrorCode};
+use kr_wire::ids::Offset;
+
+use crate::input::Origin;
+
+/// Maximum number of failures that are kept. Others are only counted.
+const KEPT_FAILURES: usize = 10;
+
+/// Acknowledged records of a partition.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Acknowledged {
+    /// Number of records.
+    pub records: u64,
+    /// Offset of the first record, if the broker reported it.
+    pub first_offset: Option<Offset>,
+    /// Offset of the last record, if the broker reported it.
+    pub last_offset: Option<Offset>,
+}
+
+/// Record that was not acknowledged.
+#[derive(Debug)]
+pub struct FailedRecord {
+    /// Position in the input.
+    pub origin: Origin,
+    /// Topic of the record.
+    pub topic: Arc<str>,
+    /// Size in bytes.
+    pub size: usize,
+    /// Reason for the failure.
+    pub cause: RecordFailure,
+}
+
+/// Reason why a record was not acknowledged.
+#[derive(Debug)]
+pub enum RecordFailure {
+    /// The record was not sent, because it is larger than this value of `max.message.bytes`.
+    AboveLimit(usize),
+    /// The cluster rejected the record or did not respond.
+    Rejected(Arc<Error>),
+}
+
+struct PendingRecord {
+    origin: Origin,
+    topic: Arc<str>,
+    size: usize,
+    delivery: Delivery,
+}
+
+/// Results of all records.
+#[derive(Default)]
+pub struct Deliveries {
+    pending: VecDeque<PendingRecord>,
+    /// Acknowledged records by partition.
+    pub written: BTreeMap<TopicPartition, Acknowledged>,
+    /// The first failures.
+    pub failures: Vec<FailedRecord>,
+    /// Number of all failures.
+    pub failed: u64,
+    has_rejections: bool,
+    /// Number of records that may have been written, but were not acknowledged.
+    pub unconfirmed: u64,
+    /// Number of records that the producer never sent.
+    pub abandoned: u64,
+}
+
+impl Deliveries {
+    /// Adds a record that was passed to the producer.
+    pub(crate) fn add_pending(&mut self, origin: Origin, topic: Arc<str>, size: usize, delivery: Delivery) {
+        self.pending.push_back(PendingRecord { origin, topic, size, delivery });
+    }
+
+    /// Waits until at most this number of records is pending.
+    pub(crate) async fn wait_until_at_most(&mut self, pending: usize) {
+        while self.pending.len() > pending {
+            // The record stays in the queue while waiting, so that it is not lost if this future is dropped.
+            let Some(next) = self.pending.front_mut() else { return };
+            let outcome = (&mut next.delivery).await;
+            let Some(PendingRecord { origin, topic, size, .. }) = self.pending.pop_front() else { return };
+            match outcome {
+                Ok(ack) => self.add_acknowledged(topic, ack),
+                Err(error) if matches!(*error, Error::Closed(_)) => self.abandoned += 1,
+                Err(error) => {
+                    self.has_rejections = true;
+                    self.unconfirmed += u64::from(may_be_written(&error));
+                    self.add_failure(FailedRecord {
+                        origin,
+                        topic,
+                        size,
+                        cause: RecordFailure::Rejected(error),
+                    });
+                }
+            }
+        }
+    }
+
+    /// Adds a record that was not written.
+    pub(crate) fn add_failure(&mut self, failure: FailedRecord) {
+        self.failed += 1;
+        if self.failures.len() < KEPT_FAILURES {
+            self.failures.push(failure);
+        }
+    }
+
+    fn add_acknowledged(&mut self, topic: Arc<str>, ack: Ack) {
+        let written = self.written.entry(TopicPartition::new(topic, ack.partition)).or_default();
+        written.records += 1;
+        written.first_offset = written.first_offset.or(ack.offset);
+        written.last_offset = ack.offset.or(written.last_offset);
+    }
+
+    /// Counts the pending records as unconfirmed.
+    pub fn give_up(&mut self) {
+        self.unconfirmed += u64::try_from(self.pending.len()).unwrap_or(u64::MAX);
+        self.pending.clear();
+    }
+
+    /// Returns the number of acknowledged records.
+    pub fn acknowledged(&self) -> u64 {
+        self.written.values().map(|written| written.records).sum()
+    }
+
+    /// Returns true if the cluster has rejected records and accepted none, so that continuing is useless.
+    pub(crate) fn has_only_rejections(&self) -> bool {
+        self.has_rejections && self.written.is_empty()
+    }
+
+    /// Discards the written records after an aborted transaction.
+    pub fn forget_written(&mut self) {
+        self.written.clear();
+        self.unconfirmed = 0;
+    }
+}
+
+/// Returns true if a failed record may have been written, because there was no response or the error concerns other
+/// replicas.
+fn may_be_written(error: &Error) -> bool {
+    matches!(error, Error::TimedOut { .. })
+        || matches!(
+            error.code(),
+            Some(ErrorCode::REQUEST_TIMED_OUT | ErrorCode::NOT_ENOUGH_REPLICAS_AFTER_APPEND)
+        )
+}

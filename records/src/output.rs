@@ -1,0 +1,197 @@
+//! Selects the records that `kr consume` prints, and converts them to text.
+//!
+//! The text is collected in a buffer. The caller writes it to standard output, and waits if the rate is limited.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use kr_client::RecordRef;
+use kr_client::admin::TopicPartition;
+use kr_client::consume::{LogMarks, OpenBatch};
+use kr_wire::ids::Offset;
+
+use crate::decode;
+use crate::filter::Filter;
+use crate::format::write::{RecordWriter, Subject};
+use crate::json::{self, JsonStyle};
+use crate::rate::RateLimiter;
+
+/// Size of the text from which the caller has to write it.
+const BUFFER_BYTES: usize = 64 * 1024;
+
+/// Text form of records.
+#[derive(Debug)]
+pub enum RecordLayout {
+    /// A format of `-f`.
+    Format(RecordWriter),
+    /// A line of JSON.
+    Json(JsonStyle),
+    /// Decoded record of an internal topic, as text.
+    DecodedText,
+    /// Decoded record of an internal topic, as a line of JSON.
+    DecodedJson,
+}
+
+/// Options that select the records to print. The default selects all.
+#[derive(Debug, Default)]
+pub struct RecordSelection {
+    /// Key that records must have.
+    pub key: Option<String>,
+    /// Filter of `--where`.
+    pub filter: Option<Filter>,
+    /// Maximum number of records.
+    pub limit: Option<u64>,
+    /// Maximum number of records per partition.
+    pub partition_limit: Option<u64>,
+}
+
+impl RecordSelection {
+    /// Returns true if the record matches key and filter.
+    pub fn matches(&self, record: &RecordRef<'_>) -> bool {
+        self.key.as_ref().is_none_or(|key| record.key == Some(key.as_bytes()))
+            && self.filter.as_ref().is_none_or(|filter| filter.holds(record))
+    }
+}
+
+/// Reason why a record cannot be printed.
+#[derive(Debug, thiserror::Error)]
+pub enum OutputError {
+    /// The batch is corrupt.
+    #[error(transparent)]
+    Batch(#[from] kr_client::Error),
+    /// The record cannot be converted to JSON.
+    #[error(transparent)]
+    Json(#[from] serde_json::Error),
+}
+
+/// Position in a batch, at which [`RecordOutput::append_batch`] continues.
+pub struct BatchCursor<'a> {
+    records: Box<dyn Iterator<Item = Result<RecordRef<'a>, kr_client::Error>> + Send + 'a>,
+    /// Record that waits for the end of a pause.
+    delayed: Option<RecordRef<'a>>,
+    partition: &'a TopicPartition,
+    marks: LogMarks,
+    next_offset: Option<Offset>,
+}
+
+impl<'a> BatchCursor<'a> {
+    /// Creates a cursor before the first record of a batch.
+    pub fn new(batch: &'a OpenBatch<'_>, partition: &'a TopicPartition, marks: LogMarks) -> Self {
+        Self { records: Box::new(batch.records()), delayed: None, partition, marks, next_offset: None }
+    }
+
+    /// Returns the offset after the last record that was appended or skipped.
+    pub fn next_offset(&self) -> Option<Offset> {
+        self.next_offset
+    }
+}
+
+/// Reason why [`RecordOutput::append_batch`] has returned.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum BatchStop {
+    /// The batch has no more records to print.
+    End,
+    /// The limit of all records is reached.
+    Limit,
+    /// More records may follow. Write the text, wait for this time, and continue with the same cursor.
+    Pause(Duration),
+}
+
+/// Selected records as text, and their numbers.
+#[derive(Debug)]
+pub struct RecordOutput {
+    layout: RecordLayout,
+    selection: RecordSelection,
+    limiter: Option<RateLimiter>,
+    count: u64,
+    /// Number of records per partition. Empty without a limit per partition.
+    partition_counts: BTreeMap<TopicPartition, u64>,
+    text: Vec<u8>,
+}
+
+impl RecordOutput {
+    /// Creates an empty output.
+    pub fn new(layout: RecordLayout, selection: RecordSelection, limiter: Option<RateLimiter>) -> Self {
+        Self { layout, selection, limiter, count: 0, partition_counts: BTreeMap::new(), text: Vec::new() }
+    }
+
+    /// Returns the options that select records.
+    pub fn selection(&self) -> &RecordSelection {
+        &self.selection
+    }
+
+    /// Returns the number of records appended so far.
+    pub fn count(&self) -> u64 {
+        self.count
+    }
+
+    /// Returns true if the limit of all records is reached.
+    pub fn is_complete(&self) -> bool {
+        self.selection.limit.is_some_and(|limit| self.count >= limit)
+    }
+
+    /// Returns true if the limit per partition is reached for this partition.
+    pub fn is_partition_complete(&self, partition: &TopicPartition) -> bool {
+        let count = || self.partition_counts.get(partition).copied().unwrap_or(0);
+        self.selection.partition_limit.is_some_and(|limit| count() >= limit)
+    }
+
+    /// Appends the selected records of a batch. The cursor is also valid after an error.
+    pub fn append_batch(&mut self, cursor: &mut BatchCursor<'_>) -> Result<BatchStop, OutputError> {
+        if let Some(record) = cursor.delayed.take() {
+            self.append(&record, cursor.marks)?;
+            cursor.next_offset = Some(record.offset + 1);
+        }
+        while !self.is_complete() {
+            if self.is_partition_complete(cursor.partition) {
+                return Ok(BatchStop::End);
+            }
+            if self.text.len() >= BUFFER_BYTES {
+                return Ok(BatchStop::Pause(Duration::ZERO));
+            }
+            let Some(record) = cursor.records.next() else { return Ok(BatchStop::End) };
+            let record = record?;
+            if self.selection.matches(&record) {
+                if let Some(pause) = self.pause_before(&record) {
+                    cursor.delayed = Some(record);
+                    return Ok(BatchStop::Pause(pause));
+                }
+                self.append(&record, cursor.marks)?;
+            }
+            cursor.next_offset = Some(record.offset + 1);
+        }
+        Ok(BatchStop::Limit)
+    }
+
+    /// Returns the time that the rate limit delays a record, if it does.
+    pub fn pause_before(&mut self, record: &RecordRef<'_>) -> Option<Duration> {
+        let limiter = self.limiter.as_mut()?;
+        let bytes = record.key.map_or(0, <[u8]>::len) + record.value.map_or(0, <[u8]>::len);
+        Some(limiter.pause(bytes)).filter(|pause| !pause.is_zero())
+    }
+
+    /// Appends a record, regardless of the selection and the rate limit.
+    pub fn append(&mut self, record: &RecordRef<'_>, marks: LogMarks) -> Result<(), OutputError> {
+        let count = self.count + 1;
+        match &self.layout {
+            RecordLayout::Format(writer) => writer.write(&mut self.text, Subject { record, marks, count }),
+            RecordLayout::Json(style) => self.text.extend(json::write(record, *style)?),
+            RecordLayout::DecodedText => self.text.extend(decode::text(record).into_bytes()),
+            RecordLayout::DecodedJson => self.text.extend(decode::json(record)?),
+        }
+        self.count = count;
+        if self.selection.partition_limit.is_some() {
+            let partition = TopicPartition::new(Arc::clone(record.topic), record.partition);
+            *self.partition_counts.entry(partition).or_default() += 1;
+        }
+        Ok(())
+    }
+
+    /// Passes the text to `write`. The buffer is empty afterwards, even if `write` fails.
+    pub fn drain<T>(&mut self, write: impl FnOnce(&[u8]) -> T) -> T {
+        let result = write(&self.text);
+        self.text.clear();
+        result
+    }
+}
