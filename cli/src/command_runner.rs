@@ -95,7 +95,7 @@ impl CommandRunner {
         let (cli, matches) = match parsed {
             Ok(parsed) => parsed,
             Err(error) => {
-                io.say(&error.render().to_string());
+                io.print_stderr(&error.render().to_string());
                 return 2;
             }
         };

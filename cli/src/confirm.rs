@@ -37,7 +37,7 @@ impl Question<'_> {
             place = color.paint(&place);
         }
         let (action, cluster_id) = (escape(self.action), escape(cluster_id));
-        context.io.say(&format!("about to {action} {place} (cluster {cluster_id}):"));
+        context.io.print_stderr(&format!("about to {action} {place} (cluster {cluster_id}):"));
         for effect in self.effects {
             context.warn(&format!("  {effect}"));
         }

@@ -1,6 +1,7 @@
 //! Everything that a command needs: streams, configuration, a client that connects on first use, and the output of
 //! reports.
 
+use std::collections::BTreeSet;
 use std::path::Path;
 use std::sync::Arc;
 
@@ -44,6 +45,10 @@ pub struct Context {
     pub(crate) open_change: Option<JournalEntry>,
     /// Names that do not exist in the cluster.
     pub(crate) unknown: Vec<kr_client::ResourceName>,
+    /// Messages of the previous poll, which are not printed again.
+    previous_messages: BTreeSet<String>,
+    /// Messages of the current poll; `None` if the command does not poll.
+    current_messages: Option<BTreeSet<String>>,
     client: Option<Client>,
 }
 
@@ -62,6 +67,8 @@ impl Context {
             deadline: Deadline::default(),
             open_change: None,
             unknown: Vec::new(),
+            previous_messages: BTreeSet::new(),
+            current_messages: None,
             client: None,
         }
     }
@@ -238,7 +245,17 @@ impl Context {
 
     /// Prints a line to standard error, even with `--quiet`.
     pub fn warn(&mut self, line: &str) {
-        self.io.say(&escape(line));
+        if let Some(messages) = &mut self.current_messages {
+            messages.insert(line.to_owned());
+        }
+        if !self.previous_messages.contains(line) {
+            self.io.print_stderr(&escape(line));
+        }
+    }
+
+    /// Starts the next poll of a command that waits. Warnings and notes of the previous poll are not printed again.
+    pub fn start_poll(&mut self) {
+        self.previous_messages = self.current_messages.replace(BTreeSet::new()).unwrap_or_default();
     }
 
     /// Prints a line to standard error unless `--quiet` is set.

@@ -186,10 +186,10 @@ pub fn report(error: CliError, io: &mut Io) -> Exit {
         let _ = io.flush();
         // A user who presses Ctrl-C needs no message, unless something is left behind.
         if error.kind != Kind::Interrupted || !error.hints.is_empty() {
-            io.say(&format!("error: {}", escape(&with_causes(&error))));
+            io.print_stderr(&format!("error: {}", escape(&with_causes(&error))));
         }
         for hint in &error.hints {
-            io.say(&format!("hint: {}", escape(hint)));
+            io.print_stderr(&format!("hint: {}", escape(hint)));
         }
     }
     error.kind.exit()

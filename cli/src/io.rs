@@ -125,7 +125,7 @@ impl Io {
     }
 
     /// Writes a line to stderr. Errors are ignored.
-    pub fn say(&mut self, line: &str) {
+    pub fn print_stderr(&mut self, line: &str) {
         let _ = writeln!(self.stderr, "{line}");
         let _ = self.stderr.flush();
     }

@@ -81,7 +81,7 @@ impl Progress {
                 if *is_due || last_printed.elapsed() >= LINE_EVERY {
                     (*last_printed, *is_due) = (Instant::now(), false);
                     let moved = ProgressLine { label: &self.label, done, total: self.total, why: &self.why };
-                    io.say(&moved.line(done.saturating_sub(at_begin), began.elapsed()));
+                    io.print_stderr(&moved.line(done.saturating_sub(at_begin), began.elapsed()));
                 }
             }
         }

@@ -132,7 +132,7 @@ pub(crate) async fn run(
         if is_first && round.is_fatal {
             context.io.print(&round.stdout)?;
             context.io.flush()?;
-            context.io.say(round.stderr.trim_end());
+            context.io.print_stderr(round.stderr.trim_end());
             return Ok(round.exit);
         }
         is_first = false;
@@ -213,21 +213,21 @@ fn print(
             }
             *is_first = false;
             context.io.print(&round.stdout)?;
-            say(&round.stderr, context);
+            print_stderr(&round.stderr, context);
         }
         WatchOutput::Events(events) => {
             // A failed run does not show which items exist.
             if !round.is_fatal {
                 context.io.print(events.of(round.items, &now.to_string())?)?;
             }
-            say(&round.stderr, context);
+            print_stderr(&round.stderr, context);
         }
     }
     context.io.flush()
 }
 
-fn say(text: &str, context: &mut Context) {
+fn print_stderr(text: &str, context: &mut Context) {
     if !text.is_empty() {
-        context.io.say(text.trim_end());
+        context.io.print_stderr(text.trim_end());
     }
 }

@@ -153,6 +153,20 @@ fn leading_controller_is_found_through_any_other() {
 }
 
 #[test]
+fn lasting_warning_is_printed_once_while_polling() {
+    let cluster = FakeCluster::start(1);
+    cluster.script(|seen, _| {
+        let refused = DescribeQuorumResponse::default().with_error_code(6);
+        (seen.header.api_key == 55).then(|| respond(seen, refused.into()))
+    });
+    let source = ["--controllers", &cluster.bootstrap()[0], "--interval", "20ms"];
+    for verb in [&["status", "--wait", "hybrid", "--timeout", "1s"][..], &["watch", "--for", "1s"]] {
+        let ran = kr(&[&["migrate"], verb, &source].concat());
+        assert_eq!(ran.stderr.matches("the controllers report no leader").count(), 1, "{}", ran.page());
+    }
+}
+
+#[test]
 fn missing_source_is_reported() {
     let ran = kr(&["migrate", "status"]);
     assert_eq!(ran.code, 2, "{}", ran.page());

@@ -49,7 +49,7 @@ pub(super) async fn wait_until_stopped(
                 };
             }
             notice = notices.recv() => if let Ok(notice) = notice {
-                line.say(&format!("node {} {}", notice.node, notice.text), context);
+                line.print_line(&format!("node {} {}", notice.node, notice.text), context);
             },
             status = read_status(cluster), if line.is_shown() => line.show(&status, context),
         }
@@ -118,7 +118,7 @@ impl StatusLine {
     }
 
     /// Prints a permanent line.
-    fn say(&self, line: &str, context: &mut Context) {
+    fn print_line(&self, line: &str, context: &mut Context) {
         match self {
             Self::InPlace(bar) => bar.suspend(|| context.warn(line)),
             Self::Hidden | Self::Plain(_) => context.warn(line),

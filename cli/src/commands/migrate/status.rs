@@ -208,10 +208,10 @@ async fn wait_for_phase(
 ) -> Result<Exit, CliError> {
     let began = Instant::now();
     let wait_timeout = context.global.timeout.unwrap_or(DEFAULT_TIMEOUT);
-    let mut last_line = String::new();
     let mut was_alarm = false;
     let depth = if args.wait.is_some() { Depth::PhaseOnly } else { Depth::Findings };
     loop {
+        context.start_poll();
         let facts = args.state.read(cache, context, depth).await?;
         let assessment = assess(&facts);
         let worst = assessment.troubles.first().map(|trouble| trouble.urgency);
@@ -239,11 +239,7 @@ async fn wait_for_phase(
         }
         let next =
             unmet_condition.filter(|_| is_in_phase || cache.outage.is_some()).unwrap_or(assessment.next);
-        let line = format!("{}; {next}", name(assessment.phase));
-        if line != last_line {
-            context.note(&line);
-            last_line = line;
-        }
+        context.note(&format!("{}; {next}", name(assessment.phase)));
         tokio::time::sleep(args.interval).await;
     }
 }

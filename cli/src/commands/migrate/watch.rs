@@ -67,6 +67,7 @@ pub async fn run(args: &WatchArgs, context: &mut Context) -> Result<Exit, CliErr
     let end = args.span.map(|span| Instant::now() + span);
     let (mut before, mut cache): (Option<(Facts, Assessment)>, _) = (None, CheckCache::default());
     loop {
+        context.start_poll();
         let facts = args.state.read(&mut cache, context, Depth::PhaseOnly).await?;
         let assessment = assess(&facts);
         let changed =

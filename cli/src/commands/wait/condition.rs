@@ -117,7 +117,7 @@ impl FromStr for Condition {
 
 impl Condition {
     /// Returns true if the condition holds, and a description of the current state.
-    pub async fn look(&self, client: &Client) -> Result<(bool, String), CliError> {
+    pub async fn check(&self, client: &Client) -> Result<(bool, String), CliError> {
         match self {
             Self::IsrFull(name) => {
                 let topics = match name {

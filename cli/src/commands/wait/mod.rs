@@ -83,8 +83,8 @@ pub async fn run(args: &WaitArgs, context: &mut Context) -> Result<Exit, CliErro
     // A single request must not exceed the total time by much, but the last one still needs time for its response.
     context.deadline = Deadline::after(time_limit.saturating_add(LAST_CHECK_GRACE));
     let mut client: Option<Client> = None;
-    let mut last_printed = String::new();
     loop {
+        context.start_poll();
         if client.is_none() {
             match context.client().await {
                 Ok(connected) => client = Some(connected),
@@ -107,11 +107,8 @@ pub async fn run(args: &WaitArgs, context: &mut Context) -> Result<Exit, CliErro
             )
             .hint("wait longer with --timeout 5m"));
         }
-        let waits_for = rows.iter().find(|row| !row.holds);
-        let line = waits_for.map_or_else(String::new, |row| format!("{}: {}", row.condition, row.seen));
-        if line != last_printed {
-            context.note(&line);
-            last_printed = line;
+        if let Some(row) = rows.iter().find(|row| !row.holds) {
+            context.note(&format!("{}: {}", row.condition, row.seen));
         }
         tokio::time::sleep(args.interval).await;
     }
@@ -126,7 +123,7 @@ async fn check_conditions(
     for condition in &args.conditions {
         let (holds, seen) = match client {
             None => (false, "the cluster cannot be reached".to_owned()),
-            Some(client) => match condition.look(client).await {
+            Some(client) => match condition.check(client).await {
                 Ok(seen) => seen,
                 Err(error) if error.kind == Kind::Denied => return Err(error),
                 Err(error) => (false, crate::error::with_causes(&error)),

@@ -114,7 +114,7 @@ impl Node {
         self.share_coordinator_answered(number, result);
     }
 
-    /// Hands a result to whoever asked, unless another attempt may have a better one.
+    /// Passes a result to the caller, unless a retry may succeed.
     fn share_coordinator_answered(&mut self, number: u64, result: ShareStateResult) {
         let now = self.now.mono;
         let Some(broker) = &mut self.broker else { return };

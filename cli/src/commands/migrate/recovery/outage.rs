@@ -112,7 +112,7 @@ impl Probe {
             conditions.push(Condition::Quorum);
         }
         for condition in conditions {
-            let (holds, seen) = condition.look(&self.client).await?;
+            let (holds, seen) = condition.check(&self.client).await?;
             if !holds {
                 return Ok(Some(seen));
             }
