@@ -7,6 +7,7 @@
 use std::sync::Arc;
 
 use kr_wire::ids::{LeaderEpoch, NodeId, TopicId, Uuid};
+use postcard::ser_flavors::Flavor;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
@@ -32,7 +33,33 @@ pub enum RecordingError {
 
 /// Appends a value.
 pub(super) fn write(value: &impl Serialize, out: &mut Vec<u8>) {
-    postcard::to_io(value, out).expect("only unknown keys cannot be stored, and entries do not contain them");
+    let written = postcard::serialize_with_flavor(value, Appender(out));
+    written.expect("only unknown keys cannot be stored, and entries do not contain them");
+}
+
+/// Output of `postcard` that appends to a vector. Most numbers have one byte, and a base has millions of them. The outputs
+/// of the library call `memcpy` for each.
+struct Appender<'a>(&'a mut Vec<u8>);
+
+impl Flavor for Appender<'_> {
+    type Output = ();
+
+    fn try_push(&mut self, byte: u8) -> postcard::Result<()> {
+        self.0.push(byte);
+        Ok(())
+    }
+
+    fn try_extend(&mut self, bytes: &[u8]) -> postcard::Result<()> {
+        match bytes {
+            [byte] => self.0.push(*byte),
+            _ => self.0.extend_from_slice(bytes),
+        }
+        Ok(())
+    }
+
+    fn finalize(self) -> postcard::Result<()> {
+        Ok(())
+    }
 }
 
 /// Reads a value and removes its bytes from the input.
