@@ -4,7 +4,7 @@
 //! <root>/clusters/dev/  cluster.json   identity, nodes, ports
 //!                       lock           held while the cluster runs
 //!                       control.sock   answers `kr dev status` and the like
-//!                       logs/          node-1.log, supervisor.log
+//!                       logs/          node-1.log, process.log
 //!                       node-1/        log directory of node 1, in Kafka's format
 //! ```
 

@@ -135,6 +135,10 @@ impl Node {
             life: Life::Running,
         };
         node.incarnation = node.random_uuid();
+        for dir in node.log_dirs.offline() {
+            let message = format!("cannot read meta.properties; log directory {} is offline", dir.display());
+            node.log(Level::Error, message);
+        }
         node.drain_raft();
         node.settle();
         node

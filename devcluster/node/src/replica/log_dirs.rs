@@ -74,6 +74,11 @@ impl LogDirs {
         self.iter().filter(|dir| dir.is_online).map(|dir| dir.path.clone()).collect()
     }
 
+    /// Returns the paths of the failed directories.
+    pub(crate) fn offline(&self) -> Vec<PathBuf> {
+        self.iter().filter(|dir| !dir.is_online).map(|dir| dir.path.clone()).collect()
+    }
+
     /// Returns the ids of the online or the failed directories.
     pub(crate) fn ids(&self, online: bool) -> Vec<DirectoryId> {
         self.iter().filter(|dir| dir.is_online == online).filter_map(|dir| dir.id).collect()

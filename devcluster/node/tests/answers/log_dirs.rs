@@ -104,3 +104,12 @@ fn failed_directory_affects_only_its_own_replicas() {
     solo.run_until("the controller knows", |solo| leader(solo, "payments") == -1);
     assert_eq!(leader(&mut solo, "orders"), 1);
 }
+
+#[test]
+fn directory_that_is_missing_at_startup_is_named_in_the_log() {
+    let mut solo = started();
+    solo.lose_dir(SECOND);
+    solo.restart();
+    let expected = "cannot read meta.properties; log directory /data/2 is offline";
+    assert!(solo.lines.iter().any(|line| line.contains(expected)), "{:?}", solo.lines);
+}
