@@ -29,7 +29,6 @@ DIFFERENT = {
     "EndTxn": "no recorded request looks for a transaction coordinator, so Apache Kafka has none",
     "DescribeAcls": "only Apache Kafka has an authorizer here",
     "CreateAcls": "only Apache Kafka has an authorizer here",
-    "ShareGroupHeartbeat": "kr dev refuses it, as Apache Kafka does with share.version 0",
 }
 TIMEOUT = 40
 
