@@ -92,3 +92,8 @@ class Examples(unittest.TestCase):
         self.write(section("pytest")[0])
         # The step that builds `kr` has a condition in its first line.
         self.assertIn("1 passed", self.type(*re.findall(r"^ +- run: (.*)$", workflow, re.MULTILINE)))
+
+    def test_compacted_topic(self):
+        self.project.mkdir()
+        _, commands = section("Compacted topics")
+        self.assertRegex(self.type(*commands), r"written\n1 tea=2\n2 milk=3\n$")
