@@ -69,7 +69,7 @@ pub use share::{AcknowledgeType, ShareChunk, ShareConsumer, ShareEvent, ShareOpt
 ///
 /// Async functions are compiled again in each crate that awaits them. The functions used by every call are boxed, so
 /// that they are compiled only once, in this crate.
-pub(crate) type BoxFuture<'a, T> = Pin<Box<dyn Future<Output = T> + Send + 'a>>;
+pub type BoxFuture<'a, T> = Pin<Box<dyn Future<Output = T> + Send + 'a>>;
 
 /// Client of one cluster. Cheap to clone and usable from any task.
 #[derive(Clone, Debug)]

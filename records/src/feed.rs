@@ -1,11 +1,12 @@
 //! Passes the input of `kr produce` to a producer. [`crate::deliveries`] collects the results.
+//!
+//! The loops return boxed futures. An `async fn` would be compiled in `cli`, which release builds do not optimise.
 
 use std::collections::BTreeMap;
-use std::pin::Pin;
 use std::sync::Arc;
 
 use kr_client::admin::ConfigTarget;
-use kr_client::{Client, NewRecord, Producer};
+use kr_client::{BoxFuture, Client, NewRecord, Producer};
 
 use crate::deliveries::{Deliveries, FailedRecord, RecordFailure};
 use crate::input::{InputBatches, Origin, Unreadable};
@@ -17,10 +18,6 @@ const MAX_PENDING: usize = 20_000;
 /// Size from which a record is compared with the limit of its topic before it is sent; slightly below Kafka's default
 /// of `max.message.bytes`.
 const LARGE_BYTES: usize = 1_000_000;
-
-/// Future that is compiled in this crate. An `async fn` would be compiled in the caller, which release builds do not
-/// optimise.
-pub type BoxFuture<'a, T> = Pin<Box<dyn Future<Output = T> + Send + 'a>>;
 
 /// Reason why the rest of the input is not sent.
 #[derive(Debug, thiserror::Error)]
@@ -58,7 +55,7 @@ pub struct RecordFeed {
 }
 
 impl RecordFeed {
-    /// Sends records until the input ends or it is useless to continue. Calls `on_code_page` with the first record of
+    /// Sends records until the input ends or a failure stops the command. Calls `on_code_page` with the first record of
     /// each text that is not UTF-8.
     pub fn send_all<'a>(
         &'a mut self,

@@ -17,7 +17,7 @@ use crate::format::write::{RecordWriter, Subject};
 use crate::json::{self, JsonStyle};
 use crate::rate::RateLimiter;
 
-/// Size of the text from which the caller has to write it.
+/// Buffer size at which the caller must write the text.
 const BUFFER_BYTES: usize = 64 * 1024;
 
 /// Text form of records.
@@ -98,7 +98,7 @@ pub enum BatchStop {
     Pause(Duration),
 }
 
-/// Selected records as text, and their numbers.
+/// Text of the selected records, and their counts.
 #[derive(Debug)]
 pub struct RecordOutput {
     layout: RecordLayout,

@@ -7,7 +7,7 @@ use kr_records::feed::SizeLimits;
 use crate::commands::prelude::*;
 
 /// Records written to a partition.
-#[derive(Debug, Default, Serialize, JsonSchema)]
+#[derive(Debug, Serialize, JsonSchema)]
 pub struct WrittenRecords {
     /// The topic.
     pub topic: String,
