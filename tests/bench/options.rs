@@ -157,7 +157,7 @@ impl Options {
     }
 
     /// Returns the systems in the order in which they are measured. They take turns, so that other load on the machine
-    /// affects all of them alike. Every second run has the reverse order, because the first position is a disadvantage.
+    /// affects all of them alike. Every second run has the reverse order, because the first system tends to be slower.
     pub fn turns(&self) -> Vec<&System> {
         let there_and_back = self.systems.iter().chain(self.systems.iter().rev());
         there_and_back.cycle().take(self.systems.len() * self.runs.get()).collect()
