@@ -63,8 +63,8 @@ pub enum Error {
         /// Error of the last broker.
         source: Option<Box<Error>>,
     },
-    /// TLS or SASL failed.
-    #[error("cannot set up TLS with {address}")]
+    /// TLS, SASL or the request for a token failed.
+    #[error("cannot {} {address}", source.step())]
     Security {
         /// Address of the broker.
         address: Address,

@@ -11,6 +11,15 @@ pub enum SecurityError {
         /// Received data or error.
         reason: String,
     },
+    /// The connection ended during the handshake: the listener does not use TLS, or the broker is stopping.
+    #[error("TLS: it did not respond with TLS (the connection was closed at the start of TLS)")]
+    ClosedDuringTls,
+    /// The network failed, or the broker closed the connection after the handshake.
+    #[error("TLS: {reason}")]
+    Interrupted {
+        /// Description of the error.
+        reason: String,
+    },
     /// The broker requires TLS, but this connection is unencrypted.
     #[error("it responded with TLS, but security.protocol is {protocol}")]
     WantsTls {
@@ -121,6 +130,8 @@ pub enum SecurityError {
         source_of: String,
         /// Reason for the failure.
         reason: String,
+        /// Kind of the failure.
+        kind: TokenFailure,
     },
     /// A step took too long.
     #[error("{step} did not finish within {}", show_duration(*after))]
@@ -132,11 +143,55 @@ pub enum SecurityError {
     },
 }
 
+/// Kind of failure of a source of tokens.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum TokenFailure {
+    /// The endpoint rejected the request.
+    Rejected,
+    /// The endpoint cannot be reached, or has a temporary problem.
+    Unavailable,
+    /// TLS with the endpoint failed.
+    Tls,
+    /// The response, the file or the command provides no usable token.
+    NoToken,
+}
+
 fn listed(names: &[String]) -> String {
     if names.is_empty() { "nothing".to_owned() } else { names.join(", ") }
 }
 
 impl SecurityError {
+    /// Returns the failed step as a verb phrase that the address of the broker completes.
+    pub fn step(&self) -> &'static str {
+        match self {
+            Self::Mechanism { .. }
+            | Self::NoSasl
+            | Self::WantsSasl
+            | Self::Denied { .. }
+            | Self::Broken { .. }
+            | Self::TooSlow { step: "SASL", .. } => "authenticate with",
+            Self::Token { .. } => "get an OAuth token for",
+            Self::WantsTls { .. } => "communicate with",
+            _ => "set up TLS with",
+        }
+    }
+
+    /// Returns true if another attempt with the same settings may succeed.
+    pub fn is_temporary(&self) -> bool {
+        matches!(
+            self,
+            Self::TooSlow { .. }
+                | Self::ClosedDuringTls
+                | Self::Interrupted { .. }
+                | Self::Token { kind: TokenFailure::Unavailable, .. }
+        )
+    }
+
+    /// Describes a TLS error of a server that is not a broker, such as "the token endpoint".
+    pub fn describe_for(&self, server: &str) -> String {
+        self.to_string().replace("the broker", server)
+    }
+
     /// Returns true if the cluster rejected the identity of this client.
     pub fn is_denial(&self) -> bool {
         matches!(
@@ -146,14 +201,14 @@ impl SecurityError {
                 | Self::WantsSasl
                 | Self::NoSasl
                 | Self::Denied { .. }
-                | Self::Token { .. }
+                | Self::Token { kind: TokenFailure::Rejected | TokenFailure::NoToken, .. }
         )
     }
 
     /// Advice for the user.
     pub fn hint(&self) -> Option<&'static str> {
         Some(match self {
-            Self::NoTls { .. } => {
+            Self::NoTls { .. } | Self::ClosedDuringTls => {
                 "this looks like a PLAINTEXT or SASL_PLAINTEXT listener: change security.protocol, or use the TLS listener"
             }
             Self::WantsTls { .. } => "set security.protocol to SSL or SASL_SSL",
@@ -181,12 +236,50 @@ impl SecurityError {
             Self::WantsSasl => {
                 "this looks like a SASL listener: set security.protocol to SASL_SSL or SASL_PLAINTEXT, with sasl.mechanism and credentials"
             }
+            Self::Denied { mechanism: "OAUTHBEARER", .. } => {
+                "check that the broker accepts the issuer, the audience and the scope of the token"
+            }
             Self::Denied { .. } => {
                 "check user and password (sasl.username, sasl.jaas.config), and that the user exists for this mechanism"
             }
             Self::Broken { .. } => "this may not be the intended broker",
-            Self::Token { .. } => "check sasl.oauthbearer.token.endpoint.url, client id and secret",
-            Self::Tls { .. } | Self::TooSlow { .. } => return None,
+            Self::Token { kind: TokenFailure::Rejected, .. } => {
+                "check sasl.oauthbearer.token.endpoint.url, client id and secret"
+            }
+            Self::Token { kind: TokenFailure::Unavailable, .. } => {
+                "check that the token endpoint is running and can be reached from this machine"
+            }
+            Self::Token { kind: TokenFailure::Tls, .. } => {
+                "to trust a private authority, set ssl.truststore.location inside sasl.jaas.config, or https.ca.location"
+            }
+            Self::Token { kind: TokenFailure::NoToken, .. }
+            | Self::Tls { .. }
+            | Self::Interrupted { .. }
+            | Self::TooSlow { .. } => return None,
         })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::error::Error;
+
+    #[test]
+    fn error_names_the_layer_that_failed() {
+        let after = std::time::Duration::from_secs(1);
+        let (source_of, reason) = (String::new(), String::new());
+        for (source, message) in [
+            (SecurityError::NoSasl, "cannot authenticate with b:9092"),
+            (SecurityError::TooSlow { step: "SASL", after }, "cannot authenticate with b:9092"),
+            (SecurityError::TooSlow { step: "the TLS handshake", after }, "cannot set up TLS with b:9092"),
+            (SecurityError::ClosedDuringTls, "cannot set up TLS with b:9092"),
+            (
+                SecurityError::Token { source_of, reason, kind: TokenFailure::Tls },
+                "cannot get an OAuth token for b:9092",
+            ),
+        ] {
+            assert_eq!(Error::Security { address: "b".parse().unwrap(), source }.to_string(), message);
+        }
     }
 }

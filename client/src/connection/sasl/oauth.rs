@@ -13,7 +13,7 @@ use serde::Deserialize;
 
 use super::ClientMessage;
 use super::assertion::Assertion;
-use crate::connection::failure::SecurityError;
+use crate::connection::failure::{SecurityError, TokenFailure};
 use crate::connection::prepared::PrepareError;
 use crate::connection::tls::Tls;
 use crate::connection::token_endpoint::{self, Endpoint, OauthClient};
@@ -153,7 +153,9 @@ impl TokenSource {
             From::Fixed(token) => Token::new(token.expose(), None),
             From::Unsecured(subject) => Token::new(&unsecured(subject, SystemTime::now()), Some(UNSECURED)),
         };
-        got.map_err(|reason| SecurityError::Token { source_of: self.describe(), reason })
+        let is_endpoint = matches!(self.from, From::Endpoint(_));
+        let kind = if is_endpoint { TokenFailure::Rejected } else { TokenFailure::NoToken };
+        got.map_err(|reason| SecurityError::Token { source_of: self.describe(), reason, kind })
     }
 
     fn describe(&self) -> String {

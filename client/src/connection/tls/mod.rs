@@ -92,14 +92,13 @@ impl Tls {
     pub fn explain(&self, error: &io::Error, during_handshake: bool) -> SecurityError {
         tracing::debug!(%error, during_handshake, "TLS failed");
         let is_closed = matches!(error.kind(), io::ErrorKind::UnexpectedEof | io::ErrorKind::ConnectionReset);
-        let other = |reason: &str| SecurityError::Tls { reason: reason.to_owned() };
         match error.get_ref().and_then(|inner| inner.downcast_ref::<rustls::Error>()) {
             Some(tls) => verify::explained(tls).unwrap_or_else(|| self.cause(tls, during_handshake)),
-            None if is_closed && during_handshake => {
-                SecurityError::NoTls { reason: "the connection was closed at the start of TLS".to_owned() }
+            None if is_closed && during_handshake => SecurityError::ClosedDuringTls,
+            None if is_closed => {
+                SecurityError::Interrupted { reason: "the broker closed the connection".to_owned() }
             }
-            None if is_closed => other("the broker closed the connection"),
-            None => SecurityError::Tls { reason: error.to_string() },
+            None => SecurityError::Interrupted { reason: error.to_string() },
         }
     }
 
