@@ -30,16 +30,21 @@ pub fn escape(text: &str) -> Cow<'_, str> {
     let mut safe = String::with_capacity(text.len() + 8);
     for c in text.chars() {
         if is_unsafe(c) {
-            // Writing to a string cannot fail.
-            let _ = match u32::from(c) {
-                code @ 0..=0xff => write!(safe, "\\x{code:02x}"),
-                code => write!(safe, "\\u{{{code:x}}}"),
-            };
+            push_code(&mut safe, c);
         } else {
             safe.push(c);
         }
     }
     Cow::Owned(safe)
+}
+
+/// Appends the code of a character.
+pub(crate) fn push_code(text: &mut String, c: char) {
+    // Writing to a string cannot fail.
+    let _ = match u32::from(c) {
+        code @ 0..=0xff => write!(text, "\\x{code:02x}"),
+        code => write!(text, "\\u{{{code:x}}}"),
+    };
 }
 
 #[cfg(test)]

@@ -3,18 +3,20 @@
 //! [`file`] decodes files and standard input, and [`properties`] parses Java property files. [`size`], [`duration`],
 //! [`time`] and [`ranges`] parse arguments; their errors list the accepted forms. [`zone`] holds the time zone of the
 //! running command. [`whole`] parses integers in JSON and YAML files, and [`count`] formats numbers with their nouns.
-//! [`escape`] and [`json`] make text safe for a terminal, and [`shell`] quotes arguments. Nothing here is specific to
-//! Kafka.
+//! [`escape`] and [`json`] make text safe for a terminal, [`shell`] for a shell and [`spreadsheet`] for CSV files. [`names`]
+//! writes and reads lists of names. Nothing here is specific to Kafka.
 
 pub mod count;
 pub mod duration;
 pub mod escape;
 pub mod file;
 pub mod json;
+pub mod names;
 pub mod properties;
 pub mod ranges;
 pub mod shell;
 pub mod size;
+pub mod spreadsheet;
 pub mod stream;
 pub mod time;
 pub mod whole;

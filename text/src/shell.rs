@@ -1,12 +1,60 @@
-//! Words for a POSIX shell.
+//! Words for a shell.
+//!
+//! [`quoted`] is for scripts. [`word`], [`operand`] and [`option`] are for commands that a user copies from a message.
 
-/// Quotes a word for a shell if necessary.
+use std::fmt::Write as _;
+
+use crate::escape::is_unsafe;
+
+/// Quotes a word for a POSIX shell if necessary. fish reads the result in the same way.
 pub fn quoted(word: &str) -> String {
     let is_plain = |c: char| c.is_ascii_alphanumeric() || "._-/:,@=+%".contains(c);
-    if !word.is_empty() && word.chars().all(is_plain) {
+    // zsh replaces `=ls` by the path of that program.
+    if !word.is_empty() && !word.starts_with('=') && word.chars().all(is_plain) {
         return word.to_owned();
     }
-    format!("'{}'", word.replace('\'', "'\\''"))
+    let mut text = String::from("'");
+    let mut chars = word.chars().peekable();
+    while let Some(c) = chars.next() {
+        match (c, chars.peek()) {
+            ('\'', _) => text.push_str(r"'\''"),
+            // In fish, these backslashes would be escapes even between single quotes.
+            ('\\', None | Some('\\' | '\'')) => text.push_str(r"'\\'"),
+            _ => text.push(c),
+        }
+    }
+    text + "'"
+}
+
+/// Quotes a word of a command that is shown to a user. Characters that are unsafe for a terminal are written as the codes
+/// of their bytes in `$'...'`, which bash and zsh understand.
+pub fn word(text: &str) -> String {
+    if !text.contains(is_unsafe) {
+        return quoted(text);
+    }
+    let mut coded = String::from("$'");
+    for c in text.chars() {
+        if is_unsafe(c) || c == '\'' || c == '\\' {
+            for byte in c.encode_utf8(&mut [0; 4]).bytes() {
+                // Writing to a string cannot fail.
+                let _ = write!(coded, "\\x{byte:02x}");
+            }
+        } else {
+            coded.push(c);
+        }
+    }
+    coded + "'"
+}
+
+/// Quotes the first positional argument like [`word`], after `--` if it looks like an option. No option may follow it.
+pub fn operand(text: &str) -> String {
+    if text.starts_with('-') { format!("-- {}", word(text)) } else { word(text) }
+}
+
+/// Returns an option with its value, quoted like [`word`]: `--group billing`, or `--group=-x` if the value looks like an
+/// option.
+pub fn option(name: &str, value: &str) -> String {
+    format!("{name}{}{}", if value.starts_with('-') { '=' } else { ' ' }, word(value))
 }
 
 #[cfg(test)]
@@ -21,8 +69,29 @@ mod tests {
             ("a b", "'a b'"),
             ("it's", r"'it'\''s'"),
             ("$HOME", "'$HOME'"),
+            ("=ls", "'=ls'"),
+            (r"a\.b", r"'a\.b'"),
+            (r"a\", r"'a'\\''"),
         ] {
             assert_eq!(quoted(word), quoted_word);
+        }
+    }
+
+    #[test]
+    fn names_that_look_like_options_are_marked_as_values() {
+        assert_eq!([operand("a b"), operand("-x")], ["'a b'", "-- -x"]);
+        assert_eq!([option("--group", "a"), option("--group", "-x y")], ["--group a", "--group='-x y'"]);
+    }
+
+    #[test]
+    fn bash_reads_the_original_text_from_a_word() {
+        for text in ["a b", "it's", "$(echo x)", "*", r"a\'; echo x", r"\\", "a\nb'\\", "\u{1b}[2J\u{202e}a"]
+        {
+            let shown = word(text);
+            assert!(!shown.contains(is_unsafe), "{shown}");
+            let script = format!("printf '[%s]' {shown}");
+            let output = std::process::Command::new("bash").args(["-c", &script]).output().unwrap();
+            assert_eq!(String::from_utf8(output.stdout).unwrap(), format!("[{text}]"));
         }
     }
 }
