@@ -1,6 +1,6 @@
 //! The way from ZooKeeper to KRaft, phase by phase.
 
-use kr_text::shell::quoted;
+use kr_text::shell::{option, quoted};
 
 use super::{
     COPIED_PER_MINUTE, Cluster, Instruction, RESTART_MINUTES, Runbook, Step, VERIFY, phase, remark, run,
@@ -88,8 +88,8 @@ fn prepare(cluster: &Cluster<'_>) -> Step {
             "back up the data directory of one ZooKeeper server, and every server.properties, JAAS file and meta.properties",
         ),
         remark(format!(
-            "write the files of all phases: `kr migrate config --out {}` with the options of this plan",
-            cluster.directory
+            "write the files of all phases: `kr migrate config {}` with the options of this plan",
+            option("--out", cluster.directory)
         )),
         remark(
             "set org.apache.kafka.metadata.migration=TRACE in the logging configuration of the controllers",

@@ -4,6 +4,7 @@
 use kr_metadata::features::{METADATA_VERSION, version_name};
 use kr_metadata::{ResourceType, configs};
 use kr_text::count::counted;
+use kr_text::shell::{operand, word};
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -196,7 +197,11 @@ fn of_log(log: &MetadataLog) -> Vec<CleanupStep> {
                 }
                 Some(known) => known.check(value).err().map(|bad| bad.to_string()),
             };
-            let fix = format!("kr topic config unset {topic} {key}, or set a value that 4.0 accepts");
+            let fix = format!(
+                "run `kr topic config unset {} {}`, or set a value that 4.0 accepts",
+                operand(topic),
+                word(key)
+            );
             found.extend(why.map(|why| to_do(Severity::Warning, format!("topic {topic}"), why, fix)));
         }
     }

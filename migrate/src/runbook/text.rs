@@ -2,6 +2,7 @@
 
 use std::fmt::Write as _;
 
+use kr_text::escape::escape;
 use kr_text::shell::quoted;
 
 use super::{Places, Runbook, Step};
@@ -57,13 +58,15 @@ const FUNCTIONS: &str = "\
 # and controllers have separate files and services, so they can share a machine.
 settings() { case $1 in controller-*) echo /etc/kafka/controller.properties ;; *) echo /etc/kafka/server.properties ;; esac; }
 service()  { case $1 in controller-*) echo kafka-controller ;; *) echo kafka ;; esac; }
-put()     { scp \"$3\" \"$2:$(settings \"$1\")\"; }                         # NODE HOST FILE
-start()   { ssh \"$2\" sudo systemctl start \"$(service \"$1\")\"; }        # NODE HOST
+put()     { scp -- \"$3\" \"$2:$(settings \"$1\")\"; }                      # NODE HOST FILE
+start()   { ssh -- \"$2\" sudo systemctl start \"$(service \"$1\")\"; }     # NODE HOST
 # stop and restart must return only after the old process has ended: until then all replicas look in sync, and the next
 # broker would restart at the same time.
-stop()    { ssh \"$2\" sudo systemctl stop \"$(service \"$1\")\"; }         # NODE HOST
-restart() { ssh \"$2\" sudo systemctl restart \"$(service \"$1\")\"; }      # NODE HOST
-format()  { ssh \"$2\" kafka-storage.sh format --cluster-id=\"$3\" --release-version \"$4\" -c \"$(settings \"$1\")\"; }
+stop()    { ssh -- \"$2\" sudo systemctl stop \"$(service \"$1\")\"; }      # NODE HOST
+restart() { ssh -- \"$2\" sudo systemctl restart \"$(service \"$1\")\"; }   # NODE HOST
+format()  { ssh -- \"$2\" kafka-storage.sh format --cluster-id=\"$(remote \"$3\")\" --release-version \"$(remote \"$4\")\" -c \"$(settings \"$1\")\"; }
+# Quotes a word for the shell that ssh starts.
+remote()  { printf '%s\\n' \"$1\" | sed -e \"s/'/'\\\"'\\\"'/g\" -e \"1s/^/'/\" -e \"\\$s/\\$/'/\"; }
 ";
 
 /// The runbook in Markdown, with the changes of every file.
@@ -85,7 +88,7 @@ pub fn markdown(runbook: &Runbook) -> String {
         }
         for action in &step.actions {
             let _ = match &action.command {
-                Some(command) => writeln!(text, "- [ ] `{command}`"),
+                Some(command) => writeln!(text, "- [ ] {}", code(command)),
                 None => writeln!(text, "- [ ] {}", plain(action.note.as_deref().unwrap_or_default())),
             };
             if let Some(diff) = action.diff.as_ref().filter(|diff| !diff.is_empty()) {
@@ -99,7 +102,7 @@ pub fn markdown(runbook: &Runbook) -> String {
                 let is_command = title.starts_with("Before");
                 for line in lines {
                     let _ = if is_command {
-                        writeln!(text, "- [ ] `{line}`")
+                        writeln!(text, "- [ ] {}", code(line))
                     } else {
                         writeln!(text, "- {}", plain(line))
                     };
@@ -111,18 +114,26 @@ pub fn markdown(runbook: &Runbook) -> String {
     text
 }
 
-/// Escapes characters that are special in Markdown or HTML.
-fn plain(text: &str) -> String {
+/// Escapes text for one line of Markdown, so that names in it cannot add links, images, HTML or table cells. Backticks
+/// are kept, because messages mark commands with them.
+pub fn plain(text: &str) -> String {
     let mut out = String::with_capacity(text.len());
-    for c in text.chars() {
+    for c in escape(&text.replace(['\n', '\r'], " ")).chars() {
         match c {
             '<' => out.push_str("&lt;"),
-            '*' | '|' => out.extend(['\\', c]),
-            '\n' | '\r' => out.push(' '),
+            '*' | '|' | '\\' => out.extend(['\\', c]),
+            '(' if out.ends_with(']') => out.extend(['\\', c]),
             c => out.push(c),
         }
     }
     out
+}
+
+/// Formats a command as inline code that no backtick or line break in it can end.
+fn code(command: &str) -> String {
+    let longest = command.split(|c| c != '`').map(str::len).max().unwrap_or(0);
+    let (fence, blank) = ("`".repeat(longest + 1), if longest > 0 { " " } else { "" });
+    format!("{fence}{blank}{}{blank}{fence}", escape(command))
 }
 
 /// The runbook as a script with a function for each step: `sh FILE brokers` runs that step and stops at the first
@@ -176,4 +187,29 @@ fn body(step: &Step) -> String {
 
 fn comment(text: &str) -> String {
     text.replace(['\n', '\r'], " ")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn names_add_no_markup() {
+        assert_eq!(plain("![a](b) <c> \\|\nd"), r"![a]\(b) &lt;c> \\\| d");
+        assert_eq!(code("start 'a`b\n'"), r"`` start 'a`b\x0a' ``");
+    }
+
+    #[test]
+    fn cluster_id_stays_one_word_in_the_remote_shell() {
+        let id = "a'; echo $(echo b)";
+        // Like ssh, this function passes the words after the host to a shell.
+        let ssh = r#"ssh() { shift 3; sh -c "printf '[%s]' $*"; }"#;
+        let script = format!("{FUNCTIONS}{ssh}\nformat controller-1 host {} 3.9", quoted(id));
+        let output = std::process::Command::new("sh").args(["-c", &script]).output().unwrap();
+        let words = String::from_utf8(output.stdout).unwrap();
+        assert!(
+            words.starts_with(&format!("[format][--cluster-id={id}][--release-version][3.9]")),
+            "{words}"
+        );
+    }
 }

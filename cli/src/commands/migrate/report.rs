@@ -6,6 +6,7 @@ use std::path::PathBuf;
 
 use clap::builder::{StringValueParser, TypedValueParser};
 use kr_migrate::checks::{Check, GROUPS, Input, Severity};
+use kr_migrate::runbook::text::plain;
 
 use super::finding::Finding;
 use crate::config::secrets::{ExistingFile, open_private};
@@ -174,7 +175,7 @@ pub(super) fn markdown(asked: &[CheckResult]) -> String {
                 None => finding.severity.name().to_owned(),
             };
             let cells = [asked.check.id, &severity, &finding.subject, &finding.evidence, finding.fix];
-            let _ = writeln!(text, "| {} |", cells.map(cell).join(" | "));
+            let _ = writeln!(text, "| {} |", cells.map(plain).join(" | "));
         }
         let skipped = of_group.iter().filter(|asked| !asked.missing.is_empty());
         for asked in skipped {
@@ -183,9 +184,4 @@ pub(super) fn markdown(asked: &[CheckResult]) -> String {
         }
     }
     text
-}
-
-/// Escapes text for a cell of a Markdown table.
-fn cell(text: &str) -> String {
-    text.replace('\\', "\\\\").replace('|', "\\|").replace('<', "&lt;").replace(['\n', '\r'], " ")
 }
