@@ -15,6 +15,8 @@ pub mod confirm;
 pub mod context;
 pub mod environment;
 pub mod error;
+mod help;
+mod hint;
 pub mod io;
 mod log_position;
 mod mistyped;
@@ -94,7 +96,9 @@ pub(crate) fn carry_out(command: Command, matches: &ArgMatches, mut context: Con
         .and_then(|exit| context.io.flush().map(|()| exit));
     match outcome {
         Ok(exit) => exit,
-        Err(error) => {
+        Err(mut error) => {
+            let options = hint::cluster_options(&context.global);
+            error.hints.iter_mut().for_each(|text| *text = hint::with_options(text, &options));
             if !context.has_shown {
                 show_failure(&error, matches, &mut context);
             }
@@ -140,7 +144,7 @@ impl FormatTime for LogTime {
 /// Prints help and version to stdout, and usage errors to stderr.
 fn finish_parse(error: &clap::Error, args: &[OsString], io: &mut Io) -> Exit {
     let wanted = matches!(error.kind(), ErrorKind::DisplayHelp | ErrorKind::DisplayVersion);
-    let mut text = error.render().to_string();
+    let mut text = help::text(error);
     if let Some(cause) = std::error::Error::source(error).filter(|cause| cause.is::<ParseIntError>()) {
         text = text.replace(&cause.to_string(), "use a whole number, such as 1000");
     }
@@ -150,7 +154,7 @@ fn finish_parse(error: &clap::Error, args: &[OsString], io: &mut Io) -> Exit {
         Some(ContextValue::String(unknown)) => mistyped::similar_command(&words, unknown),
         _ => None,
     };
-    if let Some(advice) = mistyped::advice(&words).filter(|_| is_unknown).or_else(similar) {
+    if let Some(advice) = is_unknown.then(|| mistyped::advice(&words)).flatten().or_else(similar) {
         // This replaces clap's own suggestion, which only compares spellings.
         let first = text.lines().next().unwrap_or_default();
         text = format!("{first}\nhint: {advice}\n");

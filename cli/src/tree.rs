@@ -4,18 +4,17 @@
 use std::ffi::OsString;
 use std::mem::ManuallyDrop;
 
-use clap::builder::StyledStr;
 use clap::error::ErrorKind;
-use clap::{Arg, ArgMatches, Args as _, Command, CommandFactory, FromArgMatches, Subcommand as _};
+use clap::{Arg, ArgMatches, Args as _, Command, CommandFactory, FromArgMatches};
 
-use crate::args::{GLOBAL, GlobalArgs};
-use crate::commands::{self, Cli};
+use crate::args::GLOBAL;
+use crate::commands::Cli;
 use crate::output::options::{HEADING as OUTPUT, ViewArgs};
-use crate::{branch, schemas, watch};
+use crate::{help, schemas, watch};
 
 /// Returns the tree for parsing and help. `-h` shows fewer options than `--help`.
 pub fn command() -> Command {
-    shorten(full())
+    for_terminal(full())
 }
 
 /// Options that print the version. Prompts and scripts use them often, so they are handled without building the command
@@ -24,32 +23,20 @@ const VERSION: [&str; 2] = ["--version", "-V"];
 
 /// Parses a command line.
 ///
-/// To save time, this first builds a tree with only the commands that the line names, so that clap does not copy the
-/// common options into all others. If parsing fails, the line is parsed again with a tree that contains the names of
-/// all commands, to get the right error message.
-///
 /// Returns clap's errors, which include requests for help and the version.
 pub fn parse(words: &[OsString]) -> Result<(Cli, ArgMatches), clap::Error> {
-    let read = |tree: Command| {
-        // Dropping the tree would take as long as building it, and the process ends soon.
-        let mut tree = ManuallyDrop::new(tree);
-        let matches = tree.try_get_matches_from_mut(words)?;
-        let cli = Cli::from_arg_matches(&matches).map_err(|error| error.format(&mut tree))?;
-        Ok((cli, matches))
-    };
-    if let [_, word] = words
-        && VERSION.iter().any(|name| word == name)
-    {
-        return read(Command::new("kr").version(env!("CARGO_PKG_VERSION")));
-    }
-    let named = mentioned_commands(words);
-    if !named.is_empty()
-        && let Ok(parsed) = read(format_help(bare(&named)))
-    {
-        return Ok(parsed);
-    }
-    let wrong = match read(of_names(named)) {
-        Ok(parsed) => return Ok(parsed),
+    // Dropping the tree would take as long as building it, and the process ends soon.
+    let mut tree = ManuallyDrop::new(match words {
+        [_, word] if VERSION.iter().any(|name| word == name) => {
+            Command::new("kr").version(env!("CARGO_PKG_VERSION"))
+        }
+        _ => for_line(words),
+    });
+    let wrong = match tree.try_get_matches_from_mut(words) {
+        Ok(matches) => {
+            let cli = Cli::from_arg_matches(&matches).map_err(|error| error.format(&mut tree))?;
+            return Ok((cli, matches));
+        }
         Err(error) => error,
     };
     let is_short = matches!(
@@ -58,15 +45,14 @@ pub fn parse(words: &[OsString]) -> Result<(Cli, ArgMatches), clap::Error> {
             | ErrorKind::DisplayHelpOnMissingArgumentOrSubcommand
             | ErrorKind::UnknownArgument
     );
-    let meant = with_list(words).filter(|_| is_short);
+    let meant = with_list(&tree, words).filter(|_| is_short);
     meant.and_then(|words| parse(&words).ok()).ok_or(wrong)
 }
 
 /// Adds the omitted `list` to lines such as `kr topics` and `kr topics -o json`. Returns `None` if the line names no
 /// plural, or if a word follows that may be a subcommand.
-fn with_list(words: &[OsString]) -> Option<Vec<OsString>> {
-    let names = branch::only(Vec::new(), names_of_all);
-    let plurals: Vec<&str> = names
+fn with_list(root: &Command, words: &[OsString]) -> Option<Vec<OsString>> {
+    let plurals: Vec<&str> = root
         .get_subcommands()
         .flat_map(Command::get_all_aliases)
         .filter(|name| name.ends_with('s'))
@@ -79,42 +65,25 @@ fn with_list(words: &[OsString]) -> Option<Vec<OsString>> {
     })
 }
 
-/// Returns a tree with the names of all commands, but the details of only the named ones. For these it gives the same
-/// results as the whole tree, and it is built in a fraction of the time.
-fn of_names(named: Vec<String>) -> Command {
-    shorten(format_help(branch::only(named, Cli::command)))
-}
-
-/// Returns the top-level commands that the line may refer to.
-fn mentioned_commands(words: &[OsString]) -> Vec<String> {
-    let names = branch::only(Vec::new(), names_of_all);
-    let is_named = |command: &&Command| {
-        let mut all = std::iter::once(command.get_name()).chain(command.get_all_aliases());
-        all.any(|name| words.iter().any(|word| word == name))
+/// Returns the tree for one command line. To save time, only the commands that the line names get the common options.
+fn for_line(words: &[OsString]) -> Command {
+    let is_named = |command: &Command| {
+        let mut names = std::iter::once(command.get_name()).chain(command.get_all_aliases());
+        names.any(|name| words.iter().any(|word| word == name))
     };
-    names.get_subcommands().filter(is_named).map(|command| command.get_name().to_owned()).collect()
-}
-
-fn names_of_all() -> Command {
-    commands::Command::augment_subcommands(Command::new("kr"))
-}
-
-/// Returns a tree that contains only these commands.
-fn bare(named: &[String]) -> Command {
-    let root = GlobalArgs::augment_args(Command::new("kr")).subcommand_required(true);
-    let mut all = branch::only(named.to_vec(), names_of_all);
-    let wanted =
-        all.get_subcommands_mut().filter(|command| named.iter().any(|name| name == command.get_name()));
-    root.subcommands(wanted.map(std::mem::take).collect::<Vec<_>>())
+    let root = with_other_names_of_context(Cli::command()).mut_subcommands(|inner| {
+        if !is_named(&inner) {
+            return inner;
+        }
+        let mut path = vec![inner.get_name().to_owned()];
+        for_terminal(finish(inner, &mut path))
+    });
+    shorten(root)
 }
 
 /// Returns the tree with the complete help texts, from which the documentation is generated.
 pub fn full() -> Command {
-    format_help(Cli::command())
-}
-
-fn format_help(root: Command) -> Command {
-    finish(with_other_names_of_context(root), &mut Vec::new())
+    finish(with_other_names_of_context(Cli::command()), &mut Vec::new())
 }
 
 /// Other names of `--context`, as used by rpk, kcl and kaf. They are accepted if the command has no option with that
@@ -142,10 +111,15 @@ fn keep_own_names(command: Command, context: &Arg) -> Command {
     command.mut_subcommands(|inner| keep_own_names(inner, context))
 }
 
-/// Hides rarely used options from `-h`. `--help` shows them.
+/// Adapts the help of a command and its subcommands to a terminal.
+fn for_terminal(command: Command) -> Command {
+    shorten(command).mut_subcommands(for_terminal)
+}
+
+/// Hides rarely used options from `-h`, and keeps each example on one line.
 fn shorten(command: Command) -> Command {
     let command = command.mut_args(|arg| if is_rare(&arg) { arg.hide_short_help(true) } else { arg });
-    command.mut_subcommands(shorten)
+    help::with_unbroken_examples(command)
 }
 
 /// Command without subcommands.
@@ -180,7 +154,7 @@ pub fn leaves(root: &Command) -> Vec<Leaf<'_>> {
 /// examples like the rest of the help.
 fn finish(command: Command, path: &mut Vec<String>) -> Command {
     let mut command = match command.get_after_help().map(ToString::to_string) {
-        Some(text) => command.after_help(titled(&text)),
+        Some(text) => command.after_help(help::titled(&text)),
         None => command,
     };
     if !command.has_subcommands() {
@@ -205,17 +179,6 @@ fn finish(command: Command, path: &mut Vec<String>) -> Command {
 fn is_rare(arg: &Arg) -> bool {
     let is_shared = matches!(arg.get_help_heading(), Some(GLOBAL | OUTPUT));
     is_shared && !matches!(arg.get_short(), Some('b' | 'c' | 'o' | 'w'))
-}
-
-/// Underlines titles such as `Examples:`, like clap's own titles.
-fn titled(text: &str) -> StyledStr {
-    let styles = clap::builder::Styles::styled();
-    let header = styles.get_header();
-    let line = |line: &str| {
-        let is_title = line.ends_with(':') && !line.starts_with(' ');
-        if is_title { format!("{header}{line}{header:#}") } else { line.to_owned() }
-    };
-    text.lines().map(line).collect::<Vec<_>>().join("\n").into()
 }
 
 #[cfg(test)]
@@ -261,14 +224,8 @@ mod tests {
                     .filter(|w| !w.is_empty())
                     .map(Into::into)
                     .collect();
-                let message =
-                    |tree: Command| tree.try_get_matches_from(&words).map_err(|error| error.to_string());
-                assert_eq!(
-                    message(of_names(mentioned_commands(&words))).err(),
-                    message(root.clone()).err(),
-                    "{words:?}"
-                );
-                assert_eq!(parse(&words).err().map(|error| error.to_string()), message(root.clone()).err());
+                let wanted = root.clone().try_get_matches_from(&words).err().map(|error| error.to_string());
+                assert_eq!(parse(&words).err().map(|error| error.to_string()), wanted, "{words:?}");
             }
         }
     }

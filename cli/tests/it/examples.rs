@@ -1,9 +1,13 @@
-//! Checks that the examples in the help are valid commands.
+//! Checks that the examples in the help and the commands in messages are valid.
 //!
 //! This only covers parsing; other tests run commands against clusters.
 
+use std::path::Path;
+
 use clap::Command;
+use clap::error::ErrorKind;
 use kr::tree;
+use regex::Regex;
 
 /// Splits a command line like a shell, up to the first pipe or redirection.
 fn words(line: &str) -> Vec<String> {
@@ -43,7 +47,7 @@ fn examples<'a>(command: &'a Command, found: &mut Vec<(&'a str, String)>) {
 
 #[test]
 fn examples_of_the_help_are_valid_commands() {
-    let root = tree::command();
+    let root = tree::full();
     let mut found = Vec::new();
     examples(&root, &mut found);
     assert!(found.len() > 20, "examples are found: {found:?}");
@@ -54,6 +58,61 @@ fn examples_of_the_help_are_valid_commands() {
             Some(format!("{of}: {line}: {error}"))
         })
         .collect();
+    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
+}
+
+#[test]
+fn examples_are_not_wrapped() {
+    let root = tree::full();
+    for leaf in tree::leaves(&root) {
+        let mut found = Vec::new();
+        examples(leaf.command, &mut found);
+        // Short lines fit anyway.
+        for (_, example) in found.iter().filter(|(_, example)| example.len() > 80) {
+            let help = super::kr(&leaf.path.split(' ').chain(["--help"]).collect::<Vec<_>>()).stdout;
+            assert!(help.contains(example), "{example}\n{help}");
+        }
+    }
+}
+
+/// Collects the commands in backticks from the code in a directory, without its comments and tests.
+fn commands_in_messages(directory: &Path, pattern: &Regex, found: &mut Vec<(String, String)>) {
+    for path in std::fs::read_dir(directory).unwrap().map(|entry| entry.unwrap().path()) {
+        if path.is_dir() {
+            commands_in_messages(&path, pattern, found);
+        } else if !path.ends_with("tests.rs") && path.extension().is_some_and(|extension| extension == "rs") {
+            let text = std::fs::read_to_string(&path).unwrap();
+            let code = text.split("#[cfg(test)]\nmod tests {").next().unwrap();
+            for line in code.lines().filter(|line| !line.trim_start().starts_with("//")) {
+                let commands = pattern.captures_iter(line).map(|command| command[1].to_owned());
+                found.extend(commands.map(|command| (path.display().to_string(), command)));
+            }
+        }
+    }
+}
+
+#[test]
+fn commands_in_messages_exist_and_have_these_options() {
+    let repository = Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap();
+    // The match ends before the first value that is inserted at run time.
+    let pattern = Regex::new(r#"`(kr [^`{"]*)[`{]"#).unwrap();
+    let mut found = Vec::new();
+    for package in ["cli", "client", "devcluster/cluster", "migrate", "records", "tui"] {
+        commands_in_messages(&repository.join(package).join("src"), &pattern, &mut found);
+    }
+    assert!(found.len() > 100, "commands are found: {found:?}");
+    let mut root = tree::command();
+    let wrong = found.iter().filter_map(|(file, line)| {
+        let words = words(line).into_iter().take_while(|word| word != "...");
+        let error = root.try_get_matches_from_mut(words).err()?;
+        // Messages may leave out values or write placeholders for them.
+        let is_wrong = matches!(
+            error.kind(),
+            ErrorKind::InvalidSubcommand | ErrorKind::UnknownArgument | ErrorKind::ArgumentConflict
+        );
+        is_wrong.then(|| format!("{file}: {line}: {error}"))
+    });
+    let wrong: Vec<String> = wrong.collect();
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
 }
 

@@ -1,0 +1,51 @@
+//! Layout of the help that clap does not offer: headings in the list of commands, and examples that are never wrapped.
+
+use clap::Command;
+use clap::builder::{StyledStr, Styles};
+
+/// Headings in the list of commands, each with its first command. [`crate::commands::Command`] defines the order.
+const HEADINGS: [(&str, &str); 7] = [
+    ("Local cluster", "dev"),
+    ("Everyday work", "topic"),
+    ("Health", "pulse"),
+    ("Operations", "cluster"),
+    ("Security", "acl"),
+    ("Automation and history", "wait"),
+    ("Setup", "context"),
+];
+
+/// Stands for the blanks in an example while clap wraps the help.
+const NO_BREAK_SPACE: &str = "\u{a0}";
+
+/// Keeps clap from wrapping the examples of a command, so that they can be pasted. [`text`] restores their blanks.
+pub(crate) fn with_unbroken_examples(command: Command) -> Command {
+    let Some(text) = command.get_after_help().map(ToString::to_string) else { return command };
+    let line = |line: &str| {
+        let is_example = line.starts_with("  ") && line.split(' ').any(|word| word == "kr");
+        if is_example { line.replace(' ', NO_BREAK_SPACE) } else { line.to_owned() }
+    };
+    command.after_help(text.lines().map(line).collect::<Vec<_>>().join("\n"))
+}
+
+/// Underlines titles such as `Examples:`, like clap's own titles.
+pub(crate) fn titled(text: &str) -> StyledStr {
+    let styles = Styles::styled();
+    let header = styles.get_header();
+    let line = |line: &str| {
+        let is_title = line.ends_with(':') && !line.starts_with(' ');
+        if is_title { format!("{header}{line}{header:#}") } else { line.to_owned() }
+    };
+    text.lines().map(line).collect::<Vec<_>>().join("\n").into()
+}
+
+/// Returns the text of clap's help or error.
+pub(crate) fn text(error: &clap::Error) -> String {
+    let text = error.render().to_string().replace(NO_BREAK_SPACE, " ");
+    if !text.contains(&format!("\nCommands:\n  {} ", HEADINGS[0].1)) {
+        return text;
+    }
+    // The headings are indented, so that all commands stay in the section `Commands:`, where scripts look for them.
+    HEADINGS.iter().fold(text, |text, (heading, first)| {
+        text.replacen(&format!("\n  {first} "), &format!("\n\n {heading}\n  {first} "), 1)
+    })
+}
