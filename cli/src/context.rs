@@ -15,6 +15,7 @@ use crate::change::JournalEntry;
 use crate::config::{Config, SecretResolver};
 use crate::environment::Environment;
 use crate::error::{CliError, Exit};
+use crate::hint;
 use crate::io::Io;
 use crate::output::escape::escape;
 use crate::output::items::AnyReport;
@@ -212,6 +213,7 @@ impl Context {
             context: self.config.context_name(),
             coloured: self.is_coloured(),
             width: self.io.screen().map(|screen| screen.columns),
+            cluster_options: &hint::cluster_options(&self.global),
         };
         match &mut self.watched {
             Some(watched) if self.view.format == Format::Jsonl => {
@@ -249,7 +251,7 @@ impl Context {
             messages.insert(line.to_owned());
         }
         if !self.previous_messages.contains(line) {
-            self.io.print_stderr(&escape(line));
+            self.io.print_stderr(&escape(&hint::with_options(line, &hint::cluster_options(&self.global))));
         }
     }
 

@@ -1,5 +1,7 @@
 //! Names on the command line: as arguments, with `-t` or `-g`, or as lines of standard input with `-`.
 
+use std::collections::BTreeSet;
+
 use kr_text::file::{self, NotText};
 
 use crate::commands::prelude::*;
@@ -67,13 +69,10 @@ fn read<'a>(
 ) -> Result<Vec<String>, CliError> {
     let mut names: Vec<String> = Vec::new();
     for name in given {
-        let more = if name == "-" { lines(context)? } else { vec![name.clone()] };
-        for name in more {
-            if !names.contains(&name) {
-                names.push(name);
-            }
-        }
+        names.extend(if name == "-" { lines(context)? } else { vec![name.clone()] });
     }
+    let mut seen = BTreeSet::new();
+    names.retain(|name| seen.insert(name.clone()));
     if names.is_empty() {
         return Err(CliError::usage(format!("specify a {noun}")));
     }
@@ -82,7 +81,7 @@ fn read<'a>(
 
 fn lines(context: &mut Context) -> Result<Vec<String>, CliError> {
     let text = read_text("-", context)?;
-    Ok(text.lines().map(str::trim).filter(|line| !line.is_empty()).map(str::to_owned).collect())
+    Ok(kr_text::names::parse(&text).collect())
 }
 
 /// Returns the text of a file, or of standard input for `-`.

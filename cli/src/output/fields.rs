@@ -5,11 +5,13 @@
 
 use std::cmp::Ordering;
 
-use serde_json::Value;
+use schemars::Schema;
+use serde_json::{Map, Value};
 
 use super::items::AnyItems;
 use super::options::{ViewOptions, normal};
-use super::{Cell, json};
+use super::page::PagePart;
+use super::{Cell, Page, Table, json};
 use crate::error::CliError;
 
 /// Items as JSON values, with the names of their fields.
@@ -29,8 +31,23 @@ impl ItemFields {
 
     /// Serialises the items.
     pub(super) fn of(items: &dyn AnyItems) -> Result<Self, CliError> {
-        let mut names = declared(items);
-        let items: Result<Vec<Value>, _> = (0..items.count()).map(|place| items.value(place)).collect();
+        Self::of_values(&items.schema(), (0..items.count()).map(|place| items.value(place)).collect())
+    }
+
+    /// Returns the rows of CSV: those that the command defines, or the items if it defines none or if `--columns` names a
+    /// field that only the items have.
+    pub(super) fn for_csv(items: &dyn AnyItems, view: &ViewOptions) -> Result<Self, CliError> {
+        let mut page = Page { is_for_csv: true, ..Page::new(false) };
+        items.write(&mut page);
+        let whole = Self::of(items)?;
+        let Some(rows) = page.csv else { return Ok(whole) };
+        let rows = Self::of_values(&rows.schema, rows.values)?;
+        let has_columns = |fields: &Self| view.columns.iter().all(|name| fields.find(name).is_some());
+        Ok(if has_columns(&whole) && !has_columns(&rows) { whole } else { rows })
+    }
+
+    fn of_values(schema: &Schema, items: serde_json::Result<Vec<Value>>) -> Result<Self, CliError> {
+        let mut names = declared(schema);
         let items = items.map_err(CliError::json)?;
         for key in items.iter().filter_map(Value::as_object).flat_map(serde_json::Map::keys) {
             if !names.contains(key) {
@@ -40,14 +57,62 @@ impl ItemFields {
         Ok(Self { names, items })
     }
 
+    /// Like [`Self::arrange`], but also accepts the headings of the tables that the items write for people.
+    pub(super) fn arrange_with_headings(
+        self,
+        items: &dyn AnyItems,
+        view: &ViewOptions,
+    ) -> Result<Self, CliError> {
+        let count = self.names.len();
+        let mut fields = self.with_headings(items, view).arrange(view)?;
+        if view.columns.is_empty() {
+            // This column was only needed for sorting.
+            for name in fields.names.split_off(count) {
+                for item in fields.items.iter_mut().filter_map(Value::as_object_mut) {
+                    item.shift_remove(&name);
+                }
+            }
+        }
+        Ok(fields)
+    }
+
+    /// Adds the columns that the user named by a heading of the table for people and that are not fields.
+    ///
+    /// If `--columns` names a table with other rows than the items, such as the partitions in the description of a
+    /// topic, its rows replace the items.
+    fn with_headings(mut self, items: &dyn AnyItems, view: &ViewOptions) -> Self {
+        let wanted = || view.columns.iter().chain(view.sort.as_ref().map(|sort| &sort.column));
+        let missing: Vec<String> =
+            wanted().filter(|name| self.find(name).is_none()).map(|name| normal(name)).collect();
+        if missing.is_empty() {
+            return self;
+        }
+        let mut page = Page::new(false);
+        items.write(&mut page);
+        let rows = rows_with(&page, &missing);
+        if rows.len() == self.items.len() {
+            for (item, mut row) in self.items.iter_mut().filter_map(Value::as_object_mut).zip(rows) {
+                item.extend(missing.iter().filter_map(|name| Some((name.clone(), row.remove(name)?))));
+            }
+            self.names.extend(missing);
+            return self;
+        }
+        let rows = rows_with(&page, &wanted().map(|name| normal(name)).collect::<Vec<_>>());
+        match rows.first().filter(|_| !view.columns.is_empty()).map(|row| row.keys().cloned().collect()) {
+            Some(names) => Self { names, items: rows.into_iter().map(Value::Object).collect() },
+            None => self,
+        }
+    }
+
     /// Returns the field with this name, ignoring case and the choice of separator. `a.b` is the field `b` of the
-    /// object in field `a`.
+    /// object in field `a`. The heading `BEHIND` is the field `behind_ms`.
     pub(super) fn find(&self, name: &str) -> Option<String> {
         let (first, rest) = match name.split_once('.') {
             Some((first, rest)) => (first, Some(rest)),
             None => (name, None),
         };
-        let first = self.names.iter().find(|known| normal(known) == normal(first))?;
+        let named = |unit: &str| self.names.iter().find(|known| normal(known) == normal(first) + unit);
+        let first = named("").or_else(|| named("_ms"))?;
         Some(rest.map_or_else(|| first.clone(), |rest| format!("{first}.{rest}")))
     }
 
@@ -88,6 +153,18 @@ impl ItemFields {
         let items = self.items.iter().map(project).collect();
         Ok(Self { names, items })
     }
+}
+
+/// Returns the rows of the first table with all these headings, and of later tables with the same columns.
+fn rows_with(page: &Page, headings: &[String]) -> Vec<Map<String, Value>> {
+    let tables = || {
+        page.parts.iter().filter_map(|part| match part {
+            PagePart::Table(table) => Some(table),
+            _ => None,
+        })
+    };
+    let first = tables().find(|table| headings.iter().all(|heading| table.column(heading).is_some()));
+    tables().filter(|table| Some(table.head()) == first.map(Table::head)).flat_map(Table::objects).collect()
 }
 
 /// Returns the value of a field, or null if the item does not have it.
@@ -139,8 +216,7 @@ fn compare(a: &Value, b: &Value, is_descending: bool) -> Ordering {
 }
 
 /// Returns the fields that the JSON schema of an item declares.
-fn declared(items: &dyn AnyItems) -> Vec<String> {
-    let schema = items.schema();
+fn declared(schema: &Schema) -> Vec<String> {
     let properties = schema.get("properties").and_then(Value::as_object);
     properties.map(|properties| properties.keys().cloned().collect()).unwrap_or_default()
 }

@@ -3,6 +3,10 @@
 //! The parts are kept until the end because `--columns`, `--sort-by` and the width of the terminal affect the tables
 //! ([`super::arrange`]).
 
+use schemars::generate::SchemaSettings;
+use schemars::{JsonSchema, Schema};
+use serde::Serialize;
+use serde_json::Value;
 use unicode_width::UnicodeWidthStr;
 
 use super::escape::escape;
@@ -16,6 +20,17 @@ pub struct Page {
     /// Width of the terminal in columns. If `None`, tables are not fitted to a width.
     pub(super) width: Option<u16>,
     pub(super) no_headers: bool,
+    /// True if the page is only written to get [`Self::csv`].
+    pub(super) is_for_csv: bool,
+    /// Rows that CSV and TSV show instead of the items.
+    pub(super) csv: Option<CsvRows>,
+}
+
+/// Rows as JSON objects, with the schema that names their fields.
+#[derive(Debug)]
+pub(super) struct CsvRows {
+    pub(super) schema: Schema,
+    pub(super) values: serde_json::Result<Vec<Value>>,
 }
 
 /// A part of a page.
@@ -33,7 +48,7 @@ pub(super) enum PagePart {
 impl Page {
     /// Creates an empty page.
     pub fn new(coloured: bool) -> Self {
-        Self { parts: Vec::new(), coloured, width: None, no_headers: false }
+        Self { parts: Vec::new(), coloured, width: None, no_headers: false, is_for_csv: false, csv: None }
     }
 
     /// Adds a title on its own line, with a blank line before it unless it is the first part.
@@ -78,6 +93,16 @@ impl Page {
     /// Adds a table, or the text `nothing` if the table is empty.
     pub fn table_or(&mut self, table: &Table, nothing: &str) {
         if table.is_empty() { self.line(nothing) } else { self.table(table) }
+    }
+
+    /// Sets the rows of CSV and TSV. Commands whose table has several rows per item call this, so that both have the same
+    /// rows.
+    pub fn csv_rows<T: Serialize + JsonSchema>(&mut self, rows: impl IntoIterator<Item = T>) {
+        if self.is_for_csv {
+            let schemas = SchemaSettings::draft2020_12().for_serialize().into_generator();
+            let values = rows.into_iter().map(serde_json::to_value).collect();
+            self.csv = Some(CsvRows { schema: schemas.into_root_schema_for::<T>(), values });
+        }
     }
 
     /// Returns the text of the whole page.

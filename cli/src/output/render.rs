@@ -4,15 +4,18 @@
 //! works with [`AnyItems`], which hides the type of the items: the formats are compiled once, not for each of the 120
 //! item types.
 
+use kr_text::{names, spreadsheet};
 use serde_json::Value;
 
 use super::arrange::{self, arrange};
 use super::escape::escape;
-use super::fields::{ItemFields, value_as_text};
+use super::fields::{ItemFields, resolve, value_as_text};
 use super::items::{AnyItems, AnyReport};
 use super::options::{Format, ViewOptions};
+use super::page::PagePart;
 use super::{Page, Table, json, yaml};
 use crate::error::CliError;
+use crate::hint;
 
 /// Properties of the output destination.
 #[derive(Clone, Copy, Debug, Default)]
@@ -23,6 +26,8 @@ pub(crate) struct Destination<'a> {
     pub(crate) coloured: bool,
     /// Width of the terminal in columns. `None` if the output is not a terminal.
     pub(crate) width: Option<u16>,
+    /// Options that suggested commands need to address the same cluster.
+    pub(crate) cluster_options: &'a str,
 }
 
 /// Formats a report.
@@ -35,12 +40,12 @@ pub(crate) fn render(
 ) -> Result<Vec<u8>, CliError> {
     match view.format {
         Format::Table | Format::Wide => page(report, view, place).map(String::into_bytes),
-        Format::Name => Ok(names(report.items, view)?.into_bytes()),
+        Format::Name => Ok(name_lines(report.items, view)?.into_bytes()),
         Format::Json if view.columns.is_empty() && view.sort.is_none() => {
             json::document(&report, report.items, place.context).map_err(CliError::json)
         }
         Format::Jsonl => {
-            let fields = ItemFields::of(report.items)?.arrange(view)?;
+            let fields = arranged(report.items, view)?;
             fields
                 .items
                 .iter()
@@ -48,11 +53,13 @@ pub(crate) fn render(
                 .collect::<Result<Vec<_>, _>>()
                 .map(|lines| lines.concat())
         }
-        Format::Csv => csv(&ItemFields::of(report.items)?.arrange(view)?, b',', view),
-        Format::Tsv => csv(&ItemFields::of(report.items)?.arrange(view)?, b'\t', view),
-        Format::Template => template(&ItemFields::of(report.items)?.arrange(view)?, &view.text),
+        Format::Csv | Format::Tsv => {
+            let rows = ItemFields::for_csv(report.items, view)?.arrange_with_headings(report.items, view)?;
+            csv(&rows, if view.format == Format::Csv { b',' } else { b'\t' }, view)
+        }
+        Format::Template => template(&arranged(report.items, view)?, &view.text),
         Format::Json | Format::Yaml | Format::JsonPath => {
-            let items = ItemFields::of(report.items)?.arrange(view)?.items;
+            let items = arranged(report.items, view)?.items;
             if view.format == Format::Json {
                 return json::document(&report, &items, place.context).map_err(CliError::json);
             }
@@ -63,6 +70,11 @@ pub(crate) fn render(
             }
         }
     }
+}
+
+/// Returns the items as JSON values, in the requested order and with the requested columns.
+fn arranged(items: &dyn AnyItems, view: &ViewOptions) -> Result<ItemFields, CliError> {
+    ItemFields::of(items)?.arrange_with_headings(items, view)
 }
 
 /// Returns the items as JSON values, each with its name.
@@ -86,31 +98,58 @@ fn page(report: AnyReport<'_>, view: &ViewOptions, place: Destination<'_>) -> Re
     let is_plain = view.columns.is_empty() && view.sort.is_none() && !is_wide;
     let fields = if is_plain { ItemFields::none() } else { ItemFields::of(report.items)? };
     arrange(&mut page, view, &fields, is_wide)?;
-    page.width = place.width.filter(|_| !is_wide);
+    page.width = place.width.map(|width| if is_wide { u16::MAX } else { width });
+    for part in &mut page.parts {
+        if let PagePart::Text(text) = part {
+            *text = hint::with_options(text, place.cluster_options);
+        }
+    }
     Ok(page.into_text())
 }
 
-fn names(items: &dyn AnyItems, view: &ViewOptions) -> Result<String, CliError> {
+fn name_lines(items: &dyn AnyItems, view: &ViewOptions) -> Result<String, CliError> {
     let mut order: Vec<usize> = (0..items.count()).collect();
     if let Some(sort) = &view.sort {
         let fields = ItemFields::of(items)?;
         order = fields.order(&fields.known(&sort.column)?, sort.is_descending);
     }
-    Ok(order.into_iter().map(|at| format!("{}\n", escape(&items.name(at)))).collect())
+    Ok(order.into_iter().map(|at| format!("{}\n", names::to_line(&items.name(at)))).collect())
 }
 
-/// Formats the fields as delimited text. Control characters are escaped. Spreadsheet formulas are not changed.
+/// Formats the fields as delimited text. Control characters are escaped, and formulas are marked as text.
 fn csv(fields: &ItemFields, delimiter: u8, view: &ViewOptions) -> Result<Vec<u8>, CliError> {
     let failed = |error: csv::Error| CliError::internal("cannot write CSV").caused_by(error);
-    let mut writer = csv::WriterBuilder::new().delimiter(delimiter).from_writer(Vec::new());
+    let values =
+        fields.items.iter().flat_map(|item| fields.names.iter().map(move |name| resolve(item, name)));
+    let style = quote_style(values.filter_map(Value::as_str));
+    let mut writer =
+        csv::WriterBuilder::new().delimiter(delimiter).quote_style(style).from_writer(Vec::new());
     if !view.no_headers && !fields.names.is_empty() {
         writer.write_record(fields.names.iter().map(|name| escape(name).into_owned())).map_err(failed)?;
     }
     for item in &fields.items {
-        let values = fields.names.iter().map(|name| value_as_text(super::fields::resolve(item, name)));
-        writer.write_record(values.map(|text| escape(&text).into_owned())).map_err(failed)?;
+        let cells = fields.names.iter().map(|name| csv_cell(resolve(item, name)));
+        writer.write_record(cells).map_err(failed)?;
     }
     writer.into_inner().map_err(|error| CliError::internal("cannot write CSV").caused_by(error.into_error()))
+}
+
+fn csv_cell(value: &Value) -> String {
+    let escaped = match value {
+        // Text that looks like the code of a character must differ from that character.
+        Value::String(text) if text.contains('\\') => names::to_line(text),
+        value => escape(&value_as_text(value)).into_owned(),
+    };
+    spreadsheet::as_text(&escaped).into_owned()
+}
+
+/// Returns the quoting for CSV with these texts. Without quotes, readers drop the blanks around a text and take a line
+/// that starts with `#` for a comment.
+pub(crate) fn quote_style<'a>(mut texts: impl Iterator<Item = &'a str>) -> csv::QuoteStyle {
+    match texts.any(|text| text.starts_with('#') || text.trim() != text) {
+        true => csv::QuoteStyle::NonNumeric,
+        false => csv::QuoteStyle::Necessary,
+    }
 }
 
 /// Evaluates an RFC 9535 expression and prints one value per line; the braces of kubectl's syntax are optional.
@@ -228,6 +267,16 @@ mod tests {
         assert_eq!(
             shown(Format::Tsv, &bare).unwrap().lines().next(),
             Some("b\t10\t[1,2]\tfalse\t\"a, \"\"b\"\"\"")
+        );
+    }
+
+    #[test]
+    fn formulas_become_text_in_csv_and_negative_numbers_stay() {
+        let view = ViewOptions { format: Format::Csv, ..view(&["name", "lag"], None) };
+        let report = Report::of(vec![row("=1+1", Some(-1))]);
+        assert_eq!(
+            render(report.contents(), &view, Destination::default()).unwrap(),
+            b"name,lag\n'=1+1,-1\n"
         );
     }
 

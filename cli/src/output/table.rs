@@ -4,14 +4,15 @@
 //! NAME    PARTITIONS  REPLICAS
 //! orders           6         3
 //! ```
-//! Every cell is escaped when it is created, so its width is the width on the screen. If a table is too wide for its
-//! terminal, comfy-table lays it out: cells are wrapped, and the text after a few lines is replaced by `…`. Without a
-//! terminal, nothing is cut.
+//! Every cell is escaped when it is created, so its width is the width on the screen. comfy-table draws the tables for a
+//! terminal. If one is too wide, cells are wrapped, and the text after a few lines is replaced by `…`. Tables for a pipe
+//! and very long tables that fit are written line by line, which is faster and cuts nothing.
 
 use std::cmp::Ordering;
 use std::sync::Arc;
 
 use comfy_table::{CellAlignment, ColumnConstraint, ContentArrangement, Row, Width, presets};
+use serde_json::{Map, Value};
 use unicode_width::UnicodeWidthStr;
 
 use super::TextStyle;
@@ -22,6 +23,9 @@ use super::page::comma_separated;
 /// Maximum number of lines of a row on a terminal.
 const ROW_MAX_LINES: usize = 4;
 
+/// Maximum number of rows that comfy-table draws if the table fits the terminal.
+const DRAWN_ROWS_MAX: usize = 1000;
+
 /// Number of blanks between two columns.
 const GAP: usize = 2;
 
@@ -29,6 +33,8 @@ const GAP: usize = 2;
 #[derive(Clone, Debug)]
 pub struct Cell {
     text: String,
+    /// Text before it was escaped, if that changed it.
+    original: Option<Box<str>>,
     style: TextStyle,
     to_the_right: bool,
     /// True if the text says what was done: `deleted`.
@@ -38,8 +44,10 @@ pub struct Cell {
 impl Cell {
     /// Creates a left-aligned cell with text.
     pub fn text(text: impl AsRef<str>) -> Self {
+        let (original, text) = (text.as_ref(), escape(text.as_ref()));
         Self {
-            text: escape(text.as_ref()).into_owned(),
+            original: (text != original).then(|| original.into()),
+            text: text.into_owned(),
             style: TextStyle::Plain,
             to_the_right: false,
             is_done: false,
@@ -88,9 +96,18 @@ impl Cell {
         if holds { self.styled(style) } else { self }
     }
 
-    /// Returns the escaped text.
+    /// Returns the text as it was before it was escaped.
     pub fn into_text(self) -> String {
-        self.text
+        self.original.map_or(self.text, String::from)
+    }
+
+    /// Returns the content as JSON: null for `-`, a number if the cell contains nothing else, and otherwise the text.
+    fn value(&self) -> Value {
+        match self.text.parse() {
+            _ if self.text == "-" => Value::Null,
+            Ok(number) if self.to_the_right => Value::Number(number),
+            _ => Value::String(self.clone().into_text()),
+        }
     }
 
     /// Compares cells for sorting: by the numbers they begin with, then by their text. `-` comes last.
@@ -196,6 +213,12 @@ impl Table {
         self.head.iter().position(|head| normal(head) == name)
     }
 
+    /// Returns each row as a JSON object with the normalised headings as keys.
+    pub(super) fn objects(&self) -> impl Iterator<Item = Map<String, Value>> {
+        let keys = || self.head.iter().map(|head| normal(head));
+        self.rows.iter().map(move |row| keys().zip(row.iter().map(Cell::value)).collect())
+    }
+
     /// Removes the columns that are only shown with `-o wide`.
     pub(super) fn narrow(&mut self) {
         self.head.truncate(self.shown);
@@ -259,9 +282,12 @@ impl Table {
     pub(super) fn lay_out(&self, coloured: bool, width: Option<u16>, with_head: bool) -> String {
         let widths = self.widths(with_head);
         let whole = widths.iter().sum::<usize>() + GAP * widths.len().saturating_sub(1);
-        match width.filter(|width| whole > usize::from(*width)) {
-            Some(width) => self.wrapped(coloured, width, with_head),
-            None => self.in_lines(coloured, &widths, with_head),
+        match width {
+            Some(width) if whole > usize::from(width) => self.wrapped(coloured, width, with_head),
+            Some(_) if (1..=DRAWN_ROWS_MAX).contains(&self.rows.len()) => {
+                drawn_lines(&self.drawing(with_head.then_some(str::to_owned)), coloured)
+            }
+            _ => self.in_lines(coloured, &widths, with_head),
         }
     }
 
@@ -367,17 +393,27 @@ impl Table {
     }
 
     fn wrapped_whole(&self, coloured: bool, width: u16, with_head: bool, least: &[usize]) -> String {
+        let mut table = self.drawing(with_head.then_some(split_head));
+        table.set_content_arrangement(ContentArrangement::Dynamic).set_width(width);
+        for (place, column) in table.column_iter_mut().enumerate() {
+            let is_number = |row: &Vec<Cell>| row.get(place).is_none_or(|cell| cell.to_the_right);
+            let least = u16::try_from(least[place]).unwrap_or(u16::MAX);
+            let least = Width::Fixed(least.saturating_add(column.padding_width()));
+            column.set_constraint(match !self.rows.is_empty() && self.rows.iter().all(is_number) {
+                true => ColumnConstraint::Absolute(least),
+                false => ColumnConstraint::LowerBoundary(least),
+            });
+        }
+        drawn_lines(&table, coloured)
+    }
+
+    /// Passes the cells to comfy-table. `heading` formats each heading; without it, the table has none.
+    fn drawing(&self, heading: Option<fn(&str) -> String>) -> comfy_table::Table {
         let mut table = comfy_table::Table::new();
         table.load_style(presets::NOTHING).set_truncation_indicator("…");
-        table.set_content_arrangement(ContentArrangement::Dynamic).set_width(width);
-        if with_head {
+        if let Some(heading) = heading {
             let heads = self.heads().map(|(head, to_the_right)| {
-                comfy_cell(&Cell {
-                    text: split_head(head),
-                    style: TextStyle::Heading,
-                    to_the_right,
-                    is_done: false,
-                })
+                comfy_cell(&Cell { to_the_right, ..Cell::text(heading(head)).styled(TextStyle::Heading) })
             });
             table.set_header(heads.collect::<Vec<_>>());
         }
@@ -388,22 +424,15 @@ impl Table {
         }
         let last = self.head.len().saturating_sub(1);
         for (place, column) in table.column_iter_mut().enumerate() {
-            let padding = if place == last { 0 } else { GAP as u16 };
-            column.set_padding((0, padding));
-            let is_number = |row: &Vec<Cell>| row.get(place).is_none_or(|cell| cell.to_the_right);
-            let least = Width::Fixed(u16::try_from(least[place]).unwrap_or(u16::MAX).saturating_add(padding));
-            column.set_constraint(match !self.rows.is_empty() && self.rows.iter().all(is_number) {
-                true => ColumnConstraint::Absolute(least),
-                false => ColumnConstraint::LowerBoundary(least),
-            });
+            column.set_padding((0, if place == last { 0 } else { GAP as u16 }));
         }
-        let mut text = String::new();
-        for line in table.lines() {
-            text.push_str(&marks::paint(line.trim_end(), coloured));
-            text.push('\n');
-        }
-        text
+        table
     }
+}
+
+/// Returns the lines that comfy-table draws, with colours and without trailing blanks.
+fn drawn_lines(table: &comfy_table::Table, coloured: bool) -> String {
+    table.lines().map(|line| marks::paint(line.trim_end(), coloured) + "\n").collect()
 }
 
 /// Returns the width of a text on the terminal. Nearly all text is escaped ASCII, where each character takes one
@@ -494,6 +523,20 @@ mod tests {
             table.render(true),
             "\u{1b}[1mA\u{1b}[0m   \u{1b}[1mB\u{1b}[0m\n\u{1b}[32mok\u{1b}[0m  x\n"
         );
+    }
+
+    #[test]
+    fn table_that_fits_looks_the_same_on_a_terminal_and_in_a_pipe() {
+        let mut table = Table::new(["NAME", "UNDER-REPLICATED", "NOTE"]);
+        table.row([Cell::text("漢字"), Cell::number(6), Cell::text("two  blanks").styled(TextStyle::Bad)]);
+        table.row([Cell::text("o\u{1b}"), Cell::number(12).styled(TextStyle::Warning), Cell::text("")]);
+        table.row([Cell::text("short row")]);
+        for (coloured, with_head) in [(false, true), (true, true), (true, false)] {
+            assert_eq!(
+                table.lay_out(coloured, Some(80), with_head),
+                table.lay_out(coloured, None, with_head)
+            );
+        }
     }
 
     #[test]

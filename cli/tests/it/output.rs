@@ -186,6 +186,55 @@ fn names_of_the_cluster_are_completed() {
 }
 
 #[test]
+fn completed_names_are_quoted_and_never_become_options() {
+    let cluster = cluster();
+    for group in ["x$(touch ran)", "--all-of-them"] {
+        cluster.world().groups.entry(group.to_owned()).or_default();
+    }
+    assert_eq!(completions(&cluster, &["kr", "group", "delete", r"x\$"]), [r"x\$\(touch\ ran\)"]);
+    assert_eq!(completions(&cluster, &["kr", "group", "delete", "--all-o"]), Vec::<String>::new());
+    assert_eq!(completions(&cluster, &["kr", "group", "delete", "--", "--all-o"]), ["--all-of-them"]);
+}
+
+#[test]
+fn printed_names_and_exports_name_the_same_groups_when_they_are_read() {
+    let cluster = cluster();
+    let mut names = ["#1", " a", "a", "a b,c;d,e", "-x", "=1+1", "a\nb", r"a\x0ab", "*", "it's \"so\""];
+    names.sort_unstable();
+    cluster.world().groups.clear();
+    for name in names {
+        cluster
+            .world()
+            .groups
+            .entry(name.to_owned())
+            .or_default()
+            .committed
+            .insert(("orders".to_owned(), 0), 0);
+    }
+    let groups_in = |printed: &[&str], reader: &[&str]| {
+        let setting = Setting { stdin: kr_on(&cluster, printed).stdout.into(), ..Setting::clean() };
+        let ran = kr_with(&cluster, setting, &[reader, &["-o", "json"]].concat());
+        assert_eq!(ran.code, 0, "{printed:?}: {}", ran.page());
+        let document: Value = serde_json::from_str(&ran.stdout).unwrap();
+        let items = document["items"].as_array().unwrap().iter();
+        let mut groups: Vec<String> = items.map(|item| item["group"].as_str().unwrap().to_owned()).collect();
+        groups.sort();
+        groups
+    };
+    assert_eq!(groups_in(&["group", "list", "-o", "name"], &["group", "describe", "-"]), names);
+    for format in ["table", "csv", "tsv", "json", "jsonl", "yaml"] {
+        let reset = ["group", "reset", "--all-groups", "--to", "file:-", "--dry-run"];
+        assert_eq!(groups_in(&["group", "export", "--all-groups", "-o", format], &reset), names, "{format}");
+    }
+    let exported = kr_on(&cluster, &["group", "export", "--all-groups"]);
+    assert!(
+        exported.stderr.contains("as a formula") && !exported.stdout.contains("'="),
+        "{}",
+        exported.page()
+    );
+}
+
+#[test]
 fn completion_is_silent_if_the_cluster_is_unreachable() {
     let cluster = FakeCluster::start(1);
     let words = ["kr", "topic", "describe", "-b", "127.0.0.1:1", "o"];

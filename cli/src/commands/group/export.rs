@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 
 use kr_client::ErrorCode;
 use kr_client::admin::{Offsets, TopicPartition};
+use kr_text::spreadsheet::is_formula;
 
 use super::offsets_file;
 use super::select::GroupSelection;
@@ -114,6 +115,14 @@ fn write_lines(
     let lines = exported.iter().flat_map(|(group, offsets)| {
         offsets.iter().map(move |(place, committed)| (group.as_str(), place, committed.offset.0))
     });
+    let names = |(group, place, _): (&str, &TopicPartition, i64)| {
+        [with_group.then_some(group), Some(&*place.topic)]
+            .into_iter()
+            .flatten()
+            .find(|name| is_formula(name))
+            .map(str::to_owned)
+    };
+    let formula = lines.clone().find_map(names);
     let bytes = offsets_file::write_csv(lines, with_group)
         .map_err(|error| CliError::internal("cannot write the offsets").caused_by(error))?;
     // Names are written unchanged to a file, but always escaped on a terminal.
@@ -126,6 +135,10 @@ fn write_lines(
         context.io.print(bytes)?;
     }
     context.io.flush()?;
+    if let Some(name) = formula {
+        context.warn(&format!("warning: a spreadsheet would run the name \"{name}\" as a formula"));
+        context.warn("hint: for a spreadsheet, use -o csv, which marks such names as text");
+    }
     context.print_failures(failures);
     Ok(Report::<ExportedOffsetRow> { failures: failures.to_vec(), ..Report::default() }.exit())
 }

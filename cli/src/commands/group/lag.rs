@@ -90,9 +90,16 @@ impl Item for GroupLag {
 
     fn write(items: &[Self], page: &mut Page) {
         let shows_time = items.iter().any(|group| group.shows_time);
-        let table = match items.iter().any(|group| group.shows_partitions) {
-            true => partitions_table(items),
-            false => topics_table(items, shows_time),
+        let topics = items.iter().flat_map(|group| group.topics.iter().map(move |topic| (group, topic)));
+        let table = if items.iter().any(|group| group.shows_partitions) {
+            let lines: Vec<_> =
+                topics.flat_map(|(group, topic)| PartitionLine::all_of(group, topic)).collect();
+            page.csv_rows(&lines);
+            partitions_table(&lines)
+        } else {
+            // CSV has no rows with totals, because a spreadsheet would count them twice.
+            page.csv_rows(topics.map(|(group, topic)| TopicLine::of(group, topic)));
+            topics_table(items, shows_time)
         };
         page.table_or(&table, "no committed offsets");
     }
@@ -112,25 +119,36 @@ fn span_cell(ms: Option<i64>) -> Cell {
 const ALL_TOPICS: &str = "(all)";
 
 /// Row of a table: a topic of a group, or the total of the group.
+#[derive(Serialize, JsonSchema)]
 struct TopicLine<'a> {
     group: &'a str,
     topic: &'a str,
+    partitions: usize,
+    #[serde(flatten)]
     total: &'a LagFields,
     behind_ms: Option<i64>,
+}
+
+impl<'a> TopicLine<'a> {
+    fn of(group: &'a GroupLag, topic: &'a TopicLag) -> Self {
+        let TopicLag { topic, total, behind_ms, .. } = topic;
+        Self { group: &group.group, topic, partitions: total.partitions(), total, behind_ms: *behind_ms }
+    }
 }
 
 fn topics_table(items: &[GroupLag], shows_time: bool) -> Table {
     let mut lines = Vec::new();
     for group in items {
-        lines.extend(group.topics.iter().map(|topic| TopicLine {
-            group: &group.group,
-            topic: &topic.topic,
-            total: &topic.total,
-            behind_ms: topic.behind_ms,
-        }));
+        lines.extend(group.topics.iter().map(|topic| TopicLine::of(group, topic)));
         if group.topics.len() > 1 {
             let GroupLag { group, total, behind_ms, .. } = group;
-            lines.push(TopicLine { group, topic: ALL_TOPICS, total, behind_ms: *behind_ms });
+            lines.push(TopicLine {
+                group,
+                topic: ALL_TOPICS,
+                partitions: total.partitions(),
+                total,
+                behind_ms: *behind_ms,
+            });
         }
     }
     let mut table = Table::of_items(
@@ -138,7 +156,7 @@ fn topics_table(items: &[GroupLag], shows_time: bool) -> Table {
         &[
             ("GROUP", |line| Cell::text(line.group)),
             ("TOPIC", |line| Cell::text(line.topic)),
-            ("PARTITIONS", |line| Cell::number(line.total.partitions())),
+            ("PARTITIONS", |line| Cell::number(line.partitions)),
             ("LAG", |line| line.total.cell()),
         ],
     );
@@ -149,11 +167,13 @@ fn topics_table(items: &[GroupLag], shows_time: bool) -> Table {
 }
 
 /// Row of a table: a partition with or without a committed offset.
+#[derive(Serialize, JsonSchema)]
 struct PartitionLine<'a> {
     group: &'a str,
     topic: &'a str,
     partition: i32,
     end: Option<i64>,
+    #[serde(flatten)]
     committed: Option<&'a PartitionLag>,
 }
 
@@ -171,11 +191,9 @@ impl<'a> PartitionLine<'a> {
     }
 }
 
-fn partitions_table(items: &[GroupLag]) -> Table {
-    let topics = items.iter().flat_map(|group| group.topics.iter().map(move |topic| (group, topic)));
-    let lines = topics.flat_map(|(group, topic)| PartitionLine::all_of(group, topic));
+fn partitions_table(lines: &[PartitionLine<'_>]) -> Table {
     Table::of_items(
-        &lines.collect::<Vec<_>>(),
+        lines,
         &[
             ("GROUP", |line| Cell::text(line.group)),
             ("TOPIC", |line| Cell::text(line.topic)),

@@ -6,7 +6,7 @@
 //! ```
 //! Columns may be separated by commas, semicolons, tabs or blanks. A header row defines their order; unknown columns
 //! are ignored. Empty rows and lines that start with `#` are skipped. The output of `kr group export` with `-o json`,
-//! `-o jsonl` and `-o yaml` is accepted as well.
+//! `-o jsonl` and `-o yaml` is accepted as well. Blanks around a group's name count only between quotes.
 
 use std::collections::BTreeMap;
 
@@ -15,6 +15,9 @@ use kr_wire::ids::PartitionId;
 use serde::Deserialize;
 
 use kr_text::whole::Whole;
+use kr_text::{names, spreadsheet};
+
+use crate::output::render::quote_style;
 
 /// Error for a row without a group if other rows have one. It must not apply to all groups.
 const NO_GROUP: &str = "it has no group";
@@ -88,8 +91,7 @@ fn of_entries(entries: Vec<Entry>) -> Result<FileOffsets, FileError> {
         let wrong = |reason: String| FileError::Document(format!("{topic}-{partition}: {reason}"));
         let index = index(&partition).map_err(wrong)?;
         let offset = number(&offset).ok_or_else(|| wrong(no_offset(&offset)))?;
-        let group = group.map(|group| group.trim().to_owned());
-        if group.as_deref() == Some("") {
+        if group.as_deref().map(str::trim) == Some("") {
             return Err(wrong(NO_GROUP.to_owned()));
         }
         let place = TopicPartition::new(topic.trim(), PartitionId(index));
@@ -108,27 +110,25 @@ fn read_table(text: &str) -> Result<FileOffsets, FileError> {
     let mut reader = csv::ReaderBuilder::new()
         .has_headers(false)
         .flexible(true)
-        .trim(csv::Trim::All)
         .comment(Some(b'#'))
         .delimiter(delimiter.unwrap_or(b'\t'))
         .from_reader(aligned.as_deref().unwrap_or(text).as_bytes());
     let records: Vec<csv::StringRecord> =
         reader.records().collect::<Result<_, _>>().map_err(|error| FileError::Document(error.to_string()))?;
-    let names =
-        records.iter().position(|record| Columns::named(&record.iter().collect::<Vec<_>>()).is_some());
+    let header = records.iter().position(|record| Columns::named(&trimmed(record)).is_some());
     let mut offsets = FileOffsets::new();
     let mut named = None;
     for (at, record) in records.iter().enumerate() {
         let line = record.position().map_or(0, csv::Position::line);
         let wrong = |reason: String| FileError::Line { line, reason };
-        let fields: Vec<&str> = record.iter().collect();
+        let fields = trimmed(record);
         if let Some(columns) = Columns::named(&fields) {
             named = Some(columns);
             continue;
         }
-        let is_separator_of_excel = fields[0].starts_with("sep=");
+        let is_separator_of_excel = fields[0].starts_with("sep=") && fields[1..].concat().is_empty();
         // Reports have a title above the header row.
-        let is_title = names.is_some_and(|names| at < names) && !Columns::is_data(&fields);
+        let is_title = header.is_some_and(|header| at < header) && !Columns::is_data(&fields);
         if is_separator_of_excel || is_title || fields.iter().all(|field| field.is_empty()) {
             continue;
         }
@@ -139,11 +139,16 @@ fn read_table(text: &str) -> Result<FileOffsets, FileError> {
         let index = index(field(columns.partition)).map_err(wrong)?;
         let offset = field(columns.offset);
         let offset = number(offset).ok_or_else(|| wrong(no_offset(offset)))?;
-        let place = TopicPartition::new(field(columns.topic), PartitionId(index));
+        // Only `-o csv` and `-o tsv` escape names, and only they write a header.
+        let name = |text: &str| match named {
+            Some(_) => names::from_line(spreadsheet::original(text)),
+            None => text.to_owned(),
+        };
+        let place = TopicPartition::new(name(field(columns.topic)).as_str(), PartitionId(index));
         if place.topic.is_empty() {
             return Err(wrong("the topic is missing".to_owned()));
         }
-        let group = columns.group.map(field).map(str::to_owned);
+        let group = columns.group.map(|at| name(exact_if_quoted(record, at, text)));
         if group.as_deref() == Some("") {
             return Err(wrong(NO_GROUP.to_owned()));
         }
@@ -154,12 +159,29 @@ fn read_table(text: &str) -> Result<FileOffsets, FileError> {
     Ok(offsets)
 }
 
+/// Returns the fields of a row without the blanks around them.
+fn trimmed(record: &csv::StringRecord) -> Vec<&str> {
+    record.iter().map(str::trim).collect()
+}
+
+/// Returns a field, with the blanks around it only if they are between quotes in the text of the file.
+fn exact_if_quoted<'a>(record: &'a csv::StringRecord, at: usize, text: &str) -> &'a str {
+    let field = record.get(at).unwrap_or_default();
+    let start = record.position().and_then(|position| usize::try_from(position.byte()).ok());
+    let mut lines = start.and_then(|start| text.get(start..)).unwrap_or_default().lines();
+    let line = lines.find(|line| !line.is_empty() && !line.starts_with('#')).unwrap_or_default();
+    let is_quoted = line.contains(&format!("\"{}\"", field.replace('"', "\"\"")));
+    if is_quoted || field.contains('\n') { field } else { field.trim() }
+}
+
 /// Returns the separator that splits the first rows into at least three columns, or `None` for blanks.
 fn delimiter(text: &str) -> Option<u8> {
     let rows = || text.lines().filter(|line| !line.trim().is_empty() && !line.starts_with('#')).take(10);
-    [b',', b';', b'\t']
-        .into_iter()
-        .find(|delimiter| rows().any(|row| row.bytes().filter(|byte| byte == delimiter).count() >= 2))
+    // The earliest row decides, because names in later rows may contain the other separators.
+    rows().find_map(|row| {
+        let splits = |delimiter: &u8| row.bytes().filter(|byte| byte == delimiter).count() >= 2;
+        [b',', b';', b'\t'].into_iter().find(splits)
+    })
 }
 
 impl Columns {
@@ -226,7 +248,12 @@ pub fn write_csv<'a>(
     offsets: impl IntoIterator<Item = (&'a str, &'a TopicPartition, i64)>,
     with_group: bool,
 ) -> Result<Vec<u8>, csv::Error> {
-    let mut writer = csv::WriterBuilder::new().from_writer(Vec::new());
+    let offsets: Vec<_> = offsets.into_iter().collect();
+    let groups = offsets.iter().map(|(group, ..)| *group).filter(|_| with_group);
+    // A file that starts with a brace would be taken for JSON.
+    let is_like_json = groups.clone().next().is_some_and(|group| group.starts_with('{'));
+    let style = if is_like_json { csv::QuoteStyle::NonNumeric } else { quote_style(groups) };
+    let mut writer = csv::WriterBuilder::new().quote_style(style).from_writer(Vec::new());
     for (group, place, offset) in offsets {
         let (partition, offset) = (place.partition.0.to_string(), offset.to_string());
         let fields = [group, &*place.topic, &partition, &offset];
@@ -261,6 +288,16 @@ mod tests {
         assert_eq!(offsets[&Some("g".to_owned())], BTreeMap::from([(b, 6), (a, 5)]));
     }
 
+    #[test]
+    fn groups_with_unusual_names_are_read_as_they_were_written() {
+        let partition = place("t", 0);
+        for group in ["#1", " g", "g ", "{g}", "sep=;", "a,b;c;d", "\"", "a\nb", "'=1", r"a\x0ab"] {
+            let bytes = write_csv([(group, &partition, 5), ("g", &partition, 6)], true).unwrap();
+            let offsets = read(std::str::from_utf8(&bytes).unwrap()).unwrap();
+            assert_eq!(offsets[&Some(group.to_owned())][&partition], 5, "{group:?}");
+        }
+    }
+
     /// All these files contain the same two offsets.
     #[test]
     fn tables_from_spreadsheets_and_terminals_are_accepted() {
@@ -280,7 +317,7 @@ mod tests {
             "Offsets of g,,,\n,,,\ngroup,topic,partition,offset\ng,t,0,5\ng,t,1,4\n",
             "GROUP  TOPIC  PARTITION  CURRENT-OFFSET  LOG-END-OFFSET\ng      t      0          5               9\ng      t      1          4  9\n",
             "kind: kr.group.export/v1\nitems:\n- {group: g, topic: t, partition: 0, offset: 5}\n- {group: g, topic: t, partition: 1, offset: 4}\n",
-            "{\"group\":\" g\",\"topic\":\"t\",\"partition\":0.0,\"offset\":\"5\"}\n{\"group\":\"g\",\"topic\":\"t\",\"partition\":1,\"offset\":4.0}\n",
+            "{\"group\":\"g\",\"topic\":\"t\",\"partition\":0.0,\"offset\":\"5\"}\n{\"group\":\"g\",\"topic\":\"t\",\"partition\":1,\"offset\":4.0}\n",
             "{\"group\":\"g\",\"topic\":\"t\",\"partition\":0,\"offset\":5}\n{\"group\":\"g\",\"topic\":\"t\",\"partition\":1,\"offset\":4}\n",
         ] {
             let offsets = read(text).unwrap_or_else(|error| panic!("{error}: {text}"));

@@ -61,12 +61,26 @@ struct GroupTopologyRow {
     topology: Option<TopologyDescription>,
 }
 
+/// Row of CSV.
+#[derive(Serialize, JsonSchema)]
+struct SubtopologyLine<'a> {
+    group: &'a str,
+    state: &'a str,
+    #[serde(flatten)]
+    part: &'a SubtopologyDescription,
+}
+
 impl Item for GroupTopologyRow {
     const KIND: &'static str = "kr.group.topology/v1";
     fn write(items: &[Self], page: &mut Page) {
         let parts = items.iter().flat_map(|row| {
             row.topology.iter().flat_map(|topology| &topology.subtopologies).map(move |part| (row, part))
         });
+        page.csv_rows(parts.clone().map(|(row, part)| SubtopologyLine {
+            group: &row.group,
+            state: &row.state,
+            part,
+        }));
         let table = Table::of_items(
             &parts.collect::<Vec<_>>(),
             &[

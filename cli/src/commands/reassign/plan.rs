@@ -3,6 +3,8 @@
 
 use std::collections::BTreeSet;
 
+use kr_text::shell::operand;
+
 use super::move_row::{CostRow, MoveRow, write_moves};
 use super::{files, plan_cluster};
 use crate::commands::broker::set::BrokerSet;
@@ -148,6 +150,7 @@ impl Item for PlanView {
     const KIND: &'static str = "kr.reassign.plan/v1";
 
     fn write(items: &[Self], page: &mut Page) {
+        page.csv_rows(items.iter().flat_map(|plan| &plan.moves));
         for plan in items {
             write_moves(&plan.moves, page);
             if plan.moves.is_empty() {
@@ -210,7 +213,7 @@ pub async fn run(command: &PlanCommand, context: &mut Context) -> Result<Exit, C
     let is_written = view.file.clone();
     let exit = context.show(&Report::of(vec![view]))?;
     match is_written {
-        Some(path) => context.note(&format!("execute it with `kr reassign run {path}`")),
+        Some(path) => context.note(&format!("execute it with `kr reassign run {}`", operand(&path))),
         None if !moves.is_empty() => context.note("save it with --out FILE"),
         None => {}
     }

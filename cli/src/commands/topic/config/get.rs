@@ -32,6 +32,14 @@ struct TopicConfigRow {
     configs: Vec<ConfigRow>,
 }
 
+/// Row of CSV.
+#[derive(Serialize, JsonSchema)]
+struct ConfigLine<'a> {
+    topic: &'a str,
+    #[serde(flatten)]
+    config: &'a ConfigRow,
+}
+
 /// Config of a topic; also printed by `kr topic describe`.
 #[derive(Clone, Debug, Serialize, JsonSchema)]
 pub struct ConfigRow {
@@ -122,6 +130,7 @@ impl Item for TopicConfigRow {
 
     fn write(items: &[Self], page: &mut Page) {
         let rows = items.iter().flat_map(|item| item.configs.iter().map(|row| (item.topic.as_str(), row)));
+        page.csv_rows(rows.clone().map(|(topic, config)| ConfigLine { topic, config }));
         page.table_or(&table(rows), "no overrides; use --all to show defaults");
     }
 
