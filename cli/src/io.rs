@@ -6,6 +6,9 @@ use std::sync::{Arc, Mutex, PoisonError};
 use crate::ask::{AnswerSource, Terminal};
 use crate::error::CliError;
 
+/// Maximum length of a password on standard input.
+const PASSWORD_MAX_BYTES: usize = 64 * 1024;
+
 /// Standard streams of a command. Tests replace them with buffers.
 pub struct Io {
     /// Standard input. The command that reads it takes it out, so that there is only one reader.
@@ -81,13 +84,16 @@ impl Io {
         let mut line = Vec::new();
         let mut byte = [0];
         while stdin.read(&mut byte).map_err(failed)? == 1 && byte[0] != b'\n' {
+            if line.len() == PASSWORD_MAX_BYTES {
+                return Err(CliError::usage("--sasl-password-stdin: the password is longer than 64 KiB"));
+            }
             line.push(byte[0]);
         }
         if line.last() == Some(&b'\r') {
             line.pop();
         }
         match kr_text::file::decode(line) {
-            Ok(line) if !line.is_empty() => Ok(line),
+            Ok(line) if !line.is_empty() => Ok(line.trim_end_matches('\n').to_owned()),
             Ok(_) => Err(CliError::usage("--sasl-password-stdin: standard input is empty")),
             Err(error) => {
                 Err(CliError::usage("--sasl-password-stdin: cannot read the password").caused_by(error))
@@ -105,11 +111,10 @@ impl Io {
         &mut self,
         decode: fn(Vec<u8>) -> Result<String, kr_text::file::NotText>,
     ) -> Result<String, CliError> {
-        let Some(mut stdin) = self.stdin.take() else {
+        let Some(stdin) = self.stdin.take() else {
             return Err(CliError::usage("standard input can be read only once"));
         };
-        let mut bytes = Vec::new();
-        let read = stdin.read_to_end(&mut bytes).and_then(|_| Ok(decode(bytes)?));
+        let read = kr_text::file::read_stream(stdin).and_then(|bytes| Ok(decode(bytes)?));
         read.map_err(|error| CliError::usage("cannot read standard input").caused_by(error))
     }
 

@@ -7,6 +7,12 @@ use std::fmt;
 use std::io::{self, Read};
 use std::path::Path;
 
+/// Maximum size of a text that is read as a whole.
+const MAX_BYTES: u64 = 64 * 1024 * 1024;
+
+/// Number of bytes from which the encoding is detected.
+pub(crate) const SAMPLE_BYTES: usize = 64 * 1024;
+
 /// A file that is not text.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum NotText {
@@ -19,6 +25,8 @@ pub enum NotText {
     },
     /// UTF-16 with an incomplete character.
     Utf16,
+    /// Data with NUL bytes.
+    Binary,
     /// Text copied from a page in Markdown, with the fence of its code block.
     Fence {
         /// Number of the line with the fence, starting at 1.
@@ -33,6 +41,7 @@ impl fmt::Display for NotText {
                 write!(f, "line {line} is not UTF-8 (byte 0x{byte:02x}): save the file as UTF-8")
             }
             Self::Utf16 => f.write_str("damaged UTF-16: save the file as UTF-8"),
+            Self::Binary => f.write_str("it contains NUL bytes, so it is not text"),
             Self::Fence { line } => {
                 write!(f, "line {line} is the ``` of a code block in Markdown: remove the lines with ```")
             }
@@ -74,21 +83,88 @@ pub(crate) enum Opening {
     Utf8Mark,
     /// A byte-order mark of UTF-16, which is two bytes long.
     Utf16Mark(ByteOrder),
-    /// UTF-16 without a mark: every other byte of the first characters is 0.
+    /// UTF-16 without a mark.
     Utf16(ByteOrder),
 }
 
 impl Opening {
+    /// Detects the encoding of bytes that must be text.
     pub(crate) fn of(bytes: &[u8]) -> Self {
+        match (Self::of_any(bytes), bytes) {
+            (Self::Plain, [1..=0x7f, 0, 1..=0x7f, 0, ..]) => Self::Utf16(ByteOrder::Little),
+            (Self::Plain, [0, 1..=0x7f, 0, 1..=0x7f, ..]) => Self::Utf16(ByteOrder::Big),
+            (opening, _) => opening,
+        }
+    }
+
+    /// Detects the encoding of bytes that may also be binary, or separated by NUL.
+    pub(crate) fn of_any(bytes: &[u8]) -> Self {
         match bytes {
             [0xef, 0xbb, 0xbf, ..] => Self::Utf8Mark,
             [0xff, 0xfe, ..] => Self::Utf16Mark(ByteOrder::Little),
             [0xfe, 0xff, ..] => Self::Utf16Mark(ByteOrder::Big),
-            [1..=0x7f, 0, 1..=0x7f, 0, ..] => Self::Utf16(ByteOrder::Little),
-            [0, 1..=0x7f, 0, 1..=0x7f, ..] => Self::Utf16(ByteOrder::Big),
-            _ => Self::Plain,
+            _ => {
+                let sample = &bytes[..bytes.len().min(SAMPLE_BYTES)];
+                let mut orders = [ByteOrder::Little, ByteOrder::Big].into_iter();
+                orders.find(|order| has_utf16_lines(sample, *order)).map_or(Self::Plain, Self::Utf16)
+            }
         }
     }
+}
+
+/// Returns true if the bytes are lines of text in UTF-16, and not more likely UTF-8 with NUL bytes.
+fn has_utf16_lines(sample: &[u8], order: ByteOrder) -> bool {
+    let is_control = |unit: u16| matches!(unit, 0..=8 | 0x0e..=0x1a | 0x1c..=0x1f);
+    let units = || sample.as_chunks::<2>().0.iter().map(|unit| order.unit(*unit));
+    if !units().any(|unit| unit == u16::from(b'\n')) || units().any(is_control) {
+        return false;
+    }
+    let is_mostly_latin = units().filter(|unit| *unit < 0x100).count() * 3 > units().count() * 2;
+    let is_utf8 = !std::str::from_utf8(sample).is_err_and(|error| error.error_len().is_some());
+    is_mostly_latin || !is_utf8 || sample.iter().any(|byte| *byte != 0 && is_control(u16::from(*byte)))
+}
+
+/// Reads a file that must fit into the memory, such as a configuration.
+///
+/// # Errors
+/// The file cannot be read, or is larger than 64 MiB.
+pub fn read_bytes(path: &Path) -> io::Result<Vec<u8>> {
+    read_at_most(path, MAX_BYTES)
+}
+
+/// Reads a file of at most `max_bytes`. The limit also applies to pipes and devices, whose size is unknown.
+///
+/// # Errors
+/// The file cannot be read, or is too large.
+pub fn read_at_most(path: &Path, max_bytes: u64) -> io::Result<Vec<u8>> {
+    let file = std::fs::File::open(path)?;
+    if file.metadata()?.len() > max_bytes {
+        return Err(too_large(max_bytes));
+    }
+    take_at_most(file, max_bytes)
+}
+
+/// Reads a stream, such as standard input, to its end.
+///
+/// # Errors
+/// The stream fails, or is longer than 64 MiB.
+pub fn read_stream(stream: impl Read) -> io::Result<Vec<u8>> {
+    take_at_most(stream, MAX_BYTES)
+}
+
+fn take_at_most(stream: impl Read, max_bytes: u64) -> io::Result<Vec<u8>> {
+    let mut bytes = Vec::new();
+    let length = stream.take(max_bytes + 1).read_to_end(&mut bytes)?;
+    if length as u64 > max_bytes { Err(too_large(max_bytes)) } else { Ok(bytes) }
+}
+
+fn too_large(max_bytes: u64) -> io::Error {
+    let limit = if max_bytes >= 1 << 20 {
+        format!("{} MiB", max_bytes >> 20)
+    } else {
+        format!("{} KiB", max_bytes >> 10)
+    };
+    io::Error::new(io::ErrorKind::FileTooLarge, format!("it is too large: the limit is {limit}"))
 }
 
 /// Reads a text file.
@@ -96,7 +172,7 @@ impl Opening {
 /// # Errors
 /// The file cannot be read, or is not text; the message says what to do then.
 pub fn read(path: &Path) -> io::Result<String> {
-    Ok(decode(std::fs::read(path)?)?)
+    Ok(decode(read_bytes(path)?)?)
 }
 
 /// Reads a Java property file: bytes that are not UTF-8 are ISO 8859-1, which Java writes.
@@ -104,17 +180,7 @@ pub fn read(path: &Path) -> io::Result<String> {
 /// # Errors
 /// The file cannot be read, or is damaged UTF-16.
 pub fn read_or_latin1(path: &Path) -> io::Result<String> {
-    Ok(decode_or_latin1(std::fs::read(path)?)?)
-}
-
-/// Reads a stream, such as standard input, to its end.
-///
-/// # Errors
-/// The stream fails, or is not text.
-pub fn read_stream(mut stream: impl Read) -> io::Result<String> {
-    let mut bytes = Vec::new();
-    stream.read_to_end(&mut bytes)?;
-    Ok(decode(bytes)?)
+    Ok(decode_or_latin1(read_bytes(path)?)?)
 }
 
 /// Decodes the bytes of a text file.
@@ -129,6 +195,9 @@ pub fn decode(bytes: Vec<u8>) -> Result<String, NotText> {
             return Err(NotText::Encoding { line, byte: bytes[valid] });
         }
     };
+    if text.contains('\0') {
+        return Err(NotText::Binary);
+    }
     without_fence(with_plain_line_ends(text))
 }
 
@@ -227,19 +296,31 @@ mod tests {
 
     #[test]
     fn short_texts_are_read() {
-        for text in ["", "a", "ab", "\0", "a\0"] {
+        for text in ["", "a", "ab"] {
             assert_eq!(decode(text.as_bytes().to_vec()).as_deref(), Ok(text));
         }
         assert_eq!(decode("\u{feff}".into()).as_deref(), Ok(""));
     }
 
     #[test]
-    fn files_and_streams_are_read_alike() {
+    fn utf16_without_a_mark_may_begin_with_any_character() {
+        for text in ["ä=1\n", "Заказы\nсчета\n", "注文\n一覧\n", "\n# x"] {
+            for to_bytes in [u16::to_le_bytes, u16::to_be_bytes] {
+                assert_eq!(decode(utf16_bytes(text, to_bytes)).as_deref(), Ok(text));
+            }
+        }
+        assert_eq!(decode(b"one\0two\0".to_vec()), Err(NotText::Binary));
+    }
+
+    #[test]
+    fn files_are_read_up_to_their_limit() {
         let file = tempfile::NamedTempFile::new().unwrap();
         std::fs::write(file.path(), "\u{feff}a\r\n").unwrap();
         assert_eq!(read(file.path()).unwrap(), "a\n");
         assert_eq!(read_or_latin1(file.path()).unwrap(), "a\n");
-        assert_eq!(read_stream("\u{feff}a\r\n".as_bytes()).unwrap(), "a\n");
-        assert_eq!(read_stream(&b"\xe4"[..]).unwrap_err().kind(), io::ErrorKind::InvalidData);
+        assert_eq!(read_at_most(file.path(), 6).unwrap().len(), 6);
+        assert_eq!(read_at_most(file.path(), 5).unwrap_err().kind(), io::ErrorKind::FileTooLarge);
+        let endless = read_stream(io::repeat(b'x')).unwrap_err();
+        assert_eq!(endless.to_string(), "it is too large: the limit is 64 MiB");
     }
 }

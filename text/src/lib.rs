@@ -1,17 +1,20 @@
 //! Parsing and formatting of text, shared by all crates that read a user's files or arguments.
 //!
-//! [`file`] decodes files and standard input, and [`properties`] parses Java property files. [`size`], [`duration`],
+//! [`file`] decodes files and standard input, [`properties`] parses Java property files, and [`document`] JSON and
+//! YAML. [`nesting`] measures the depth of brackets. [`size`], [`duration`],
 //! [`time`] and [`ranges`] parse arguments; their errors list the accepted forms. [`zone`] holds the time zone of the
 //! running command. [`whole`] parses integers in JSON and YAML files, and [`count`] formats numbers with their nouns.
 //! [`escape`] and [`json`] make text safe for a terminal, [`shell`] for a shell and [`spreadsheet`] for CSV files. [`names`]
 //! writes and reads lists of names. Nothing here is specific to Kafka.
 
 pub mod count;
+pub mod document;
 pub mod duration;
 pub mod escape;
 pub mod file;
 pub mod json;
 pub mod names;
+pub mod nesting;
 pub mod properties;
 pub mod ranges;
 pub mod shell;

@@ -2,8 +2,8 @@
 
 use std::ops::RangeInclusive;
 
-/// Maximum length of a range. A longer one is probably a typo and could exhaust memory.
-const NUMBERS_MAX: i32 = 1_000_000;
+/// Maximum length of a list. A longer one is probably a typo and could exhaust memory.
+const NUMBERS_MAX: i64 = 1_000_000;
 
 /// Non-negative numbers, in the order in which they were typed.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -23,14 +23,15 @@ impl Ranges {
                 if first > last {
                     return Err(format!("`{part}` is reversed: use {last}-{first}"));
                 }
-                if last - first >= NUMBERS_MAX {
-                    return Err(format!("`{part}` names more than {NUMBERS_MAX} {what}"));
-                }
                 Ok(first..=last)
             }
             None => number(part).map(|number| number..=number),
         };
-        text.split(',').map(range).collect::<Result<_, _>>().map(Self)
+        let ranges: Vec<RangeInclusive<i32>> = text.split(',').map(range).collect::<Result<_, _>>()?;
+        if ranges.iter().map(|range| i64::from(range.end() - range.start()) + 1).sum::<i64>() > NUMBERS_MAX {
+            return Err(format!("`{text}` names more than {NUMBERS_MAX} {what}"));
+        }
+        Ok(Self(ranges))
     }
 
     /// Returns whether a number is in the list.
@@ -62,7 +63,7 @@ mod tests {
 
     #[test]
     fn malformed_list_is_refused_with_the_accepted_forms() {
-        for wrong in ["", "a", "-1", "1-", "1,,2", "0-2147483647", "1-2-3"] {
+        for wrong in ["", "a", "-1", "1-", "1,,2", "0-2147483647", "0-999999,0-999999", "1-2-3"] {
             assert!(Ranges::parse(wrong, "brokers").is_err(), "{wrong}");
         }
         assert_eq!(Ranges::parse("3-0", "brokers").unwrap_err(), "`3-0` is reversed: use 0-3");

@@ -1,11 +1,11 @@
-//! Text of any length, decoded as it is read: a byte-order mark is dropped, and UTF-16 with such a mark becomes UTF-8.
+//! Text of any length, decoded as it is read: a byte-order mark is dropped, and UTF-16 becomes UTF-8.
 //!
-//! The encoding is detected once, from the first bytes. Other input is passed through without copying or validation, so
-//! it may contain arbitrary bytes. Line ends are not converted.
+//! The encoding is detected once, from the first bytes: UTF-16 has a mark, or a line end in the first read. Other input
+//! is passed through without validation, so it may contain arbitrary bytes. Line ends are not converted.
 
 use std::io::{self, Read};
 
-use crate::file::{ByteOrder, NotText, Opening};
+use crate::file::{ByteOrder, NotText, Opening, SAMPLE_BYTES};
 
 /// Bytes of UTF-16 that are read at once.
 const READ_BYTES: usize = 64 * 1024;
@@ -36,11 +36,11 @@ impl<R: Read> TextStream<R> {
         Self { inner, state: State::Start }
     }
 
-    /// Reads enough bytes to detect the encoding, or fewer if the input ends or a user types a short line.
+    /// Detects the encoding. It waits for more than one read only to complete a mark, because a user may be typing.
     fn open(&mut self) -> io::Result<State> {
-        let mut opening = vec![0; MARK_BYTES];
+        let mut opening = vec![0; SAMPLE_BYTES];
         let mut length = 0;
-        while length < opening.len() {
+        while length < MARK_BYTES {
             let count = read(&mut self.inner, &mut opening[length..])?;
             length += count;
             let may_be_marked = matches!(opening[..length], [0xef | 0xfe | 0xff, ..]);
@@ -49,12 +49,15 @@ impl<R: Read> TextStream<R> {
             }
         }
         opening.truncate(length);
-        let order = match Opening::of(&opening) {
-            Opening::Plain | Opening::Utf16(_) => return Ok(State::Plain { opening }),
+        let (order, mut undecoded) = match Opening::of_any(&opening) {
+            Opening::Plain => return Ok(State::Plain { opening }),
             Opening::Utf8Mark => return Ok(State::Plain { opening: opening.split_off(3) }),
-            Opening::Utf16Mark(order) => order,
+            Opening::Utf16Mark(order) => (order, opening.split_off(2)),
+            Opening::Utf16(order) => (order, opening),
         };
-        Ok(State::Utf16 { order, undecoded: opening.split_off(2), decoded: Vec::new() })
+        let mut decoded = Vec::new();
+        decode(order, &mut undecoded, &mut decoded, false)?;
+        Ok(State::Utf16 { order, undecoded, decoded })
     }
 }
 
@@ -72,8 +75,12 @@ impl<R: Read> Read for TextStream<R> {
             State::Plain { opening } => Ok(take(opening, buffer)),
             State::Utf16 { order, undecoded, decoded } => {
                 while decoded.is_empty() {
-                    let is_end = decode(*order, undecoded, decoded, &mut self.inner)?;
-                    if is_end {
+                    let filled = undecoded.len();
+                    undecoded.resize(filled + READ_BYTES, 0);
+                    let count = read(&mut self.inner, &mut undecoded[filled..])?;
+                    undecoded.truncate(filled + count);
+                    decode(*order, undecoded, decoded, count == 0)?;
+                    if count == 0 {
                         break;
                     }
                 }
@@ -83,18 +90,8 @@ impl<R: Read> Read for TextStream<R> {
     }
 }
 
-/// Reads once and decodes all complete characters. Returns true at the end of the text.
-fn decode(
-    order: ByteOrder,
-    undecoded: &mut Vec<u8>,
-    decoded: &mut Vec<u8>,
-    inner: &mut impl Read,
-) -> io::Result<bool> {
-    let filled = undecoded.len();
-    undecoded.resize(filled + READ_BYTES, 0);
-    let count = read(inner, &mut undecoded[filled..])?;
-    undecoded.truncate(filled + count);
-    let is_end = count == 0;
+/// Decodes all complete characters. At the end of the text, nothing may be left.
+fn decode(order: ByteOrder, undecoded: &mut Vec<u8>, decoded: &mut Vec<u8>, is_end: bool) -> io::Result<()> {
     let mut units: Vec<u16> = undecoded.as_chunks::<2>().0.iter().map(|unit| order.unit(*unit)).collect();
     // Keep a high surrogate until the low one arrives.
     if !is_end && units.last().is_some_and(|unit| (0xd800..0xdc00).contains(unit)) {
@@ -108,7 +105,7 @@ fn decode(
         let c = c.map_err(|_| NotText::Utf16)?;
         decoded.extend_from_slice(c.encode_utf8(&mut [0; 4]).as_bytes());
     }
-    Ok(is_end)
+    Ok(())
 }
 
 fn read(inner: &mut impl Read, buffer: &mut [u8]) -> io::Result<usize> {
@@ -164,7 +161,7 @@ mod tests {
 
         #[test]
         fn bytes_without_a_mark_pass_unchanged(bytes: Vec<u8>, step in 1usize..9) {
-            prop_assume!(matches!(Opening::of(&bytes), Opening::Plain | Opening::Utf16(_)));
+            prop_assume!(Opening::of_any(&bytes[..bytes.len().min(3)]) == Opening::Plain && !bytes.iter().take(10).any(|byte| *byte == 0));
             prop_assert_eq!(read_slowly(&bytes, step).unwrap(), bytes);
         }
     }
@@ -179,5 +176,14 @@ mod tests {
         let mut stream = TextStream::new(Slow(b"a\nb\n", 2));
         let mut buffer = [0; 64];
         assert_eq!(stream.read(&mut buffer).unwrap(), 2);
+    }
+
+    #[test]
+    fn utf16_without_a_mark_is_decoded_but_nul_separators_stay() {
+        assert_eq!(read_slowly(b"o\0n\0e\0\n\0t\0w\0o\0", 100).unwrap(), b"one\ntwo");
+        assert_eq!(read_slowly(b"\0a\0\r\0\n\0\xe4", 100).unwrap(), "a\r\nä".as_bytes());
+        for bytes in [&b"a\0b\0c\0d\0"[..], b"ab\n\0cd\n\0", b"k\0v\nk\0w\n", b"\0\0\0\0\x01a\n\0"] {
+            assert_eq!(read_slowly(bytes, 100).unwrap(), bytes);
+        }
     }
 }

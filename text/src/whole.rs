@@ -51,7 +51,8 @@ impl<T: TryFrom<i64>> Visitor<'_> for WholeVisitor<T> {
     }
 
     fn visit_str<E: Error>(self, text: &str) -> Result<Whole<T>, E> {
-        match text.trim().parse() {
+        let number = text.trim();
+        match number.strip_suffix(".0").unwrap_or(number).parse() {
             Ok(number) => self.visit_i64(number),
             Err(_) => Err(E::invalid_value(Unexpected::Str(text), &self)),
         }
@@ -65,7 +66,7 @@ mod tests {
     #[test]
     fn integers_are_parsed_from_numbers_and_text() {
         let read = |text: &str| serde_json::from_str::<Whole<i32>>(text).map(|whole| whole.0);
-        for text in ["5", "5.0", "\"5\"", "\" 5 \""] {
+        for text in ["5", "5.0", "\"5\"", "\" 5 \"", "\"5.0\""] {
             assert_eq!(read(text).unwrap(), 5, "{text}");
         }
         assert_eq!(read("-1").unwrap(), -1);

@@ -68,7 +68,7 @@ const PROPOSED: &str = "Proposed partition reassignment configuration";
 /// Parses a plan file or the complete output of `--generate`.
 pub fn read_file(text: &str) -> Result<BTreeMap<TopicPartition, RequestedReplicas>, FileError> {
     let text = text.split_once(PROPOSED).map_or(text, |(_, proposed)| proposed);
-    let document: Document = serde_json::from_str(text)?;
+    let document: Document = kr_text::document::json(text)?;
     if document.version.0 != 1 {
         return Err(FileError::Version(document.version.0));
     }

@@ -295,8 +295,14 @@ fn ends_at(bytes: &[u8], end: Offset, epoch: LeaderEpoch) -> bool {
     ends.find(|(next, _)| *next >= end).is_some_and(|(next, found)| next == end && found == Some(epoch))
 }
 
+/// Maximum number of bytes that are read beyond the size that a file had at the start.
+const GROWTH_MAX_BYTES: u64 = 64 << 20;
+
 fn read(path: &Path) -> Result<Vec<u8>, ReadError> {
-    fs::read(path).map_err(ReadError::at(path))
+    // A segment may grow while it is read, but a device never ends.
+    let bytes =
+        fs::metadata(path).and_then(|file| kr_text::file::read_at_most(path, file.len() + GROWTH_MAX_BYTES));
+    bytes.map_err(ReadError::at(path))
 }
 
 fn checkpoint(path: &Path) -> Result<Vec<MetadataRecord>, MetadataLogError> {

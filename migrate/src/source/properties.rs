@@ -3,7 +3,6 @@
 //! The syntax is that of Java property files ([`kr_text::properties`]) in ISO 8859-1. The order of the lines and the
 //! comments are preserved.
 
-use std::fs;
 use std::path::Path;
 
 use kr_text::properties;
@@ -37,7 +36,7 @@ impl Properties {
     /// # Errors
     /// Returns an error if the file cannot be read. There are no syntax errors.
     pub fn open(path: &Path) -> Result<Self, ReadError> {
-        let bytes = fs::read(path).and_then(|bytes| Ok(properties::to_latin1(bytes)?));
+        let bytes = kr_text::file::read_bytes(path).and_then(|bytes| Ok(properties::to_latin1(bytes)?));
         let bytes = bytes.map_err(ReadError::at(path))?;
         Ok(Self::parse(path.display().to_string(), &bytes))
     }
@@ -125,7 +124,7 @@ mod tests {
         let file = tempfile::NamedTempFile::new().expect("the file can be written");
         let text = "\u{feff}# Kafka\r\nbroker.id=1\r\n";
         for bytes in [text.as_bytes().to_vec(), text.encode_utf16().flat_map(u16::to_le_bytes).collect()] {
-            fs::write(file.path(), bytes).expect("the file can be written");
+            std::fs::write(file.path(), bytes).expect("the file can be written");
             let properties = Properties::open(file.path()).expect("the file can be read");
             assert_eq!(properties.get("broker.id"), Some("1"));
             assert_eq!(properties.text(), b"# Kafka\r\nbroker.id=1\r\n");

@@ -63,7 +63,12 @@ pub struct Recording {
 pub fn read(path: &Path) -> Result<Recording, ReadError> {
     let failed = |source| ReadError::File { path: path.to_owned(), source };
     let mut bytes = Vec::new();
-    File::open(path).and_then(|mut file| file.read_to_end(&mut bytes)).map_err(failed)?;
+    let mut file = File::open(path).map_err(failed)?;
+    // Another kind of file may be of any size, so only its start is read.
+    (&mut file).take(4).read_to_end(&mut bytes).map_err(failed)?;
+    if bytes.starts_with(MAGIC) {
+        file.read_to_end(&mut bytes).map_err(failed)?;
+    }
     let Some((header, rest)) = bytes.split_first_chunk::<4>() else {
         return Err(ReadError::Other { path: path.to_owned() });
     };

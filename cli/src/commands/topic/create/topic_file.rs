@@ -9,15 +9,18 @@
 //!   assign: [[1, 2], [2, 3]]      # or 1:2,2:3
 //! ```
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use kr_client::admin::{ConfigSource, ConfigTarget, NewTopic};
 use kr_wire::ids::NodeId;
-use serde::Deserialize;
+use serde::de::value::{MapAccessDeserializer, SeqAccessDeserializer};
+use serde::de::{MapAccess, SeqAccess, Visitor};
+use serde::{Deserialize, Deserializer};
 
 use crate::commands::config::value::in_kafkas_unit;
 use crate::commands::names;
 use crate::commands::prelude::*;
+use kr_text::document;
 use kr_text::whole::Whole;
 
 /// Topic in a file.
@@ -31,6 +34,34 @@ struct FileTopic {
     #[serde(default)]
     configs: BTreeMap<String, Scalar>,
     assign: Option<Assignment>,
+}
+
+/// Topics of one document: a list, or a single topic.
+struct Topics(Vec<FileTopic>);
+
+impl<'de> Deserialize<'de> for Topics {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        deserializer.deserialize_any(TopicsVisitor)
+    }
+}
+
+/// Unlike an untagged enum, a visitor keeps the error of the invalid topic.
+struct TopicsVisitor;
+
+impl<'de> Visitor<'de> for TopicsVisitor {
+    type Value = Topics;
+
+    fn expecting(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str("a list of topics")
+    }
+
+    fn visit_seq<A: SeqAccess<'de>>(self, list: A) -> Result<Topics, A::Error> {
+        Vec::deserialize(SeqAccessDeserializer::new(list)).map(Topics)
+    }
+
+    fn visit_map<A: MapAccess<'de>>(self, topic: A) -> Result<Topics, A::Error> {
+        FileTopic::deserialize(MapAccessDeserializer::new(topic)).map(|topic| Topics(vec![topic]))
+    }
 }
 
 /// Value of a config. YAML and JSON values may be numbers, booleans and lists, which Kafka expects as text.
@@ -63,24 +94,26 @@ enum Assignment {
     Text(String),
 }
 
-/// Reads topics from a YAML or JSON file. JSON is valid YAML.
+/// Reads topics from a JSON file, or from all documents of a YAML file. JSON is valid YAML.
 pub fn read_file(path: &str, context: &mut Context) -> Result<Vec<NewTopic>, CliError> {
     let text = names::read_text(path, context)?;
     parse(&text).map_err(|error| CliError { message: format!("{path}: {}", error.message), ..error })
 }
 
 fn parse(text: &str) -> Result<Vec<NewTopic>, CliError> {
-    let topics: Vec<FileTopic> = serde_norway::from_str(text).map_err(|error| {
+    let documents: Vec<Topics> = document::yaml(text).map_err(|error| {
         CliError::usage("the file is not a list of topics")
             .caused_by(error)
             .hint("each topic has a name and, optionally, partitions, replication_factor, configs and assign")
     })?;
+    let topics: Vec<FileTopic> = documents.into_iter().flat_map(|topics| topics.0).collect();
     if topics.is_empty() {
         return Err(CliError::usage("the file contains no topics"));
     }
     let topics: Vec<NewTopic> = topics.into_iter().map(new_topic).collect::<Result<_, _>>()?;
-    match topics.iter().enumerate().find(|(at, topic)| topics[..*at].iter().any(|t| t.name == topic.name)) {
-        Some((_, twice)) => Err(CliError::usage(format!("duplicate topic \"{}\"", twice.name))),
+    let mut names = BTreeSet::new();
+    match topics.iter().find(|topic| !names.insert(topic.name.clone())) {
+        Some(twice) => Err(CliError::usage(format!("duplicate topic \"{}\"", twice.name))),
         None => Ok(topics),
     }
 }
@@ -197,7 +230,9 @@ mod tests {
     fn invalid_file_is_rejected() {
         for wrong in [
             "[]",
-            "name: a",
+            "topics: a",
+            "- name: a\n  configs: {retention.ms: 1, retention.ms: 2}",
+            "- name: a\n---\n- name: a",
             "- partitions: 1",
             "- name: a\n  partition: 1",
             "- name: a\n- name: a",
@@ -214,5 +249,15 @@ mod tests {
         let topic = |name: &str| NewTopic { name: name.to_owned(), ..NewTopic::default() };
         let topics = [topic("a.b"), topic("c"), topic("a_b")];
         assert_eq!(collisions(&topics), [("a.b", "a_b")]);
+    }
+
+    #[test]
+    fn topics_can_share_settings_and_be_in_several_documents() {
+        let yaml = "- &a {name: a, partitions: 2, configs: &c {retention.ms: 5, preallocate: true}}\n\
+            - {<<: *a, name: 1.10, configs: {<<: *c, retention.ms: 6}}\n---\nname: c\n";
+        let topics = parse(yaml).unwrap();
+        assert_eq!(topics.iter().map(|topic| topic.name.as_str()).collect::<Vec<_>>(), ["a", "1.10", "c"]);
+        assert_eq!(topics[1].partitions, Some(2));
+        assert_eq!(topics[1].configs.values().collect::<Vec<_>>(), ["true", "6"]);
     }
 }

@@ -73,7 +73,7 @@ pub fn read_file(text: &str) -> Result<BTreeMap<TopicPartition, Target>, CliErro
     let wrong = |why: String| {
         CliError::usage(why).hint("expected the format of kafka-delete-records: {\"version\":1,\"partitions\":[{\"topic\",\"partition\",\"offset\"}]}")
     };
-    let document: Document = serde_json::from_str(text)
+    let document: Document = kr_text::document::json(text)
         .map_err(|error| wrong("the file is not a list of offsets".to_owned()).caused_by(error))?;
     if document.version.0 != 1 {
         return Err(wrong(format!("unsupported version {}; only 1 is supported", document.version.0)));

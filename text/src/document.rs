@@ -1,0 +1,301 @@
+//! Readers of JSON and YAML files that users write.
+//!
+//! A key that is given twice is an error, because either value may be the intended one. YAML may contain anchors, merge
+//! keys (`<<`) and several documents. Each text is checked before its values are built, so that aliases cannot exhaust
+//! memory.
+
+use std::collections::BTreeSet;
+use std::fmt;
+
+use serde::de::{DeserializeOwned, DeserializeSeed, Error, IgnoredAny, MapAccess, SeqAccess, Visitor};
+use serde::{Deserialize, Deserializer};
+use serde_json::{Map, Value};
+
+use crate::nesting;
+
+/// Maximum size of a YAML text. The parser needs about 30 times as much memory.
+const YAML_MAX_BYTES: usize = 16 * 1024 * 1024;
+
+/// Maximum number of open brackets in YAML. The time of its scanner is quadratic in this number.
+const YAML_MAX_BRACKETS: usize = 1000;
+
+/// Maximum size that aliases may add to a text.
+const ALIAS_MAX_BYTES: usize = 16 * 1024 * 1024;
+
+/// Size that each value counts in addition to its text.
+const VALUE_BYTES: usize = 16;
+
+/// Key whose mappings provide the keys that a YAML mapping lacks.
+const MERGE_KEY: &str = "<<";
+
+/// Error in a YAML text.
+pub type YamlError = serde_norway::Error;
+
+/// Parses a JSON document.
+pub fn json<T: DeserializeOwned>(text: &str) -> serde_json::Result<T> {
+    Outline::of_text(text).deserialize(&mut serde_json::Deserializer::from_str(text))?;
+    serde_json::from_str(text)
+}
+
+/// Parses JSON documents that follow each other, such as JSON lines.
+pub fn json_sequence<T: DeserializeOwned>(text: &str) -> serde_json::Result<Vec<T>> {
+    let mut outline = Outline::of_text(text);
+    let mut reader = serde_json::Deserializer::from_str(text);
+    let values: Vec<T> = serde_json::Deserializer::from_str(text).into_iter().collect::<Result<_, _>>()?;
+    values.iter().try_for_each(|_| outline.deserialize(&mut reader))?;
+    Ok(values)
+}
+
+/// Parses all documents of a YAML text that are not empty.
+pub fn yaml<T: DeserializeOwned>(text: &str) -> Result<Vec<T>, YamlError> {
+    let outline = Outline::of_yaml(text)?;
+    if outline.has_merge_key {
+        let typed = |value| serde_json::from_value(value).map_err(YamlError::custom);
+        return outline.values(text)?.into_iter().map(typed).collect();
+    }
+    // The parser itself adds line numbers to errors.
+    let documents = serde_norway::Deserializer::from_str(text).map(Option::<T>::deserialize);
+    documents.filter_map(Result::transpose).collect()
+}
+
+/// Parses all documents of a YAML text that are not empty. Scalars are strings as written, so that the password `1.10`
+/// does not become a number.
+pub fn yaml_values(text: &str) -> Result<Vec<Value>, YamlError> {
+    Outline::of_yaml(text)?.values(text)
+}
+
+/// Kind of a value.
+#[derive(Clone, Copy)]
+enum Kind {
+    Null,
+    Scalar,
+    List,
+    Mapping,
+}
+
+/// First pass over a text, which checks keys and size.
+struct Outline {
+    /// Kinds of all values in the order of the text, with aliases expanded.
+    kinds: Vec<Kind>,
+    remaining_bytes: usize,
+    has_merge_key: bool,
+}
+
+impl Outline {
+    fn of_text(text: &str) -> Self {
+        let remaining_bytes = text.len().saturating_mul(VALUE_BYTES).saturating_add(ALIAS_MAX_BYTES);
+        Self { kinds: Vec::new(), remaining_bytes, has_merge_key: false }
+    }
+
+    fn of_yaml(text: &str) -> Result<Self, YamlError> {
+        if text.len() > YAML_MAX_BYTES {
+            return Err(YamlError::custom(format!("YAML is limited to {} MiB", YAML_MAX_BYTES >> 20)));
+        }
+        if nesting::depth(text, "[{", "]}") > YAML_MAX_BRACKETS {
+            return Err(YamlError::custom("the brackets are nested too deeply"));
+        }
+        let mut outline = Self::of_text(text);
+        serde_norway::Deserializer::from_str(text).try_for_each(|document| outline.deserialize(document))?;
+        Ok(outline)
+    }
+
+    fn values(self, text: &str) -> Result<Vec<Value>, YamlError> {
+        let mut builder = Builder(self.kinds.into_iter());
+        let values = serde_norway::Deserializer::from_str(text).map(|document| builder.deserialize(document));
+        values.filter(|value| !matches!(value, Ok(Value::Null))).collect()
+    }
+
+    fn count<E: Error>(&mut self, bytes: usize) -> Result<(), E> {
+        let too_large = || E::custom(format!("aliases expand to more than {} MiB", ALIAS_MAX_BYTES >> 20));
+        self.remaining_bytes = self.remaining_bytes.checked_sub(bytes).ok_or_else(too_large)?;
+        Ok(())
+    }
+
+    fn add<E: Error>(&mut self, kind: Kind) -> Result<(), E> {
+        self.kinds.push(kind);
+        self.count(VALUE_BYTES)
+    }
+}
+
+impl<'de> DeserializeSeed<'de> for &mut Outline {
+    type Value = ();
+
+    fn deserialize<D: Deserializer<'de>>(self, deserializer: D) -> Result<(), D::Error> {
+        deserializer.deserialize_any(self)
+    }
+}
+
+/// Implements the methods of a visitor for scalars of a fixed size.
+macro_rules! scalars {
+    ($($method:ident: $type:ty),*) => {
+        $(fn $method<E: Error>(self, _: $type) -> Result<(), E> {
+            self.add(Kind::Scalar)
+        })*
+    };
+}
+
+impl<'de> Visitor<'de> for &mut Outline {
+    type Value = ();
+
+    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("a value without a tag")
+    }
+
+    scalars!(visit_bool: bool, visit_i64: i64, visit_u64: u64, visit_i128: i128, visit_u128: u128, visit_f64: f64);
+
+    fn visit_str<E: Error>(self, text: &str) -> Result<(), E> {
+        self.count::<E>(text.len())?;
+        self.add(Kind::Scalar)
+    }
+
+    fn visit_unit<E: Error>(self) -> Result<(), E> {
+        self.add(Kind::Null)
+    }
+
+    fn visit_none<E: Error>(self) -> Result<(), E> {
+        self.add(Kind::Null)
+    }
+
+    fn visit_seq<A: SeqAccess<'de>>(self, mut list: A) -> Result<(), A::Error> {
+        self.add::<A::Error>(Kind::List)?;
+        while list.next_element_seed(&mut *self)?.is_some() {}
+        Ok(())
+    }
+
+    fn visit_map<A: MapAccess<'de>>(self, mut mapping: A) -> Result<(), A::Error> {
+        self.add::<A::Error>(Kind::Mapping)?;
+        let mut keys = BTreeSet::new();
+        while let Some(key) = mapping.next_key_seed(NewKey(&keys))? {
+            self.count::<A::Error>(key.len())?;
+            self.has_merge_key |= key == MERGE_KEY;
+            keys.insert(key);
+            mapping.next_value_seed(&mut *self)?;
+        }
+        Ok(())
+    }
+}
+
+/// Key that must differ from the earlier keys of its mapping. It fails inside the parser, which adds the line.
+struct NewKey<'a>(&'a BTreeSet<String>);
+
+impl<'de> DeserializeSeed<'de> for NewKey<'_> {
+    type Value = String;
+
+    fn deserialize<D: Deserializer<'de>>(self, deserializer: D) -> Result<String, D::Error> {
+        deserializer.deserialize_str(self)
+    }
+}
+
+impl Visitor<'_> for NewKey<'_> {
+    type Value = String;
+
+    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("a key")
+    }
+
+    fn visit_str<E: Error>(self, key: &str) -> Result<String, E> {
+        if self.0.contains(key) {
+            return Err(E::custom(format!("duplicate key \"{key}\"")));
+        }
+        Ok(key.to_owned())
+    }
+}
+
+/// Second pass over a YAML text. It knows the kind of the next value, so it can ask for the text of a scalar.
+struct Builder(std::vec::IntoIter<Kind>);
+
+impl<'de> DeserializeSeed<'de> for &mut Builder {
+    type Value = Value;
+
+    fn deserialize<D: Deserializer<'de>>(self, deserializer: D) -> Result<Value, D::Error> {
+        match self.0.next() {
+            Some(Kind::Null) | None => IgnoredAny::deserialize(deserializer).map(|_| Value::Null),
+            Some(Kind::Scalar) => String::deserialize(deserializer).map(Value::String),
+            Some(Kind::List | Kind::Mapping) => deserializer.deserialize_any(self),
+        }
+    }
+}
+
+impl<'de> Visitor<'de> for &mut Builder {
+    type Value = Value;
+
+    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("a list or a mapping")
+    }
+
+    fn visit_seq<A: SeqAccess<'de>>(self, mut list: A) -> Result<Value, A::Error> {
+        let mut values = Vec::new();
+        while let Some(value) = list.next_element_seed(&mut *self)? {
+            values.push(value);
+        }
+        Ok(Value::Array(values))
+    }
+
+    fn visit_map<A: MapAccess<'de>>(self, mut mapping: A) -> Result<Value, A::Error> {
+        let mut values = Map::new();
+        while let Some(key) = mapping.next_key::<String>()? {
+            values.insert(key, mapping.next_value_seed(&mut *self)?);
+        }
+        let bases = match values.shift_remove(MERGE_KEY) {
+            Some(Value::Array(bases)) => bases,
+            base => Vec::from_iter(base),
+        };
+        for base in bases {
+            let Value::Object(base) = base else {
+                return Err(A::Error::custom("<< needs a mapping or a list of mappings"));
+            };
+            for (key, value) in base {
+                values.entry(key).or_insert(value);
+            }
+        }
+        Ok(Value::Object(values))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeMap;
+
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn key_given_twice_is_an_error_at_any_depth() {
+        let error = yaml::<Value>("- a:\n    b: 1\n    c: 2\n    b: 3\n").unwrap_err().to_string();
+        assert!(error.contains("duplicate key \"b\" at line 4"), "{error}");
+        let text = "{\"a\": [{\"b\": 1,\n\"b\": 1}]}";
+        let error = super::json::<IgnoredAny>(text).unwrap_err().to_string();
+        assert!(error.starts_with("duplicate key \"b\" at line 2"), "{error}");
+        assert!(json_sequence::<Value>(&format!("{{}}\n{text}")).is_err());
+        assert_eq!(json_sequence::<Value>("{\"b\": 1}\n{\"b\": 2}\n").unwrap().len(), 2);
+    }
+
+    #[test]
+    fn merge_keys_provide_the_missing_keys_in_order() {
+        let text = "a: &a {x: 1, y: 1}\nb: &b {<<: *a, y: 2}\nc: {z: 3, <<: [*b, {y: 4, z: 4, w: 1.10}]}\n";
+        let merged = json!({"x": "1", "y": "2", "z": "3", "w": "1.10"});
+        assert_eq!(yaml_values(text).unwrap()[0]["c"], merged);
+        assert_eq!(yaml::<BTreeMap<String, BTreeMap<String, String>>>(text).unwrap()[0]["b"]["x"], "1");
+        assert!(yaml_values("<<: 5").is_err());
+    }
+
+    #[test]
+    fn all_documents_are_read_and_empty_ones_skipped() {
+        let text = "---\n- 1\n---\n# nothing\n---\n- 2\n- 3\n...\n";
+        assert_eq!(yaml::<Vec<u8>>(text).unwrap(), [vec![1], vec![2, 3]]);
+        assert_eq!(yaml_values(text).unwrap(), [json!(["1"]), json!(["2", "3"])]);
+        assert!(yaml_values("").unwrap().is_empty() && yaml::<u8>("").unwrap().is_empty());
+        assert!(yaml_values("- 1\n---\n[").is_err());
+    }
+
+    #[test]
+    fn expanding_aliases_and_deep_nesting_are_refused() {
+        let repeated = format!("- &a {}\n{}", "x".repeat(100_000), "- *a\n".repeat(1000));
+        assert!(yaml_values(&repeated).unwrap_err().to_string().contains("aliases expand"));
+        for text in ["[".repeat(100_000), "- ".repeat(200), "&a [*a]".to_owned()] {
+            assert!(yaml_values(&text).is_err());
+        }
+        assert!(super::json::<Value>(&"[".repeat(100_000)).is_err());
+    }
+}
