@@ -133,6 +133,12 @@ pub fn parse(text: &str) -> Result<Vec<Piece>, String> {
 }
 
 fn header_format(inner: &str) -> Result<Vec<Piece>, String> {
+    let wrong =
+        || format!("only %k, %v, %K and %V work in %h{{..}}: {}", inner.chars().take(80).collect::<String>());
+    // Checked first, so that nested formats cannot overflow the stack.
+    if inner.replace("%%", "").contains("%h") {
+        return Err(wrong());
+    }
     let pieces = parse(inner)?;
     let is_of_header = |piece: &Piece| match piece {
         Piece::Literal(_) => true,
@@ -141,11 +147,7 @@ fn header_format(inner: &str) -> Result<Vec<Piece>, String> {
         }
         Piece::EachHeader(_) => false,
     };
-    if pieces.iter().all(is_of_header) {
-        Ok(pieces)
-    } else {
-        Err(format!("only %k, %v, %K and %V work in %h{{..}}: {inner}"))
-    }
+    if pieces.iter().all(is_of_header) { Ok(pieces) } else { Err(wrong()) }
 }
 
 /// Parses the character after a backslash.
@@ -278,5 +280,12 @@ mod tests {
         fn parsing_any_text_causes_no_panic(text in "[%a-z{}\\\\x0-9\\[\\]]{0,20}") {
             let _ = parse(&text);
         }
+    }
+
+    #[test]
+    fn deeply_nested_header_format_is_refused() {
+        let error = parse(&format!("{}{}", "%h{".repeat(20_000), "}".repeat(20_000))).unwrap_err();
+        assert!(error.starts_with("only %k, %v, %K and %V work") && error.len() < 200, "{error}");
+        assert!(parse("%h{%%h=%v}").is_ok());
     }
 }
