@@ -3,7 +3,9 @@
 //! The formats differ in the representation of credentials (JAAS, or user and password) and in the location of
 //! certificates.
 
-use kr_client::options::{Options, jaas, security::Place};
+use kr_client::options::secret::redact;
+use kr_client::options::security::{OauthOptions, Place};
+use kr_client::options::{Options, jaas};
 
 /// Client that the exported file is for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
@@ -33,6 +35,18 @@ pub fn write(options: &Options, format: ExportFormat, with_secrets: bool) -> Str
             ExportFormat::Java => java_sasl(&mut page, options),
             ExportFormat::Librdkafka => librdkafka_sasl(&mut page, options),
         }
+        let oauth = &options.security.sasl().oauth;
+        for (is_set, what) in [
+            (oauth.token.is_some(), "sasl.oauthbearer.token"),
+            (oauth.command.is_some(), "sasl.oauthbearer.token.command"),
+            (oauth.assertion.file.is_some() || oauth.assertion.key.is_some(), "sasl.oauthbearer.assertion.*"),
+            (oauth.unsecured_subject.is_some(), "the subject of unsecured tokens"),
+            (oauth.endpoint_tls.key.is_some(), "the client key for the token endpoint"),
+        ] {
+            if is_set {
+                page.comment(&format!("{what} is not exported"));
+            }
+        }
     }
     page.text
 }
@@ -46,15 +60,24 @@ struct Page {
 
 impl Page {
     fn plain(&mut self, key: &str, value: &str) {
-        let value = if self.escapes { escaped(value) } else { value.to_owned() };
-        self.text.push_str(&format!("{key}={value}\n"));
+        if redact(value) == value { self.line(key, value) } else { self.secret(key, value) }
     }
 
     fn secret(&mut self, key: &str, value: &str) {
         if self.with_secrets {
-            self.plain(key, value);
+            self.line(key, value);
         } else {
-            self.text.push_str(&format!("# {key} is a secret: --out FILE writes it\n"));
+            self.comment(&format!("{key} is a secret: --out FILE writes it"));
+        }
+    }
+
+    fn line(&mut self, key: &str, value: &str) {
+        if self.escapes {
+            self.text.push_str(&format!("{key}={}\n", escaped(value)));
+        } else if value.contains('\n') {
+            self.comment(&format!("{key} is not exported: this format has no values with several lines"));
+        } else {
+            self.text.push_str(&format!("{key}={value}\n"));
         }
     }
 
@@ -63,9 +86,15 @@ impl Page {
     }
 }
 
-/// Escapes a value for Java: backslashes are doubled, and line breaks become `\n`.
-fn escaped(value: &str) -> String {
-    value.replace('\\', "\\\\").replace('\n', "\\n").replace('\r', "\\r")
+/// Escapes a value for Java, which reads its files as ISO 8859-1.
+pub(super) fn escaped(value: &str) -> String {
+    let escape = |c: char| match c {
+        '\\' => "\\\\".to_owned(),
+        '\n' => "\\n".to_owned(),
+        ' '..='~' => c.to_string(),
+        _ => kr_text::properties::escaped(c),
+    };
+    value.chars().map(escape).collect()
 }
 
 fn tls(page: &mut Page, options: &Options, format: ExportFormat) {
@@ -138,7 +167,7 @@ fn key(page: &mut Page, options: &Options, is_java: bool) {
 }
 
 fn store_type(file: &std::path::Path) -> &'static str {
-    match std::fs::read(file).unwrap_or_default().first() {
+    match kr_text::file::read_bytes(file).unwrap_or_default().first() {
         Some(0xFE) => "JKS",
         Some(0x30) => "PKCS12",
         _ => "PEM",
@@ -167,15 +196,41 @@ fn java_sasl(page: &mut Page, options: &Options) {
                     &format!("{PACKAGE}.oauthbearer.OAuthBearerLoginCallbackHandler"),
                 );
             }
-            let secret = oauth.client_secret.as_ref().map_or("", |secret| secret.expose());
-            let mut login = vec![("clientId", oauth.client_id.as_deref().unwrap_or_default())];
-            login.push(("clientSecret", secret));
-            login.extend(oauth.scope.as_deref().map(|scope| ("scope", scope)));
-            jaas::write(&format!("{PACKAGE}.oauthbearer.OAuthBearerLoginModule"), &login)
+            if oauth.encode_credentials {
+                page.plain("sasl.oauthbearer.header.urlencode", "true");
+            }
+            jaas::write(&format!("{PACKAGE}.oauthbearer.OAuthBearerLoginModule"), &oauth_login(oauth))
         }
         _ => jaas::write(&format!("{PACKAGE}.scram.ScramLoginModule"), &login),
     };
     page.secret("sasl.jaas.config", &line);
+}
+
+/// Returns the options of Java's login module for OAUTHBEARER.
+fn oauth_login(oauth: &OauthOptions) -> Vec<(String, String)> {
+    let mut login = Vec::new();
+    let mut add = |name: &str, value: &str| login.push((name.to_owned(), value.to_owned()));
+    add("clientId", oauth.client_id.as_deref().unwrap_or_default());
+    add("clientSecret", oauth.client_secret.as_ref().map_or("", |secret| secret.expose()));
+    oauth.scope.iter().for_each(|scope| add("scope", scope));
+    oauth.extensions.iter().for_each(|(name, value)| add(&format!("extension_{name}"), value));
+    match oauth.endpoint_tls.trust.as_ref().map(|trust| &trust.place) {
+        Some(Place::File(file)) => {
+            add("ssl.truststore.location", &file.display().to_string());
+            add("ssl.truststore.type", store_type(file));
+        }
+        Some(Place::Text(pem)) => {
+            add("ssl.truststore.certificates", pem.expose());
+            add("ssl.truststore.type", "PEM");
+        }
+        None => {}
+    }
+    oauth
+        .endpoint_tls
+        .trust_password
+        .iter()
+        .for_each(|password| add("ssl.truststore.password", password.expose()));
+    login
 }
 
 fn librdkafka_sasl(page: &mut Page, options: &Options) {
@@ -198,6 +253,19 @@ fn librdkafka_sasl(page: &mut Page, options: &Options) {
         if let Some(scope) = &oauth.scope {
             page.plain("sasl.oauthbearer.scope", scope);
         }
+        match oauth.endpoint_tls.trust.as_ref().map(|trust| &trust.place) {
+            Some(Place::File(file)) => page.plain("https.ca.location", &file.display().to_string()),
+            Some(Place::Text(pem)) => page.plain("https.ca.pem", pem.expose()),
+            None => {}
+        }
+    }
+    if !oauth.extensions.is_empty() {
+        let pairs: Vec<String> =
+            oauth.extensions.iter().map(|(name, value)| format!("{name}={value}")).collect();
+        page.plain("sasl.oauthbearer.extensions", &pairs.join(","));
+    }
+    if sasl.is_delegation_token {
+        page.comment("the password is a delegation token, which librdkafka does not support");
     }
 }
 
@@ -255,6 +323,25 @@ mod tests {
         ]);
         for format in [ExportFormat::Java, ExportFormat::Librdkafka] {
             assert!(!write(&options, format, false).contains("geheim"));
+        }
+    }
+
+    #[test]
+    fn oauth_settings_are_exported_without_the_secret_in_the_url() {
+        let original = options(&[
+            ("security.protocol", "SASL_SSL"),
+            ("sasl.mechanism", "OAUTHBEARER"),
+            ("sasl.oauthbearer.token.endpoint.url", "https://idp/t?client_secret=geheim"),
+            ("sasl.oauthbearer.extensions", "pool=7"),
+            ("https.ca.location", "/idp.pem"),
+        ]);
+        for format in [ExportFormat::Java, ExportFormat::Librdkafka] {
+            assert!(!write(&original, format, false).contains("geheim"));
+            let pairs = property_file::parse(&write(&original, format, true));
+            let pairs: Vec<(&str, &str)> = pairs.iter().map(|(k, v)| (k.as_str(), v.as_str())).collect();
+            let oauth = options(&pairs).security.sasl().oauth.clone();
+            assert_eq!(oauth.extensions, [("pool".to_owned(), "7".to_owned())]);
+            assert_eq!(oauth.endpoint_tls.trust.unwrap().place, Place::File("/idp.pem".into()));
         }
     }
 }

@@ -24,18 +24,20 @@
 //! ([`project`]) takes precedence over the user's file, which takes precedence over `/etc/kr/config.toml`. [`store`]
 //! modifies the file, and [`property_file`] parses properties files.
 
+mod client_options;
 pub mod export;
 pub mod import;
+pub mod paths;
 pub mod project;
 pub mod property_file;
+mod providers;
 pub mod secrets;
 pub mod store;
 
 use std::fmt;
 use std::path::{Path, PathBuf};
 
-use kr_client::Options;
-use kr_client::options::{Address, OptionsError, Secret, properties};
+use kr_client::options::{Address, Secret, properties};
 use kr_client::safety::Operation;
 
 use crate::args::GlobalArgs;
@@ -75,7 +77,7 @@ impl ValueSource {
         matches!(self, Self::File(_) | Self::Flag(_))
     }
 
-    /// Returns the directory of the file, to which relative paths of secrets refer.
+    /// Returns the directory of the file, to which relative paths refer.
     fn dir(&self) -> Option<&Path> {
         match self {
             Self::Context { file, .. } | Self::File(file) => file.parent(),
@@ -179,6 +181,8 @@ pub struct Config {
     pub warnings: Vec<String>,
     /// Path of the configuration file, which may not exist.
     pub file: Option<PathBuf>,
+    /// Text of the file of `--command-config`, which may be a pipe that can be read only once.
+    pub command_config: Secret,
     /// Kafka client properties in increasing order of precedence.
     properties: Vec<Property>,
     /// Brokers in the properties, even if they are overridden.
@@ -209,7 +213,9 @@ impl Config {
             warnings.clear();
         }
         let mut properties = layers.properties_of_environment();
-        properties.extend(layers.properties_of_flags()?);
+        let command_config = global.command_config.as_deref().map(property_file::read).transpose()?;
+        let command_config = Secret::new(command_config.unwrap_or_default());
+        properties.extend(layers.properties_of_flags(command_config.expose(), &mut warnings)?);
         let explicit = take_bootstrap(&mut properties);
         let (bootstrap, entry, unusable) =
             match layers.bootstrap(named.as_ref(), explicit.clone(), &properties) {
@@ -232,9 +238,7 @@ impl Config {
             properties.splice(0..0, weakest);
             SourcedValue { value: ChosenContext { name, is_dev: entry.is_dev() }, source }
         });
-        let password_stdin = global.sasl_password_stdin;
-        let timeout = global.timeout;
-        let config = Self {
+        let mut config = Self {
             bootstrap,
             context,
             safety,
@@ -242,12 +246,14 @@ impl Config {
             store,
             warnings,
             file,
+            command_config,
             properties,
             named_by_properties: explicit,
             unusable,
-            timeout,
-            password_stdin,
+            timeout: global.timeout,
+            password_stdin: global.sasl_password_stdin,
         };
+        config.expand_servers(environment);
         Ok(config)
     }
 
@@ -293,71 +299,6 @@ impl Config {
         let (name, source) = (&context.value.name, &other.source);
         let message = format!("context \"{name}\" and bootstrap.servers of {source} name different clusters");
         Err(CliError::usage(message).hint("use only one of them, or select the brokers with -b"))
-    }
-
-    /// Returns the options for the client, with secrets resolved, and warnings about unknown properties.
-    ///
-    /// Unknown properties are not an error, because a file written for another client contains more than this one
-    /// needs.
-    pub fn client_options(
-        &self,
-        lookup: &mut SecretResolver<'_>,
-    ) -> Result<(Options, Vec<String>), CliError> {
-        self.check()?;
-        let mut options = Options::default();
-        let mut warnings = self.warnings.clone();
-        for Property { key, value } in &self.properties {
-            let secret = lookup.resolve(key, &value.value, value.source.dir());
-            let resolved = secret.map_err(|error| error.hint(format!("set by {}", value.source)))?;
-            match options.set_property(key, &resolved) {
-                Ok(()) => {}
-                Err(OptionsError::Unknown { key }) => {
-                    let warning = format!("unknown client property \"{key}\", set by {}", value.source);
-                    if !warnings.contains(&warning) {
-                        warnings.push(warning);
-                    }
-                }
-                Err(error) => {
-                    let error = CliError::new(Kind::Config, error.to_string());
-                    return Err(error.hint(format!("set by {}", value.source)));
-                }
-            }
-        }
-        options.set_bootstrap(&self.bootstrap.value).map_err(|error| {
-            CliError::new(Kind::Config, error.to_string()).hint(format!("set by {}", self.bootstrap.source))
-        })?;
-        if let Some(timeout) = self.timeout {
-            options.timeout = timeout;
-            options.request_timeout = options.request_timeout.min(timeout);
-            options.connect_timeout = options.connect_timeout.min(timeout);
-        }
-        self.password(&mut options, lookup)?;
-        options.prepare_security().map_err(|error| {
-            let message = error.to_string();
-            let hint = kr_client::Error::from(error).hint().map(str::to_owned);
-            let error = CliError::new(Kind::Config, message);
-            hint.into_iter().fold(error, CliError::hint)
-        })?;
-        Ok((options, warnings))
-    }
-
-    /// Reads the password from standard input if requested, and asks for a missing one.
-    fn password(&self, options: &mut Options, lookup: &mut SecretResolver<'_>) -> Result<(), CliError> {
-        if self.password_stdin {
-            let password = lookup.io.as_mut().map(|io| io.secret_line()).transpose()?;
-            options.security.sasl_mut().password = password.map(Secret::new);
-            return Ok(());
-        }
-        let sasl = options.security.sasl();
-        let needs_password =
-            sasl.mechanism.as_ref().is_some_and(|name| name == "PLAIN" || name.starts_with("SCRAM-"));
-        let is_missing = options.security.protocol().is_sasl() && needs_password && sasl.password.is_none();
-        if let (true, Some(user)) = (is_missing, sasl.username.clone())
-            && let Some(password) = lookup.ask(&format!("password of {user}"))?
-        {
-            options.security.sasl_mut().password = Some(Secret::new(password));
-        }
-        Ok(())
     }
 
     /// Returns the unresolved properties from context, environment and options, in increasing order of precedence.
@@ -576,14 +517,16 @@ impl Layers<'_> {
             .collect()
     }
 
-    /// Returns the properties in `--command-config`, then those of `-X`.
-    fn properties_of_flags(&self) -> Result<Vec<Property>, CliError> {
+    /// Returns the properties in the text of `--command-config`, then those of `-X`.
+    fn properties_of_flags(&self, text: &str, warnings: &mut Vec<String>) -> Result<Vec<Property>, CliError> {
         let mut properties = Vec::new();
         if let Some(file) = &self.global.command_config {
             let source = ValueSource::File(file.clone());
             let property =
                 |(key, value)| Property { key, value: SourcedValue { value, source: source.clone() } };
-            properties.extend(property_file::read(file)?.into_iter().map(property));
+            let (pairs, repeated) = property_file::last_values(property_file::parse(text));
+            warnings.extend(repeated.iter().map(|warning| format!("{}: {warning}", file.display())));
+            properties.extend(pairs.into_iter().map(property));
         }
         for flag in &self.global.properties {
             let Some((key, value)) = flag.split_once('=') else {

@@ -4,11 +4,16 @@
 //! also used by kcat), a backslash has no special meaning, which matters in passwords and Windows paths.
 //! [`kr_text::properties`] parses Java's format.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
+use kr_text::file::{self, NotText};
 use kr_text::properties;
 
 use crate::error::{CliError, Kind};
+
+/// Maximum size of the file of a client.
+const MAX_BYTES: u64 = 4 * 1024 * 1024;
 
 /// Property names that exist only in librdkafka.
 const LIBRDKAFKA: &[&str] = &[
@@ -59,12 +64,42 @@ impl Syntax {
     }
 }
 
-/// Reads a properties file.
-pub fn read(file: &Path) -> Result<Vec<(String, String)>, CliError> {
-    let text = kr_text::file::read_or_latin1(file).map_err(|error| {
-        CliError::new(Kind::Config, format!("cannot read {}", file.display())).caused_by(error)
-    })?;
-    Ok(parse(&text))
+/// Reads the text of a properties file.
+pub fn read(path: &Path) -> Result<String, CliError> {
+    let text = file::read_at_most(path, MAX_BYTES).and_then(|bytes| {
+        let text = file::decode_or_latin1(bytes)?;
+        if text.contains('\0') { Err(NotText::Binary.into()) } else { Ok(text) }
+    });
+    text.map_err(|error| {
+        CliError::new(Kind::Config, format!("cannot read {}", path.display())).caused_by(error)
+    })
+}
+
+/// Keeps the last value of each key, as Java and librdkafka do. Also returns a warning for each key that has different
+/// values.
+pub fn last_values(pairs: Vec<(String, String)>) -> (Vec<(String, String)>, Vec<String>) {
+    let (mut last, mut repeated, mut kept) = (BTreeMap::new(), BTreeSet::new(), Vec::new());
+    for (key, value) in pairs.into_iter().rev() {
+        match last.get(&key) {
+            Some(later) if *later != value => _ = repeated.insert(shown_key(&key, &value).to_owned()),
+            Some(_) => {}
+            None => {
+                last.insert(key.clone(), value.clone());
+                kept.push((key, value));
+            }
+        }
+    }
+    kept.reverse();
+    let warning = |key| format!("{key} is set more than once; the last value applies");
+    (kept, repeated.into_iter().map(warning).collect())
+}
+
+/// Returns the key of an unknown property for a message. A line that is no property may be part of a secret, for
+/// example of a key whose line ends lack the backslash.
+pub fn shown_key<'a>(key: &'a str, value: &str) -> &'a str {
+    let is_name = key.len() <= 200 && key.chars().all(|c| c.is_ascii_alphanumeric() || "._-".contains(c));
+    let has_value = !value.trim_matches('=').is_empty();
+    if is_name && (has_value || key.contains('.')) { key } else { "(a line that is not KEY=VALUE)" }
 }
 
 /// Parses a properties file. The names in it determine the format.
@@ -106,5 +141,12 @@ mod tests {
         ] {
             assert_eq!(value(text, "ssl.keystore.location").as_deref(), Some("C:\\keys"), "{text}");
         }
+    }
+
+    #[test]
+    fn last_value_of_a_key_applies_with_a_warning() {
+        let (pairs, warnings) = last_values(parse("a.b=1\nc=2\na.b=3\nc=2\n"));
+        assert_eq!(pairs, parse("a.b=3\nc=2"));
+        assert_eq!(warnings, ["a.b is set more than once; the last value applies"]);
     }
 }

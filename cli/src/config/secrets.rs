@@ -5,7 +5,7 @@
 //! | `env:NAME` | the environment variable |
 //! | `file:PATH` | the content of the file without the final line break |
 //! | `file:PATH#KEY` | a key in a properties file |
-//! | `file:PATH#/a/0/b` | a value in a YAML, TOML or JSON file, selected by a JSON pointer |
+//! | `file:PATH#/a/0/b` | a value in a YAML, TOML or JSON file, selected by a JSON pointer; a step may also be the `name` of an element |
 //! | `cmd:COMMAND` | the output of the command without the final line break |
 //! | `keyring:SERVICE/USER` | the entry in the keyring of the desktop: `secret-tool` on Linux, `security` on macOS |
 //! | `prompt:` | the input in the terminal |
@@ -19,9 +19,13 @@ use std::fs::File;
 use std::io::Write;
 use std::path::{Path, PathBuf};
 
+use kr_client::options::secret::{HIDDEN, redact};
 use kr_client::options::{jaas, properties};
+use kr_text::{document, file};
+use serde_json::Value;
 
-use super::property_file;
+use super::paths::PathBase;
+use super::{property_file, providers};
 use crate::environment::Environment;
 use crate::error::{CliError, Kind};
 use crate::io::Io;
@@ -66,22 +70,56 @@ impl SecretReference {
             _ => None,
         }
     }
+
+    /// Parses the value of a property. One that is not secret may only refer to its own key in another file, which is
+    /// needed for a URL with credentials.
+    fn of_property(key: &str, value: &str) -> Option<Self> {
+        let is_own_key =
+            |reference: &Self| matches!(reference, Self::File { key: Some(own), .. } if own == key);
+        Self::parse(value).filter(|reference| properties::is_secret(key) || is_own_key(reference))
+    }
+
+    /// Replaces the paths of the references in the value of a property.
+    pub fn with_paths(key: &str, value: &str, replace: &dyn Fn(&Path) -> PathBuf) -> String {
+        if let Some(Self::File { path, key }) = Self::of_property(key, value) {
+            let within = key.map(|key| format!("#{key}")).unwrap_or_default();
+            return format!("file:{}{within}", replace(&path).display());
+        }
+        let entry = jaas::parse(value).ok().filter(|_| key == "sasl.jaas.config");
+        let Some(entry) = entry else { return value.to_owned() };
+        let option =
+            |(name, value): &(String, String)| (name.clone(), Self::with_paths(name, value, replace));
+        let options: Vec<(String, String)> = entry.options.iter().map(option).collect();
+        if options == entry.options { value.to_owned() } else { jaas::write(&entry.module, &options) }
+    }
 }
 
-/// Returns true if the value of a property is a plain secret.
+/// Returns true if the value of a property is or contains a plain secret.
 pub fn is_literal(key: &str, value: &str) -> bool {
-    if !properties::is_secret(key) || value.is_empty() || SecretReference::parse(value).is_some() {
+    let is_indirect = |value: &str| SecretReference::parse(value).is_some() || providers::is_variable(value);
+    if value.is_empty() || is_indirect(value) {
         return false;
     }
-    if key != "sasl.jaas.config" {
-        return true;
+    if !key.ends_with("sasl.jaas.config") {
+        // A command is the way to keep a secret out of the configuration.
+        return properties::is_secret(key) || !key.ends_with(".command") && redact(value) != value;
     }
     // A login module may contain no secrets, or only references. An invalid one is treated as a secret.
     jaas::parse(value).map_or(true, |entry| {
-        let mut options = entry.options.iter();
-        options
-            .any(|(name, value)| jaas::JaasEntry::is_secret(name) && SecretReference::parse(value).is_none())
+        let is_secret = |name: &str, value: &str| jaas::JaasEntry::is_secret(name) || redact(value) != value;
+        // Comments may contain earlier passwords.
+        let has_comment = value.contains("/*") || value.contains(" //") || value.contains(";//");
+        has_comment || entry.options.iter().any(|(name, value)| is_secret(name, value) && !is_indirect(value))
     })
+}
+
+/// Returns the value of a property without its secrets.
+pub fn shown(key: &str, value: &str) -> String {
+    match is_literal(key, value) {
+        true if properties::is_secret(key) => HIDDEN.to_owned(),
+        true => redact(value).into_owned(),
+        false => value.to_owned(),
+    }
 }
 
 /// Environment for resolving secrets.
@@ -95,10 +133,7 @@ pub struct SecretResolver<'a> {
 impl SecretResolver<'_> {
     /// Returns the value of a property with resolved references. Relative paths refer to the directory `beside`.
     pub fn resolve(&mut self, key: &str, value: &str, beside: Option<&Path>) -> Result<String, CliError> {
-        if !properties::is_secret(key) {
-            return Ok(value.to_owned());
-        }
-        if let Some(reference) = SecretReference::parse(value) {
+        if let Some(reference) = SecretReference::of_property(key, value) {
             return self.get(&reference, key, beside);
         }
         if key != "sasl.jaas.config" || !value.contains(':') {
@@ -114,9 +149,23 @@ impl SecretResolver<'_> {
             };
             options.push((name.as_str(), value));
         }
-        let options: Vec<(&str, &str)> =
-            options.iter().map(|(name, value)| (*name, value.as_str())).collect();
         Ok(jaas::write(&entry.module, &options))
+    }
+
+    /// Resolves a property, and also returns the directory of the file in which its value is written.
+    pub fn resolve_with_dir(
+        &mut self,
+        key: &str,
+        value: &str,
+        beside: Option<&Path>,
+    ) -> Result<(String, Option<PathBuf>), CliError> {
+        let dir = match SecretReference::of_property(key, value) {
+            Some(SecretReference::File { path, .. }) => {
+                self.absolute(&path, beside).parent().map(Path::to_owned)
+            }
+            _ => beside.map(Path::to_owned),
+        };
+        Ok((self.resolve(key, value, beside)?, dir))
     }
 
     /// Asks for a password in the terminal. Returns `None` if there is none.
@@ -145,7 +194,8 @@ impl SecretResolver<'_> {
             SecretReference::File { path, key: within } => {
                 let path = self.absolute(path, beside);
                 let named = |why: String| failed(format!("{}: {why}", path.display()));
-                let text = read_secret_file(&path, within.as_deref()).map_err(named)?;
+                let is_properties = within.as_ref().is_some_and(|key| !key.starts_with('/'));
+                let text = read_secret_file(&path, is_properties).map_err(named)?;
                 let value = match within {
                     None => Some(without_line_end(&text).to_owned()),
                     Some(within) => within_file(&path, &text, within).map_err(named)?,
@@ -171,22 +221,15 @@ impl SecretResolver<'_> {
     }
 
     fn absolute(&self, path: &Path, beside: Option<&Path>) -> PathBuf {
-        if let (Ok(rest), Some(home)) = (path.strip_prefix("~"), self.environment.home()) {
-            return home.join(rest);
-        }
-        beside.map_or_else(|| path.to_path_buf(), |dir| dir.join(path))
+        PathBase { environment: self.environment, beside }.locate_beside(path)
     }
 }
 
 /// Reads a file with secrets. If it is a properties file, it may have Java's encoding.
-fn read_secret_file(path: &Path, within: Option<&str>) -> Result<String, String> {
-    let size = std::fs::metadata(path).map_err(|error| error.to_string())?.len();
-    if size > MAX_BYTES {
-        return Err("the file is too large".to_owned());
-    }
-    let is_properties = within.is_some_and(|key| !key.starts_with('/'));
-    let read = if is_properties { kr_text::file::read_or_latin1 } else { kr_text::file::read };
-    read(path).map_err(|error| error.to_string())
+pub fn read_secret_file(path: &Path, is_properties: bool) -> Result<String, String> {
+    let bytes = file::read_at_most(path, MAX_BYTES).map_err(|error| error.to_string())?;
+    let decode = if is_properties { file::decode_or_latin1 } else { file::decode };
+    decode(bytes).map_err(|error| error.to_string())
 }
 
 fn without_line_end(text: &str) -> &str {
@@ -199,23 +242,44 @@ fn within_file(path: &Path, text: &str, key: &str) -> Result<Option<String>, Str
         let pairs = property_file::parse(text);
         return Ok(pairs.into_iter().rev().find(|(name, _)| name == key).map(|(_, value)| value));
     }
-    let document = document(path, text)?;
-    Ok(document.pointer(key).map(|value| match value {
-        serde_json::Value::String(text) => text.clone(),
-        other => other.to_string(),
-    }))
+    // A pointer into a later document begins with its index.
+    let documents = Value::Array(documents(path, text)?);
+    let found = select(&documents[0], key).or_else(|| select(&documents, key));
+    Ok(found.map(|value| value.as_str().map_or_else(|| value.to_string(), str::to_owned)))
 }
 
-/// Parses a TOML, JSON or YAML document according to its extension. Without a known extension, the content determines
-/// the format.
-pub fn document(path: &Path, text: &str) -> Result<serde_json::Value, String> {
+/// Follows a JSON pointer. An element of a list may also be selected by its `name`, because tools reorder their lists.
+fn select<'a>(document: &'a Value, pointer: &str) -> Option<&'a Value> {
+    pointer.split('/').skip(1).try_fold(document, |value, step| {
+        let step = step.replace("~1", "/").replace("~0", "~");
+        match (value, step.parse::<usize>()) {
+            (Value::Array(list), Ok(index)) => list.get(index),
+            (Value::Array(list), Err(_)) => list.iter().find(|element| element["name"] == step),
+            _ => value.get(&step),
+        }
+    })
+}
+
+/// Parses the documents of a TOML, JSON or YAML file according to its extension. Without a known extension, the content
+/// determines the format.
+pub fn documents(path: &Path, text: &str) -> Result<Vec<Value>, String> {
     let extension = path.extension().unwrap_or_default().to_string_lossy().to_ascii_lowercase();
-    let yaml = || serde_norway::from_str(text).map_err(|error| error.to_string());
+    let yaml = || document::yaml_values(text).map_err(|error| error.to_string());
+    let toml = || toml_edit::de::from_str::<Value>(text).map(|value| vec![value]);
     match extension.as_str() {
-        "toml" => toml_edit::de::from_str(text).map_err(|error| error.message().to_owned()),
-        "json" => serde_json::from_str(text).map_err(|error| error.to_string()),
+        "toml" => toml().map_err(|error| toml_error(text, error.span(), error.message())),
+        "json" => document::json(text).map(|value| vec![value]).map_err(|error| error.to_string()),
         "yaml" | "yml" => yaml(),
-        _ => toml_edit::de::from_str(text).or_else(|_| yaml()),
+        _ => toml().or_else(|_| yaml()),
+    }
+}
+
+/// Describes an error in TOML by the number of its line. The line itself may contain a secret.
+pub fn toml_error(text: &str, span: Option<std::ops::Range<usize>>, message: &str) -> String {
+    let message = message.trim_end().replace('\n', " ");
+    match span.and_then(|span| text.get(..span.start)) {
+        Some(before) => format!("line {}: {message}", before.matches('\n').count() + 1),
+        None => message,
     }
 }
 
@@ -239,7 +303,7 @@ fn run(mut command: std::process::Command, what: &str) -> Result<String, String>
     if !output.status.success() {
         return Err(format!("{what} failed: {}", output.status));
     }
-    let text = kr_text::file::decode(output.stdout).map_err(|error| format!("{what} printed: {error}"))?;
+    let text = file::decode(output.stdout).map_err(|error| format!("{what} printed: {error}"))?;
     match without_line_end(&text) {
         "" => Err(format!("{what} printed nothing")),
         value => Ok(value.to_owned()),
@@ -309,6 +373,7 @@ mod tests {
         write("windows", "\u{feff}from file\r\n");
         write("c.properties", "a=1\nsasl.password=from properties\n");
         write("rpk.yaml", "profiles:\n- name: x\n  sasl: {password: from yaml}\n");
+        write("two.yaml", "b: {pin: 1}\n---\na: &a {pin: 1.10}\nb: {<<: *a}\n");
         write("kcl.toml", "[sasl]\npass = \"from toml\"\n");
         for (value, wanted) in [
             ("env:PW", "from env"),
@@ -316,6 +381,8 @@ mod tests {
             ("file:windows", "from file"),
             ("file:c.properties#sasl.password", "from properties"),
             ("file:rpk.yaml#/profiles/0/sasl/password", "from yaml"),
+            ("file:rpk.yaml#/profiles/x/sasl/password", "from yaml"),
+            ("file:two.yaml#/1/b/pin", "1.10"),
             ("file:kcl.toml#/sasl/pass", "from toml"),
             ("cmd:printf 'from %s\\n' command", "from command"),
             ("literal", "literal"),
@@ -396,6 +463,12 @@ mod tests {
             ("sasl.jaas.config", "X required sub=a;", false),
             ("sasl.jaas.config", "garbage", true),
             ("basic.auth.secret", "x", true),
+            ("basic.auth.user.info", "a:b", true),
+            ("schema.registry.url", "https://a:b@registry", true),
+            ("producer.sasl.jaas.config", "X required user_admin=b;", true),
+            ("sasl.jaas.config", "X required password=\"${file:/x:pw}\";", false),
+            ("sasl.password", "${env:PW}", false),
+            ("sasl.password", "geheim${env:PW}", true),
         ] {
             assert_eq!(is_literal(key, value), wanted, "{key}={value}");
         }

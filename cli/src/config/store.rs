@@ -6,6 +6,7 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
+use kr_client::options::secret::redact;
 use kr_client::safety::Operation;
 use toml_edit::{Array, DocumentMut, Item, Table, TableLike, Value, value};
 
@@ -77,6 +78,11 @@ impl Color {
 }
 
 impl ContextEntry {
+    /// Returns the bootstrap servers without logins, which some users write into addresses.
+    pub fn shown_servers(&self) -> Vec<String> {
+        self.bootstrap_servers.iter().map(|server| redact(server).into_owned()).collect()
+    }
+
     /// Returns true if `kr dev` manages the context.
     pub fn is_dev(&self) -> bool {
         self.managed_by.as_deref() == Some(DEV)
@@ -252,9 +258,9 @@ impl Store {
     }
 
     fn parse(text: &str) -> Result<Self, String> {
-        let document: DocumentMut = text
-            .parse()
-            .map_err(|error: toml_edit::TomlError| error.to_string().trim_end().replace('\n', " "))?;
+        let document: DocumentMut = text.parse().map_err(|error: toml_edit::TomlError| {
+            secrets::toml_error(text, error.span(), error.message())
+        })?;
         if let Some((key, _)) = document.iter().find(|(key, _)| !["current", "contexts"].contains(key)) {
             return Err(format!("unknown key `{key}`: only `current` and `contexts` are allowed"));
         }
@@ -465,6 +471,7 @@ mod tests {
     fn invalid_file_is_reported_with_the_reason() {
         for (text, why) in [
             ("current = 1", "`current` is not a string"),
+            ("\n\"sasl.password\" = \"geheim", "line 2: invalid basic string, expected `\"`"),
             ("[contexts.a]\n", "context \"a\": `bootstrap_servers` is missing"),
             ("[contexts.a]\nbootstrap = \"x\"\n", "context \"a\": unknown key `bootstrap`"),
         ] {

@@ -380,3 +380,70 @@ fn editor_is_opened_again_until_the_context_is_valid() {
         assert_eq!((ran.code, home.written()), (code, before.clone()), "{answers}: {}", ran.stderr);
     }
 }
+
+#[test]
+fn no_secret_of_a_client_file_is_stored_or_shown() {
+    let home = Home::new();
+    let file = home.file(
+        "client.properties",
+        "bootstrap.servers=a:1\nbasic.auth.user.info=u:geheim\nschema.registry.url=https://u:geheim@r\n\
+        vendor.pin=geheim\ngeheim\nsasl.oauthbearer.token.endpoint.url=https://idp/t?client_secret=geheim\n",
+    );
+    let (file, dir) = (file.display().to_string(), home.dir.path().join("s").display().to_string());
+    for args in [
+        &["context", "add", "a", "--command-config", &file][..],
+        &["context", "add", "b", "--command-config", &file, "--secrets-to", &dir],
+        &["context", "import", "java", &file],
+        &["context", "show", "a"],
+        &["context", "export", "b", "--as", "java"],
+    ] {
+        let ran = home.run(args);
+        assert!(ran.code == 0 && !ran.page().contains("geheim"), "{}", ran.page());
+    }
+    assert!(!home.written().contains("geheim"), "{}", home.written());
+    let written_earlier = "[contexts.old]\nbootstrap_servers = \"u:geheim@a:1\"\n\
+        properties = { \"basic.auth.user.info\" = \"u:geheim\", \"x.url\" = \"https://u:geheim@r\" }\n";
+    std::fs::write(home.config(), written_earlier).unwrap();
+    for args in [&["context", "show", "old"][..], &["context", "list"]] {
+        let page = home.run(args).page();
+        assert!(page.contains("(hidden)@a:1") && !page.contains("geheim"), "{page}");
+    }
+}
+
+#[test]
+fn config_providers_work_in_a_file_and_in_its_context() {
+    let cluster = FakeCluster::start(1);
+    let home = Home::new();
+    home.file("values.properties", &format!("brokers={}\n", servers(&cluster)));
+    let file = home.file(
+        "client.properties",
+        "config.providers=file,env\n\
+        config.providers.file.class=org.apache.kafka.common.config.provider.FileConfigProvider\n\
+        config.providers.env.class=org.apache.kafka.common.config.provider.EnvVarConfigProvider\n\
+        bootstrap.servers=${file:values.properties:brokers}\nsecurity.protocol=SASL_PLAINTEXT\nsasl.mechanism=PLAIN\n\
+        sasl.jaas.config=x.PlainLoginModule required username=\"u\" password=\"${env:KAFKA_PASSWORD}\";\n",
+    );
+    let file = file.display().to_string();
+    let open = home.run(&["topic", "list", "--command-config", &file, "-X", "security.protocol=PLAINTEXT"]);
+    assert_eq!((open.code, open.stderr.as_str()), (0, ""));
+    assert_eq!(home.run(&["context", "add", "a", "--command-config", &file]).code, 0);
+    let out = home.dir.path().join("out.conf");
+    home.run(&["context", "export", "a", "--as", "librdkafka", "--out", &out.display().to_string()]);
+    let exported = std::fs::read_to_string(out).unwrap();
+    assert!(exported.contains(&servers(&cluster)) && exported.contains("sasl.password=geheim"), "{exported}");
+    let wrong = home.run(&["topic", "list", "-X", "request.timeout.ms=${env:KAFKA_PASSWORD}"]);
+    assert!(wrong.code == 2 && !wrong.stderr.contains("geheim"), "{}", wrong.page());
+}
+
+#[test]
+fn contexts_store_absolute_paths() {
+    let home = Home::new();
+    let properties = "bootstrap.servers=a:1\nsasl.oauthbearer.assertion.file=jwt\nsasl.password=file:pw\n";
+    let properties = home.file("client.properties", properties).display().to_string();
+    let kaf = home.file("config", "clusters:\n- {name: b, brokers: [a], TLS: {cafile: ca.pem}}\n");
+    home.run(&["context", "add", "a", "--command-config", &properties]);
+    home.run(&["context", "import", "kaf", &kaf.display().to_string()]);
+    for path in ["\"HOME/jwt\"", "\"file:HOME/pw\"", "\"HOME/ca.pem\""] {
+        assert!(home.written().contains(path), "{}", home.written());
+    }
+}

@@ -1,5 +1,5 @@
 //! Requests tokens from an OAuth 2 endpoint over `https:` or `http:`. Supports client credentials (RFC 6749, 4.4), with
-//! a secret or an assertion, and the exchange of an assertion for a token (RFC 7523).
+//! a secret or an assertion, and the exchange of an assertion for a token (RFC 7523). Temporary failures are retried.
 
 use std::time::Duration;
 
@@ -8,19 +8,24 @@ use base64::engine::general_purpose::STANDARD;
 use http_body_util::{BodyExt, Full, Limited};
 use hyper::body::Bytes;
 use hyper::header::{ACCEPT, AUTHORIZATION, CONTENT_TYPE, HOST, HeaderValue};
-use hyper::{Request, Uri};
+use hyper::{Request, StatusCode, Uri};
 use hyper_util::rt::TokioIo;
 use serde::Deserialize;
+use serde_json::Value;
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::TcpStream;
 use tokio::time::timeout;
 
+use super::failure::TokenFailure;
 use super::sasl::assertion::Assertion;
 use super::sasl::oauth::Token;
 use super::tls::Tls;
-use crate::options::Secret;
+use crate::options::secret::{HIDDEN, Secret};
 
-/// Maximum time for a request.
+/// Pauses before the retries of a request, in milliseconds.
+const PAUSES_MS: [u64; 4] = [100, 200, 400, 800];
+
+/// Maximum time for a request with its retries.
 const LIMIT: Duration = Duration::from_secs(10);
 
 /// Maximum size of a response in bytes.
@@ -62,6 +67,25 @@ pub enum OauthClient {
     Grant(Assertion),
 }
 
+/// Reason why there is no token.
+#[derive(Debug)]
+pub struct TokenError {
+    /// Kind of the failure.
+    pub kind: TokenFailure,
+    /// Description without secrets.
+    pub reason: String,
+}
+
+impl From<String> for TokenError {
+    fn from(reason: String) -> Self {
+        Self { kind: TokenFailure::NoToken, reason }
+    }
+}
+
+fn unavailable(reason: impl ToString) -> TokenError {
+    TokenError { kind: TokenFailure::Unavailable, reason: reason.to_string() }
+}
+
 /// Parses the URL of an endpoint.
 pub fn parse(url: &str) -> Result<Uri, &'static str> {
     let uri: Uri = url.trim().parse().map_err(|_| "it is not a valid URL")?;
@@ -75,44 +99,67 @@ pub fn parse(url: &str) -> Result<Uri, &'static str> {
 }
 
 /// Requests a token.
-pub async fn request_token(endpoint: &Endpoint) -> Result<Token, String> {
-    match timeout(LIMIT, send_request(endpoint)).await {
-        Ok(token) => token,
-        Err(_) => Err(format!("no response within {LIMIT:?}")),
-    }
+pub async fn request_token(endpoint: &Endpoint) -> Result<Token, TokenError> {
+    let attempts = async {
+        for pause_ms in PAUSES_MS {
+            match send_request(endpoint).await {
+                Err(TokenError { kind: TokenFailure::Unavailable, reason }) => {
+                    tracing::debug!(%reason, "retry the token request");
+                    tokio::time::sleep(Duration::from_millis(pause_ms)).await;
+                }
+                outcome => return outcome,
+            }
+        }
+        send_request(endpoint).await
+    };
+    timeout(LIMIT, attempts).await.unwrap_or_else(|_| Err(unavailable(format!("no token within {LIMIT:?}"))))
 }
 
-async fn send_request(endpoint: &Endpoint) -> Result<Token, String> {
+async fn send_request(endpoint: &Endpoint) -> Result<Token, TokenError> {
     let host = endpoint.url.host().unwrap_or_default().trim_start_matches('[').trim_end_matches(']');
     let port = endpoint.url.port_u16().unwrap_or(if endpoint.tls.is_some() { 443 } else { 80 });
-    let stream =
-        TcpStream::connect((host, port)).await.map_err(|error| format!("cannot connect: {error}"))?;
-    match &endpoint.tls {
+    let request = request(endpoint).await?;
+    let stream = TcpStream::connect((host, port)).await;
+    let stream = stream.map_err(|error| unavailable(format!("cannot connect: {error}")))?;
+    let (status, body) = match &endpoint.tls {
         Some(tls) => {
-            let stream = tls.connect(stream, host).await.map_err(|error| error.to_string())?;
-            exchange(endpoint, stream).await
+            let stream = tls.connect(stream, host).await.map_err(|error| TokenError {
+                kind: if error.is_temporary() { TokenFailure::Unavailable } else { TokenFailure::Tls },
+                reason: error.describe_for("the token endpoint"),
+            })?;
+            exchange(request, stream).await?
         }
-        None => exchange(endpoint, stream).await,
+        None => exchange(request, stream).await?,
+    };
+    if status.is_success() {
+        return Ok(token_of_json(&body)?);
     }
+    let mut reason = refusal(status, &body);
+    // Some servers repeat the request in their error.
+    if let OauthClient::Secret { secret, .. } = &endpoint.client {
+        reason = reason.replace(secret.expose(), HIDDEN);
+    }
+    let is_temporary = matches!(status.as_u16(), 408 | 429 | 500 | 502..=504 | 506..);
+    Err(TokenError {
+        kind: if is_temporary { TokenFailure::Unavailable } else { TokenFailure::Rejected },
+        reason,
+    })
 }
 
-async fn exchange<S>(endpoint: &Endpoint, stream: S) -> Result<Token, String>
+async fn exchange<S>(request: Request<Full<Bytes>>, stream: S) -> Result<(StatusCode, Bytes), TokenError>
 where
     S: AsyncRead + AsyncWrite + Send + Unpin + 'static,
 {
-    let failed = |error: hyper::Error| error.to_string();
     let (mut sender, connection) =
-        hyper::client::conn::http1::handshake(TokioIo::new(stream)).await.map_err(failed)?;
+        hyper::client::conn::http1::handshake(TokioIo::new(stream)).await.map_err(unavailable)?;
     let driver = tokio::spawn(connection);
-    let answer = sender.send_request(request(endpoint).await?).await.map_err(failed);
-    let outcome = match answer {
+    let outcome = match sender.send_request(request).await {
         Ok(answer) => {
             let status = answer.status();
             let body = Limited::new(answer.into_body(), MAX_ANSWER_BYTES).collect().await;
-            let body = body.map_err(|error| error.to_string())?.to_bytes();
-            if status.is_success() { token_of_json(&body) } else { Err(refusal(status, &body)) }
+            body.map(|body| (status, body.to_bytes())).map_err(unavailable)
         }
-        Err(error) => Err(error),
+        Err(error) => Err(unavailable(error)),
     };
     driver.abort();
     outcome
@@ -164,21 +211,19 @@ fn form(text: &str) -> String {
     text.bytes().map(encode).collect()
 }
 
-/// Extracts the token from a response.
+/// Extracts the token from a response: `access_token`, or else `id_token` as in Java, or else `token`.
 pub fn token_of_json(body: &[u8]) -> Result<Token, String> {
-    #[derive(Deserialize)]
-    struct Answer {
-        #[serde(alias = "token", alias = "id_token")]
-        access_token: String,
-        expires_in: Option<f64>,
-    }
-    let answer: Answer =
-        serde_json::from_slice(body).map_err(|_| "the response contains no access_token".to_owned())?;
-    let lifetime = answer.expires_in.filter(|seconds| (0.0..1e9).contains(seconds));
-    Token::new(&answer.access_token, lifetime.map(Duration::from_secs_f64))
+    let body = body.strip_prefix("\u{feff}".as_bytes()).unwrap_or(body);
+    let answer: Value = serde_json::from_slice(body).map_err(|_| "the response is not JSON".to_owned())?;
+    let text = |name: &str| answer.get(name)?.as_str().map(str::trim).filter(|text| !text.is_empty());
+    let token = ["access_token", "id_token", "token"].into_iter().find_map(text);
+    let token = token.ok_or_else(|| "the response contains no access_token".to_owned())?;
+    let seconds = answer["expires_in"].as_f64().or_else(|| text("expires_in")?.parse().ok());
+    let lifetime = seconds.filter(|seconds| (0.0..1e9).contains(seconds));
+    Token::new(token, lifetime.map(Duration::from_secs_f64))
 }
 
-fn refusal(status: hyper::StatusCode, body: &[u8]) -> String {
+fn refusal(status: StatusCode, body: &[u8]) -> String {
     #[derive(Deserialize)]
     struct Refusal {
         error: String,
@@ -222,5 +267,18 @@ mod tests {
             ),
             "the response is 401 Unauthorized: invalid_client (no)"
         );
+    }
+
+    #[test]
+    fn access_token_is_preferred_and_its_lifetime_may_be_text() {
+        for (body, value, is_fresh) in [
+            (r#"{"id_token":"id","access_token":"a","token":{},"expires_in":"3599"}"#, "a", true),
+            (r#"{"access_token":"","id_token":"id","expires_in":"5"}"#, "id", false),
+            (r#"{"access_token":null,"token":"t","expires_in":"soon"}"#, "t", true),
+        ] {
+            let token = token_of_json(body.as_bytes()).unwrap();
+            assert_eq!((token.value.expose(), token.is_fresh()), (value, is_fresh), "{body}");
+        }
+        assert_eq!(token_of_json(b"<html>").unwrap_err(), "the response is not JSON");
     }
 }

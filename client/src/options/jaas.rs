@@ -3,7 +3,10 @@
 //! ```text
 //! org.apache.kafka.common.security.scram.ScramLoginModule required username="x" password="y";
 //! ```
-//! Values may be in single or double quotes with backslash escapes, or without quotes. Only the first entry is read.
+//! Values may be in single or double quotes with Java's escapes, or without quotes. Java's comments are skipped. Only
+//! the first entry is read.
+
+use super::secret::is_secret_name;
 
 /// Entry with the class of the login module and its options in order.
 #[derive(Clone, PartialEq, Eq)]
@@ -15,15 +18,15 @@ pub struct JaasEntry {
 }
 
 impl JaasEntry {
-    /// Returns the value of an option.
+    /// Returns the value of an option. As in Java, the last one with this name applies.
     pub fn option(&self, name: &str) -> Option<&str> {
-        self.options.iter().find(|(key, _)| key == name).map(|(_, value)| value.as_str())
+        self.options.iter().rfind(|(key, _)| key == name).map(|(_, value)| value.as_str())
     }
 
     /// Returns true if the value of this option is secret.
     pub fn is_secret(name: &str) -> bool {
-        let name = name.to_ascii_lowercase();
-        name.contains("password") || name.contains("secret") || name.contains("passphrase") || name == "token"
+        // The options `user_NAME` contain the passwords that a broker accepts.
+        is_secret_name(name) || name.starts_with("user_")
     }
 }
 
@@ -130,7 +133,7 @@ struct Words<'a> {
 
 impl Words<'_> {
     fn next(&mut self) -> Result<Option<Word>, &'static str> {
-        self.rest = self.rest.trim_start();
+        self.skip_blanks_and_comments();
         let Some(first) = self.rest.chars().next() else { return Ok(None) };
         match first {
             ';' => self.skip(Word::End),
@@ -138,11 +141,32 @@ impl Words<'_> {
             '"' | '\'' => self.quoted(first),
             _ => {
                 let ends = |c: char| c.is_whitespace() || matches!(c, ';' | '=' | '"' | '\'');
-                let end = self.rest.find(ends).unwrap_or(self.rest.len());
+                let mut end = self.rest.find(ends).unwrap_or(self.rest.len());
+                // In the last line, `//` is part of the word, because a comment would hide the semicolon.
+                let is_comment = |(at, _): &(usize, &str)| match self.rest.as_bytes().get(at + 1) {
+                    Some(b'*') => self.rest[at + 2..].contains("*/"),
+                    Some(b'/') => {
+                        !self.rest[..*at].ends_with(':') && self.rest[*at..].trim_end().contains('\n')
+                    }
+                    _ => false,
+                };
+                end = self.rest[..end].match_indices('/').find(is_comment).map_or(end, |(at, _)| at);
                 let (word, rest) = self.rest.split_at(end);
                 self.rest = rest;
                 Ok(Some(Word::Text(word.to_owned())))
             }
+        }
+    }
+
+    fn skip_blanks_and_comments(&mut self) {
+        loop {
+            self.rest = self.rest.trim_start();
+            let (comment, end) = match (self.rest.strip_prefix("//"), self.rest.strip_prefix("/*")) {
+                (Some(comment), _) => (comment, "\n"),
+                (_, Some(comment)) => (comment, "*/"),
+                (None, None) => return,
+            };
+            self.rest = comment.split_once(end).map_or("", |(_, rest)| rest);
         }
     }
 
@@ -153,12 +177,12 @@ impl Words<'_> {
 
     fn quoted(&mut self, quote: char) -> Result<Option<Word>, &'static str> {
         let mut text = String::new();
-        let mut chars = self.rest.char_indices().skip(1);
-        while let Some((at, c)) = chars.next() {
+        let mut chars = self.rest[1..].chars();
+        while let Some(c) = chars.next() {
             match c {
-                '\\' => text.extend(chars.next().map(|(_, escaped)| escaped)),
+                '\\' => text.extend(escape(&mut chars)),
                 c if c == quote => {
-                    self.rest = &self.rest[at + 1..];
+                    self.rest = chars.as_str();
                     return Ok(Some(Word::Text(text)));
                 }
                 c => text.push(c),
@@ -168,11 +192,35 @@ impl Words<'_> {
     }
 }
 
+/// Reads the characters after a backslash as Java's `StreamTokenizer` does.
+fn escape(chars: &mut std::str::Chars<'_>) -> Option<char> {
+    let rest = chars.as_str();
+    let octal = rest.bytes().take(3).take_while(|byte| (b'0'..=b'7').contains(byte)).count();
+    // The longest number that fits into a byte.
+    let number = |digits: usize| Some((u8::from_str_radix(&rest[..digits], 8).ok()?, digits));
+    if let Some((byte, digits)) = (1..=octal).rev().find_map(number) {
+        *chars = rest[digits..].chars();
+        return Some(char::from(byte));
+    }
+    Some(match chars.next()? {
+        'a' => '\x07',
+        'b' => '\x08',
+        'f' => '\x0c',
+        'n' => '\n',
+        'r' => '\r',
+        't' => '\t',
+        'v' => '\x0b',
+        other => other,
+    })
+}
+
 /// Formats an entry in Java's syntax.
-pub fn write(class: &str, options: &[(&str, &str)]) -> String {
+pub fn write(class: &str, options: &[(impl AsRef<str>, impl AsRef<str>)]) -> String {
     let mut line = format!("{class} required");
     for (name, value) in options {
-        let value = value.replace('\\', "\\\\").replace('"', "\\\"");
+        let (name, value) = (name.as_ref(), value.as_ref());
+        let value =
+            value.replace('\\', "\\\\").replace('"', "\\\"").replace('\n', "\\n").replace('\r', "\\r");
         line.push_str(&format!(" {name}=\"{value}\""));
     }
     line.push(';');
@@ -255,9 +303,23 @@ mod tests {
 
     #[test]
     fn written_entries_can_be_parsed_again() {
-        let options = [("username", "a\"b"), ("password", "c\\d ;")];
+        let options = [("username", "a\"b"), ("password", "c\\t ;\n")];
         let (module, read) = read(&write("org.x.Y", &options));
         assert_eq!(module, "Y");
         assert_eq!(read, options.map(|(key, value)| (key.to_owned(), value.to_owned())));
+    }
+
+    #[test]
+    fn escapes_and_comments_are_read_like_in_java() {
+        for (text, password) in [
+            (r#"X required password="a\tb\101\477\q";"#, "a\tbA'7q"),
+            ("/* first */ X required // user's\n password=/* \" */'/* a */ //b'; // end", "/* a */ //b"),
+            ("X required/* c */password=a// c\n;", "a"),
+            ("X required password=a//b;", "a//b"),
+            ("X required password=old password=new;", "new"),
+        ] {
+            let Ok(entry) = parse(text) else { panic!("{text}") };
+            assert_eq!(entry.option("password"), Some(password), "{text}");
+        }
     }
 }

@@ -4,8 +4,9 @@
 
 mod deadline;
 pub mod jaas;
+mod login_module;
 pub mod properties;
-mod secret;
+pub mod secret;
 pub mod security;
 
 use std::sync::Arc;
@@ -99,7 +100,7 @@ impl std::str::FromStr for Address {
     /// Parses `HOST:PORT`, `[IPV6]:PORT`, or a host alone, which gets Kafka's port 9092. A listener name in front
     /// (`PLAINTEXT://`) is ignored.
     fn from_str(text: &str) -> Result<Self, OptionsError> {
-        let wrong = || OptionsError::Address { text: text.to_owned() };
+        let wrong = || OptionsError::Address { text: secret::redact(text).into_owned() };
         let plain = text.trim();
         let plain = plain.split_once("://").map_or(plain, |(_, rest)| rest);
         let (host, port) = match plain.strip_prefix('[') {

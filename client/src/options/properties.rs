@@ -8,7 +8,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use super::security::{Material, Place, Protocol};
-use super::{Options, OptionsError, Secret, jaas};
+use super::{Options, OptionsError, Secret, login_module, secret};
 use crate::connection::Algorithm;
 
 /// Known client property.
@@ -20,6 +20,8 @@ pub struct Property {
     pub aliases: &'static [&'static str],
     /// True if the value is secret.
     pub is_secret: bool,
+    /// True if the value is the path of a file or directory.
+    pub is_path: bool,
     /// Description.
     pub doc: &'static str,
     set: Setter,
@@ -34,7 +36,7 @@ enum Setter {
 }
 
 /// Error in a value.
-enum InvalidValue {
+pub(super) enum InvalidValue {
     Wanted(&'static str),
     Refused(&'static str),
 }
@@ -51,7 +53,7 @@ pub fn find(name: &str) -> Option<&'static Property> {
 
 /// Returns true if the value of a property is secret. Unknown properties are judged by their name.
 pub fn is_secret(name: &str) -> bool {
-    find(name).map_or_else(|| jaas::JaasEntry::is_secret(name), |property| property.is_secret)
+    find(name).map_or_else(|| secret::is_secret_name(name), |property| property.is_secret)
 }
 
 impl Property {
@@ -65,6 +67,17 @@ impl Property {
         Self { is_secret: true, ..self }
     }
 
+    /// Marks the value as a path.
+    const fn path(self) -> Self {
+        Self { is_path: true, ..self }
+    }
+
+    /// Sets the property, which was found by the name `key`.
+    pub(super) fn apply(&self, options: &mut Options, key: &str, value: &str) -> Result<(), InvalidValue> {
+        let Setter::To(set) = self.set else { return Ok(()) };
+        set(options, self.names().find(|name| *name == key).unwrap_or(self.name), value)
+    }
+
     /// Returns true if the property has an effect in this client.
     pub fn has_effect(&self) -> bool {
         !matches!(self.set, Setter::Nothing)
@@ -76,10 +89,10 @@ impl Options {
     pub fn set_property(&mut self, key: &str, value: &str) -> Result<(), OptionsError> {
         let unknown = || OptionsError::Unknown { key: key.to_owned() };
         let property = find(key).ok_or_else(unknown)?;
-        let name = property.names().find(|name| *name == key).unwrap_or(property.name);
-        let Setter::To(set) = property.set else { return Ok(()) };
-        let shown = || if property.is_secret { "(hidden)".to_owned() } else { value.to_owned() };
-        set(self, name, value).map_err(|wrong| match wrong {
+        let shown = || {
+            if property.is_secret { secret::HIDDEN.to_owned() } else { secret::redact(value).into_owned() }
+        };
+        property.apply(self, key, value).map_err(|wrong| match wrong {
             InvalidValue::Wanted(wanted) => {
                 OptionsError::Invalid { key: key.to_owned(), value: shown(), wanted }
             }
@@ -96,11 +109,11 @@ const fn row(
     doc: &'static str,
     set: fn(&mut Options, &'static str, &str) -> Result<(), InvalidValue>,
 ) -> Property {
-    Property { name, aliases, is_secret: false, doc, set: Setter::To(set) }
+    Property { name, aliases, is_secret: false, is_path: false, doc, set: Setter::To(set) }
 }
 
 const fn nothing(name: &'static str, doc: &'static str) -> Property {
-    Property { name, aliases: &[], is_secret: false, doc, set: Setter::Nothing }
+    Property { name, aliases: &[], is_secret: false, is_path: false, doc, set: Setter::Nothing }
 }
 
 #[rustfmt::skip]
@@ -120,12 +133,12 @@ const TABLE: &[Property] = &[
         Ok(())
     }),
 
-    row("ssl.truststore.location", &["ssl.ca.location"], "file of certificate authorities: PEM, PKCS12 or JKS", |o, n, v| { o.security.tls_mut().trust = file(n, v); Ok(()) }),
+    row("ssl.truststore.location", &["ssl.ca.location"], "file of certificate authorities: PEM, PKCS12 or JKS", |o, n, v| { o.security.tls_mut().trust = file(n, v); Ok(()) }).path(),
     row("ssl.truststore.certificates", &["ssl.ca.pem"], "certificate authorities as PEM", |o, n, v| { o.security.tls_mut().trust = pem(n, v); Ok(()) }),
     row("ssl.truststore.password", &[], "password of the trust store", |o, _, v| { o.security.tls_mut().trust_password = hidden(v); Ok(()) }).secret(),
     row("ssl.truststore.type", &[], "PEM, PKCS12 or JKS; detected from the file", |_, _, v| store_type(v)),
-    row("ssl.keystore.location", &["ssl.key.location"], "file of the client key: PEM, PKCS12 or JKS", |o, n, v| { o.security.tls_mut().key = file(n, v); Ok(()) }),
-    row("ssl.certificate.location", &[], "PEM file of the client certificate, if it is not in the key file", |o, n, v| { o.security.tls_mut().certificate = file(n, v); Ok(()) }),
+    row("ssl.keystore.location", &["ssl.key.location"], "file of the client key: PEM, PKCS12 or JKS", |o, n, v| { o.security.tls_mut().key = file(n, v); Ok(()) }).path(),
+    row("ssl.certificate.location", &[], "PEM file of the client certificate, if it is not in the key file", |o, n, v| { o.security.tls_mut().certificate = file(n, v); Ok(()) }).path(),
     row("ssl.keystore.certificate.chain", &["ssl.certificate.pem"], "client certificate as PEM", |o, n, v| { o.security.tls_mut().certificate = pem(n, v); Ok(()) }),
     row("ssl.keystore.key", &["ssl.key.pem"], "client key as PEM", |o, n, v| { o.security.tls_mut().key = pem(n, v); Ok(()) }).secret(),
     row("ssl.keystore.password", &[], "password of the key store", |o, _, v| { o.security.tls_mut().key_store_password = hidden(v); Ok(()) }).secret(),
@@ -142,8 +155,8 @@ const TABLE: &[Property] = &[
     row("enable.ssl.certificate.verification", &[], "false accepts any certificate", |o, _, v| boolean(&mut o.security.tls_mut().verify_certificate, v)),
     row("ssl.enabled.protocols", &["ssl.protocol"], "TLS versions: TLSv1.2, TLSv1.3", |o, n, v| {
         let named = list(v);
-        // In Java, `TLS` means all enabled versions.
-        if n == "ssl.protocol" && v.trim() == "TLS" { return Ok(()); }
+        // In Java, ssl.protocol is the highest version, so these values allow all enabled ones.
+        if n == "ssl.protocol" && matches!(v.trim(), "TLS" | "TLSv1.3") { return Ok(()); }
         if !named.iter().any(|version| version == "TLSv1.2" || version == "TLSv1.3") {
             return Err(InvalidValue::Wanted("TLSv1.2 or TLSv1.3"));
         }
@@ -158,7 +171,7 @@ const TABLE: &[Property] = &[
         o.security.sasl_mut().mechanism = filled(v).map(|name| name.to_ascii_uppercase());
         Ok(())
     }),
-    row("sasl.jaas.config", &[], "login module with its options", |o, _, v| login_module(o, v)).secret(),
+    row("sasl.jaas.config", &[], "login module with its options", |o, _, v| login_module::apply(o, v)).secret(),
     row("sasl.username", &[], "user of PLAIN and SCRAM", |o, _, v| { o.security.sasl_mut().username = filled(v); Ok(()) }),
     row("sasl.password", &[], "password of PLAIN and SCRAM", |o, _, v| { o.security.sasl_mut().password = hidden(v); Ok(()) }).secret(),
     row("sasl.oauthbearer.token.endpoint.url", &[], "URL of the token endpoint: https:, http:, or file: with a token", |o, _, v| { o.security.sasl_mut().oauth.endpoint = filled(v); Ok(()) }),
@@ -171,10 +184,10 @@ const TABLE: &[Property] = &[
         Ok(())
     }),
     row("sasl.oauthbearer.jwt.retriever.class", &[], "JwtBearerJwtRetriever exchanges an assertion for a token; other retrievers are selected automatically", |o, _, v| retriever(o, v)),
-    row("sasl.oauthbearer.assertion.file", &[], "file with a signed assertion", |o, _, v| { o.security.sasl_mut().oauth.assertion.file = path(v); Ok(()) }),
-    row("sasl.oauthbearer.assertion.private.key.file", &[], "PEM file of the key that signs assertions", |o, _, v| { o.security.sasl_mut().oauth.assertion.key = path(v); Ok(()) }),
+    row("sasl.oauthbearer.assertion.file", &[], "file with a signed assertion", |o, _, v| { o.security.sasl_mut().oauth.assertion.file = path(v); Ok(()) }).path(),
+    row("sasl.oauthbearer.assertion.private.key.file", &[], "PEM file of the key that signs assertions", |o, _, v| { o.security.sasl_mut().oauth.assertion.key = path(v); Ok(()) }).path(),
     row("sasl.oauthbearer.assertion.private.key.passphrase", &[], "password of that key", |o, _, v| { o.security.sasl_mut().oauth.assertion.passphrase = hidden(v); Ok(()) }).secret(),
-    row("sasl.oauthbearer.assertion.template.file", &[], "JSON file with additional header and payload fields of assertions", |o, _, v| { o.security.sasl_mut().oauth.assertion.template = path(v); Ok(()) }),
+    row("sasl.oauthbearer.assertion.template.file", &[], "JSON file with additional header and payload fields of assertions", |o, _, v| { o.security.sasl_mut().oauth.assertion.template = path(v); Ok(()) }).path(),
     row("sasl.oauthbearer.assertion.algorithm", &[], "RS256 or ES256", |o, _, v| {
         o.security.sasl_mut().oauth.assertion.algorithm = Algorithm::named(v).ok_or(InvalidValue::Wanted("RS256 or ES256"))?;
         Ok(())
@@ -191,14 +204,14 @@ const TABLE: &[Property] = &[
         "" | "default" | "oidc" => Ok(()),
         _ => Err(InvalidValue::Wanted("default or oidc")),
     }),
-    row("https.ca.location", &[], "file of certificate authorities for the token endpoint", |o, n, v| { o.security.sasl_mut().oauth.endpoint_trust = file(n, v); Ok(()) }),
-    row("https.ca.pem", &[], "certificate authorities for the token endpoint as PEM", |o, n, v| { o.security.sasl_mut().oauth.endpoint_trust = pem(n, v); Ok(()) }),
+    row("https.ca.location", &[], "file of certificate authorities for the token endpoint", |o, n, v| { o.security.sasl_mut().oauth.endpoint_tls.trust = file(n, v); Ok(()) }).path(),
+    row("https.ca.pem", &[], "certificate authorities for the token endpoint as PEM", |o, n, v| { o.security.sasl_mut().oauth.endpoint_tls.trust = pem(n, v); Ok(()) }),
+    row("sasl.oauthbearer.config", &[], "principal=NAME and extension_KEY=VALUE of an unsecured token (librdkafka)", |o, _, v| { unsecured_token(o, v); Ok(()) }),
+    row("sasl.login.callback.handler.class", &[], "only Kafka's own classes, which follow from the other properties", |o, n, v| { class(o, n, v); Ok(()) }),
+    row("sasl.client.callback.handler.class", &[], "only Kafka's own classes, which follow from the other properties", |o, n, v| { class(o, n, v); Ok(()) }),
+    row("sasl.login.class", &[], "only Kafka's own classes, which follow from the other properties", |o, n, v| { class(o, n, v); Ok(()) }),
 
-    nothing("sasl.oauthbearer.config", "no effect"),
     nothing("enable.sasl.oauthbearer.unsecure.jwt", "no effect"),
-    nothing("sasl.login.callback.handler.class", "no effect: selected by the other properties"),
-    nothing("sasl.client.callback.handler.class", "no effect: selected by the other properties"),
-    nothing("sasl.login.class", "no effect"),
     nothing("sasl.kerberos.service.name", "no effect: GSSAPI is not supported"),
     nothing("sasl.kerberos.keytab", "no effect: GSSAPI is not supported"),
     nothing("sasl.kerberos.principal", "no effect: GSSAPI is not supported"),
@@ -210,7 +223,7 @@ const TABLE: &[Property] = &[
     nothing("ssl.secure.random.implementation", "no effect"),
     nothing("security.providers", "no effect"),
     row("bootstrap.controllers", &[], "not supported: use --bootstrap-controller", |_, _, v| refuse_if_set(v, "use --bootstrap-controller")),
-    row("config.providers", &[], "not supported: variables such as ${file:...}", |_, _, v| refuse_if_set(v, "variables such as ${file:...} are not supported; write the values themselves")),
+    row("config.providers", &[], "names of providers of variables such as ${file:PATH:KEY}, which the caller replaces", |_, _, _| Ok(())),
     nothing("sasl.kerberos.min.time.before.relogin", "no effect: GSSAPI is not supported"),
     nothing("sasl.kerberos.ticket.renew.jitter", "no effect: GSSAPI is not supported"),
     nothing("sasl.kerberos.ticket.renew.window.factor", "no effect: GSSAPI is not supported"),
@@ -258,11 +271,11 @@ const TABLE: &[Property] = &[
     nothing("socket.keepalive.enable", "no effect"),
 ];
 
-fn filled(value: &str) -> Option<String> {
+pub(super) fn filled(value: &str) -> Option<String> {
     Some(value.trim()).filter(|value| !value.is_empty()).map(str::to_owned)
 }
 
-fn hidden(value: &str) -> Option<Secret> {
+pub(super) fn hidden(value: &str) -> Option<Secret> {
     (!value.is_empty()).then(|| Secret::new(value))
 }
 
@@ -335,34 +348,25 @@ fn refuse_if_set(value: &str, why: &'static str) -> Result<(), InvalidValue> {
     if value.trim().is_empty() { Ok(()) } else { Err(InvalidValue::Refused(why)) }
 }
 
-/// Sets the options of a login module. Options for unsupported mechanisms are ignored here, because the mechanism
-/// itself is rejected when connections are prepared.
-fn login_module(options: &mut Options, line: &str) -> Result<(), InvalidValue> {
-    let entry = jaas::parse(line).map_err(InvalidValue::Refused)?;
-    let sasl = options.security.sasl_mut();
-    let text = |name: &str| entry.option(name).and_then(filled);
-    match entry.module.as_str() {
-        "PlainLoginModule" | "ScramLoginModule" => {
-            sasl.username = text("username");
-            sasl.password = entry.option("password").and_then(hidden);
-            sasl.is_delegation_token =
-                entry.option("tokenauth").is_some_and(|v| v.eq_ignore_ascii_case("true"));
-        }
-        "OAuthBearerLoginModule" => {
-            let oauth = &mut sasl.oauth;
-            oauth.client_id = text("clientId").or(oauth.client_id.take());
-            oauth.client_secret =
-                entry.option("clientSecret").and_then(hidden).or(oauth.client_secret.take());
-            oauth.scope = text("scope").or(oauth.scope.take());
-            oauth.unsecured_subject = text("unsecuredLoginStringClaim_sub");
-            let extension = |(key, value): &(String, String)| {
-                Some((key.strip_prefix("extension_")?.to_owned(), value.clone()))
-            };
-            oauth.extensions.extend(entry.options.iter().filter_map(extension));
-        }
-        _ => {}
+/// Records a Java class that is not part of Kafka.
+fn class(options: &mut Options, property: &str, value: &str) {
+    if let Some(class) = filled(value).filter(|class| !class.starts_with("org.apache.kafka.")) {
+        options.security.sasl_mut().unsupported.push(format!("the class {class} of {property}"));
     }
-    Ok(())
+}
+
+/// Reads the settings of librdkafka's unsecured tokens.
+fn unsecured_token(options: &mut Options, value: &str) {
+    let settings = pairs(value, ' ').unwrap_or_default();
+    let sasl = options.security.sasl_mut();
+    sasl.oauth.extensions.extend(login_module::extensions(&settings));
+    for (name, value) in settings {
+        if name == "principal" {
+            sasl.oauth.unsecured_subject = Some(value);
+        } else if !name.starts_with("extension_") {
+            sasl.unsupported.push(format!("the setting {name} of sasl.oauthbearer.config"));
+        }
+    }
 }
 
 #[cfg(test)]

@@ -134,6 +134,8 @@ pub struct SaslOptions {
     pub is_delegation_token: bool,
     /// Options for OAUTHBEARER.
     pub oauth: OauthOptions,
+    /// Descriptions of the classes and JAAS options that are set but not supported.
+    pub unsupported: Vec<String>,
 }
 
 /// Properties of SASL OAUTHBEARER (KIP-255, KIP-768).
@@ -159,8 +161,8 @@ pub struct OauthOptions {
     pub unsecured_subject: Option<String>,
     /// SASL extensions to send with the token (KIP-342).
     pub extensions: Vec<(String, String)>,
-    /// `https.ca.location`: trusted authorities for the endpoint; by default, those of the system.
-    pub endpoint_trust: Option<Material>,
+    /// TLS settings for the endpoint: `https.ca.*`, and `ssl.*` in `sasl.jaas.config`.
+    pub endpoint_tls: TlsOptions,
 }
 
 /// Properties that begin with `sasl.oauthbearer.assertion.` (KIP-1139).

@@ -9,8 +9,11 @@ use toml_edit::{Array, InlineTable, Item, TableLike, Value, value};
 
 use super::by_hand;
 use crate::commands::prelude::*;
-use crate::config::import::secret_file;
-use crate::config::{Color, Store, property_file, secrets};
+use crate::config::import::{self, SecretDestination, secret_file};
+use crate::config::paths::PathBase;
+use crate::config::property_file::Syntax;
+use crate::config::secrets::{self, SecretReference};
+use crate::config::{Color, Store};
 
 const EXAMPLES: &str = "\
 Examples:
@@ -85,7 +88,7 @@ pub fn add(args: &AddArgs, context: &mut Context) -> Result<Exit, CliError> {
         let message = format!("context \"{}\" already exists in {}", args.name, file.display());
         return Err(CliError::new(Kind::Config, message).hint("change it with `kr context edit`"));
     }
-    let given = GlobalSettings::of(context)?;
+    let given = GlobalSettings::of(&args.name, &args.safety, context)?;
     if given.servers.is_empty() {
         return Err(CliError::usage("specify the brokers of the context").hint("use -b HOST:PORT"));
     }
@@ -113,7 +116,7 @@ pub fn edit(args: &EditArgs, context: &mut Context) -> Result<Exit, CliError> {
         let message = format!("context \"{}\" is managed by `kr dev`", args.name);
         return Err(CliError::new(Kind::Refused, message).hint("create another one with `kr context add`"));
     }
-    let given = GlobalSettings::of(context)?;
+    let given = GlobalSettings::of(&args.name, &args.safety, context)?;
     let password = password(&args.safety, &args.name, &file, context)?;
     let table = store.table(&args.name)?;
     let before = toml_edit::ser::to_string(&flat(table)).unwrap_or_default();
@@ -156,27 +159,37 @@ struct GlobalSettings {
 }
 
 impl GlobalSettings {
-    fn of(context: &Context) -> Result<Self, CliError> {
-        let mut pairs = Vec::new();
-        if let Some(file) = &context.global.command_config {
-            for (key, value) in property_file::read(file)? {
-                if secrets::is_literal(&key, &value) {
-                    let file = file.canonicalize().unwrap_or_else(|_| file.clone());
-                    pairs.push((key.clone(), format!("file:{}#{key}", file.display())));
-                } else {
-                    pairs.push((key, value));
-                }
+    fn of(name: &str, args: &SafetyArgs, context: &mut Context) -> Result<Self, CliError> {
+        let (mut servers, mut pairs) = (Vec::new(), Vec::new());
+        if let Some(file) = context.global.command_config.clone() {
+            let text = context.config.command_config.expose();
+            let imported = import::of_properties(&file, text, Syntax::of(text), &context.environment);
+            let to = SecretDestination::of(args.secrets_to.as_deref(), &file);
+            pairs = import::place_secrets(&imported, name, &to, false)?;
+            for note in &imported.notes {
+                context.note(&format!("context \"{name}\": {note}"));
             }
+            servers = imported.servers;
         }
+        let base = PathBase { environment: &context.environment, beside: None };
+        // A reference to a file that is not in the current directory stays relative to the configuration.
+        let existing =
+            |path: &Path| Some(base.locate(path)).filter(|file| file.exists()).unwrap_or(path.to_owned());
         // Config::load has already rejected invalid pairs and plain secrets.
-        let flags = context.global.properties.iter().filter_map(|flag| flag.split_once('='));
-        pairs.extend(flags.map(|(key, value)| (key.trim().to_owned(), value.to_owned())));
-        let mut servers = context.global.bootstrap.clone();
-        let is_bootstrap = |key: &str| matches!(key, "bootstrap.servers" | "metadata.broker.list");
-        if servers.is_empty() {
-            let named = pairs.iter().rev().find(|(key, _)| is_bootstrap(key));
-            servers = named.map(|(_, value)| crate::config::split(value)).unwrap_or_default();
+        for (key, value) in context.global.properties.iter().filter_map(|flag| flag.split_once('=')) {
+            let key = key.trim();
+            pairs.push((
+                key.to_owned(),
+                base.absolute(key, &SecretReference::with_paths(key, value, &existing)),
+            ));
         }
+        let is_bootstrap = |key: &str| matches!(key, "bootstrap.servers" | "metadata.broker.list");
+        if !context.global.bootstrap.is_empty() {
+            servers.clone_from(&context.global.bootstrap);
+        } else if let Some((_, named)) = pairs.iter().rfind(|(key, _)| is_bootstrap(key)) {
+            servers = crate::config::split(named);
+        }
+        import::check_servers(&servers)?;
         pairs.retain(|(key, _)| !is_bootstrap(key));
         Ok(Self { servers, properties: pairs })
     }

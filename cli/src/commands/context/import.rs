@@ -69,7 +69,13 @@ published!(ContextImportRow, "context import");
 
 /// Imports the contexts of a file.
 pub fn run(args: &ImportArgs, context: &mut Context) -> Result<Exit, CliError> {
-    let found = import::read(args.format, &args.file)?;
+    let mut found = import::read(args.format, &args.file, &context.environment)?;
+    if found.iter().any(|imported| !imported.servers.is_empty()) {
+        for skipped in found.extract_if(.., |imported| imported.servers.is_empty()) {
+            let name = skipped.name.unwrap_or_default();
+            context.warn(&format!("warning: context \"{name}\" is not imported: it has no brokers"));
+        }
+    }
     if args.name.is_some() && found.len() > 1 {
         return Err(CliError::usage(format!(
             "--name: {} defines {} clusters",
@@ -78,21 +84,10 @@ pub fn run(args: &ImportArgs, context: &mut Context) -> Result<Exit, CliError> {
         )));
     }
     let (file, mut store) = super::read_store(context)?;
-    let absolute = |path: &PathBuf| path.canonicalize().unwrap_or_else(|_| path.clone());
-    let to = match &args.secrets_to {
-        Some(dir) if args.dry_run => SecretDestination::Directory(dir.clone()),
-        Some(dir) => {
-            std::fs::create_dir_all(dir).map_err(|error| {
-                CliError::new(Kind::Config, format!("cannot create {}", dir.display())).caused_by(error)
-            })?;
-            SecretDestination::Directory(absolute(dir))
-        }
-        None => SecretDestination::Stay(absolute(&args.file)),
-    };
+    let to = SecretDestination::of(args.secrets_to.as_deref(), &args.file);
+    let names = checked_names(&store, &found, &to, args)?;
     let mut report = Report { applied: Some(!args.dry_run), ..Report::default() };
-    for imported in &found {
-        let name = name_of(args, imported)?;
-        check(&store, &name, imported, args)?;
+    for (name, imported) in names.into_iter().zip(&found) {
         let properties = import::place_secrets(imported, &name, &to, args.dry_run)?;
         add_to_store(&mut store, &name, imported, properties)?;
         if imported.is_current && (args.select || store.current.is_none()) {
@@ -124,6 +119,28 @@ pub fn run(args: &ImportArgs, context: &mut Context) -> Result<Exit, CliError> {
     context.show(&report)
 }
 
+/// Returns the names of the new contexts. All of them are checked before the first secret is written.
+fn checked_names(
+    store: &Store,
+    found: &[ImportedContext],
+    to: &SecretDestination,
+    args: &ImportArgs,
+) -> Result<Vec<String>, CliError> {
+    let mut names = Vec::new();
+    for imported in found {
+        let name = name_of(args, imported)?;
+        if names.contains(&name) {
+            let message =
+                format!("cannot import {}: it defines context \"{name}\" twice", args.file.display());
+            return Err(CliError::new(Kind::Config, message));
+        }
+        check(store, &name, imported, args)?;
+        import::place_secrets(imported, &name, to, true)?;
+        names.push(name);
+    }
+    Ok(names)
+}
+
 /// Returns the given name, the name in the file, or the file name. Characters that are hard to type are replaced by
 /// dashes.
 fn name_of(args: &ImportArgs, imported: &ImportedContext) -> Result<String, CliError> {
@@ -147,6 +164,7 @@ fn check(store: &Store, name: &str, imported: &ImportedContext, args: &ImportArg
         let message = format!("cannot import {}: context \"{name}\" has no brokers", args.file.display());
         return Err(CliError::new(Kind::Config, message));
     }
+    import::check_servers(&imported.servers)?;
     if let Some(entry) = store.contexts.get(name)
         && (!args.replace || entry.is_dev())
     {

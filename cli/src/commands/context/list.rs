@@ -43,7 +43,7 @@ pub fn run(context: &mut Context) -> Result<Exit, CliError> {
     let rows = store.contexts.iter().map(|(name, entry)| ContextRow {
         name: name.clone(),
         current: store.current.as_ref() == Some(name),
-        bootstrap_servers: entry.bootstrap_servers.clone(),
+        bootstrap_servers: entry.shown_servers(),
         managed_by: entry.managed_by.clone(),
         security_protocol: entry
             .properties

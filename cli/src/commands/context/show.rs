@@ -37,14 +37,11 @@ struct ContextDescription {
 
 impl ContextDescription {
     fn of(name: &str, entry: &ContextEntry, current: bool) -> Self {
-        let shown = |(key, value): (&String, &String)| {
-            let is_hidden = secrets::is_literal(key, value);
-            (key.clone(), if is_hidden { "(hidden)".to_owned() } else { value.clone() })
-        };
+        let shown = |(key, value): (&String, &String)| (key.clone(), secrets::shown(key, value));
         Self {
             name: name.to_owned(),
             current,
-            bootstrap_servers: entry.bootstrap_servers.clone(),
+            bootstrap_servers: entry.shown_servers(),
             properties: entry.properties.iter().map(shown).collect(),
             read_only: entry.safety.read_only,
             protected: entry.safety.protected.clone(),

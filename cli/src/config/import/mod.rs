@@ -4,12 +4,18 @@
 //! them, unless the user wants separate files.
 
 mod documents;
+mod entry;
 mod property_files;
 
 use std::path::{Path, PathBuf};
 
-use super::property_file::Syntax;
+use kr_client::options::{properties, secret::redact};
+use serde_json::Value;
+
+use super::paths::PathBase;
+use super::property_file::{self, Syntax};
 use super::secrets;
+use crate::environment::Environment;
 use crate::error::{CliError, Kind};
 
 /// Client or tool that the imported file belongs to.
@@ -55,8 +61,8 @@ pub struct FoundSecret {
     pub property: String,
     /// Secret value.
     pub value: String,
-    /// Key of a properties file or JSON pointer, as in `file:PATH#KEY`.
-    pub place: String,
+    /// Key of a properties file or JSON pointer, as in `file:PATH#KEY`. `None` if a reference would not work.
+    pub place: Option<String>,
 }
 
 impl std::fmt::Debug for FoundSecret {
@@ -75,25 +81,51 @@ impl ImportedContext {
     }
 }
 
-/// Reads the contexts in a file.
-pub fn read(format: ImportFormat, file: &Path) -> Result<Vec<ImportedContext>, CliError> {
+/// Reads the contexts in a file. Their paths are absolute.
+pub fn read(
+    format: ImportFormat,
+    file: &Path,
+    environment: &Environment,
+) -> Result<Vec<ImportedContext>, CliError> {
+    let read_properties = |syntax| -> Result<_, CliError> {
+        Ok(vec![of_properties(file, &property_file::read(file)?, syntax, environment)])
+    };
+    let read_document: fn(&Value, &str) -> Vec<ImportedContext> = match format {
+        ImportFormat::Java => return read_properties(Syntax::Java),
+        ImportFormat::Librdkafka | ImportFormat::Kcat => return read_properties(Syntax::Librdkafka),
+        ImportFormat::Kafkactl => documents::kafkactl,
+        ImportFormat::Rpk => documents::rpk,
+        ImportFormat::Kcl => documents::kcl,
+        ImportFormat::Kaf => documents::kaf,
+    };
     let failed =
         |why: String| CliError::new(Kind::Config, format!("cannot import {}: {why}", file.display()));
-    let is_properties = matches!(format, ImportFormat::Java | ImportFormat::Librdkafka | ImportFormat::Kcat);
-    let read = if is_properties { kr_text::file::read_or_latin1 } else { kr_text::file::read };
-    let text = read(file).map_err(|error| failed(error.to_string()))?;
-    let document = || secrets::document(file, &text).map_err(failed);
-    let found = match format {
-        ImportFormat::Java => vec![property_files::read(&text, Syntax::Java, file.parent())],
-        ImportFormat::Librdkafka | ImportFormat::Kcat => {
-            vec![property_files::read(&text, Syntax::Librdkafka, file.parent())]
-        }
-        ImportFormat::Kafkactl => documents::kafkactl(&document()?),
-        ImportFormat::Rpk => documents::rpk(&document()?),
-        ImportFormat::Kcl => documents::kcl(&document()?),
-        ImportFormat::Kaf => documents::kaf(&document()?),
-    };
+    let text = secrets::read_secret_file(file, false).map_err(failed)?;
+    let mut found = Vec::new();
+    for (index, document) in secrets::documents(file, &text).map_err(failed)?.iter().enumerate() {
+        let pointer = if index == 0 { String::new() } else { format!("/{index}") };
+        found.extend(read_document(document, &pointer));
+    }
+    if format == ImportFormat::Kafkactl {
+        documents::select_kafkactl_context(&mut found, file);
+    }
+    let base = PathBase { environment, beside: file.parent() };
+    for imported in &mut found {
+        imported.properties.iter_mut().for_each(|(key, value)| *value = base.absolute(key, value));
+    }
     if found.is_empty() { Err(failed("the file defines no cluster".to_owned())) } else { Ok(found) }
+}
+
+/// Returns the context in the text of a properties file.
+pub fn of_properties(file: &Path, text: &str, syntax: Syntax, environment: &Environment) -> ImportedContext {
+    property_files::read(text, syntax, PathBase { environment, beside: file.parent() })
+}
+
+/// Returns an error for an address with a login, which Kafka does not use and which must not be stored.
+pub fn check_servers(servers: &[String]) -> Result<(), CliError> {
+    let Some(server) = servers.iter().find(|server| redact(server) != server.as_str()) else { return Ok(()) };
+    Err(CliError::new(Kind::Config, format!("\"{}\" is not HOST:PORT", redact(server)))
+        .hint("set the user with sasl.username and the password with sasl.password"))
 }
 
 /// Destination of secrets.
@@ -105,6 +137,13 @@ pub enum SecretDestination {
     Directory(PathBuf),
 }
 
+impl SecretDestination {
+    /// Selects the directory if there is one, and otherwise the original file.
+    pub fn of(dir: Option<&Path>, file: &Path) -> Self {
+        dir.map_or_else(|| Self::Stay(file.to_owned()), |dir| Self::Directory(dir.to_owned()))
+    }
+}
+
 /// Returns the properties of a context with references to its secrets. If separate files were requested, writes them.
 pub fn place_secrets(
     imported: &ImportedContext,
@@ -114,19 +153,40 @@ pub fn place_secrets(
 ) -> Result<Vec<(String, String)>, CliError> {
     let mut properties = imported.properties.clone();
     for secret in &imported.secrets {
-        let reference = match to {
-            SecretDestination::Stay(file) => format!("file:{}#{}", file.display(), secret.place),
-            SecretDestination::Directory(dir) => {
-                let file = dir.join(secret_file(name, &secret.property));
+        let key = &secret.property;
+        let reference = match (to, &secret.place) {
+            (SecretDestination::Stay(file), Some(place)) if can_refer_to(file) => {
+                format!("file:{}#{place}", file.canonicalize().unwrap_or_else(|_| file.clone()).display())
+            }
+            (SecretDestination::Stay(file), _) => {
+                let message = format!("context \"{name}\" cannot refer to {key} in {}", file.display());
+                return Err(
+                    CliError::new(Kind::Config, message).hint("copy the secrets with --secrets-to DIR")
+                );
+            }
+            (SecretDestination::Directory(dir), _) => {
+                let file = dir.join(secret_file(name, key));
+                // Other properties can refer only to a key of a properties file.
+                let (content, within) = match properties::is_secret(key) {
+                    true => (secret.value.clone(), String::new()),
+                    false => {
+                        (format!("{key}={}\n", super::export::escaped(&secret.value)), format!("#{key}"))
+                    }
+                };
                 if !is_dry_run {
-                    secrets::store(&file, &secret.value)?;
+                    secrets::store(&file, &content)?;
                 }
-                format!("file:{}", file.display())
+                format!("file:{}{within}", file.canonicalize().unwrap_or(file).display())
             }
         };
         properties.push((secret.property.clone(), reference));
     }
     Ok(properties)
+}
+
+/// Returns false for a pipe, and for a path in which `#` would be read as the start of the key.
+fn can_refer_to(file: &Path) -> bool {
+    file.canonicalize().is_ok_and(|file| file.is_file() && !file.to_string_lossy().contains('#'))
 }
 
 /// Returns the file name of a secret. Special characters in the context's name are replaced.

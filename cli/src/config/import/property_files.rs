@@ -1,44 +1,43 @@
 //! Imports properties files of Java, librdkafka and kcat. This client supports their property names.
 
-use std::path::Path;
-
 use kr_client::options::properties;
 
 use super::{FoundSecret, ImportedContext};
-use crate::config::property_file::Syntax;
-use crate::config::{secrets, split};
+use crate::config::paths::{PathBase, with_paths};
+use crate::config::property_file::{self, Syntax};
+use crate::config::secrets::{self, SecretReference};
+use crate::config::{providers, split};
 
-/// Reads the cluster in the file. Relative paths are made absolute, because the context is in a different directory.
-pub fn read(text: &str, syntax: Syntax, dir: Option<&Path>) -> ImportedContext {
+/// Reads the cluster in the file. Properties without an effect are left out, because they may be secrets of others.
+pub fn read(text: &str, syntax: Syntax, base: PathBase<'_>) -> ImportedContext {
     let mut imported = ImportedContext { is_current: true, ..ImportedContext::default() };
-    let mut unknown = Vec::new();
-    for (key, value) in syntax.parse(text) {
-        match key.as_str() {
-            "bootstrap.servers" | "metadata.broker.list" => imported.servers = split(&value),
-            _ if secrets::is_literal(&key, &value) && properties::find(&key).is_some() => {
-                imported.secrets.retain(|secret| secret.property != key);
-                imported.secrets.push(FoundSecret { property: key.clone(), value, place: key });
-            }
-            _ => match properties::find(&key) {
-                Some(property) if property.has_effect() => {
-                    let value = if key.ends_with(".location") { absolute(&value, dir) } else { value };
-                    imported.properties.retain(|(known, _)| *known != key);
-                    imported.set(&key, value);
-                }
-                Some(_) => {}
-                None => unknown.push(key),
-            },
+    let (pairs, repeated) = property_file::last_values(syntax.parse(text));
+    imported.notes = repeated;
+    // A reference to the file is resolved in the syntax that its names indicate.
+    let referenced = property_file::parse(text);
+    let mut ignored = Vec::new();
+    for (key, value) in pairs {
+        let has_effect = properties::find(&key).is_some_and(properties::Property::has_effect);
+        let is_literal = secrets::is_literal(&key, &value);
+        if matches!(key.as_str(), "bootstrap.servers" | "metadata.broker.list") {
+            imported.servers = split(&base.absolute(&key, &value));
+        } else if providers::is_setting(&key) && !is_literal {
+            imported.set(&key, value);
+        } else if !has_effect {
+            ignored.push(property_file::shown_key(&key, &value).to_owned());
+        } else if is_literal {
+            let absolute = base.absolute(&key, &value);
+            let needs_copy = absolute != with_paths(&key, &value, &|path| base.locate_beside(path))
+                || !referenced.iter().any(|pair| pair.0 == key && pair.1 == value);
+            let place = (!needs_copy).then(|| key.clone());
+            imported.secrets.push(FoundSecret { property: key, value: absolute, place });
+        } else {
+            let value = SecretReference::with_paths(&key, &value, &|path| base.locate_beside(path));
+            imported.set(&key, base.absolute(&key, &value));
         }
     }
-    if !unknown.is_empty() {
-        imported.note(format!("ignored properties without effect here: {}", unknown.join(", ")));
+    if !ignored.is_empty() {
+        imported.note(format!("ignored properties without effect here: {}", ignored.join(", ")));
     }
     imported
-}
-
-fn absolute(value: &str, dir: Option<&Path>) -> String {
-    match dir.and_then(|dir| dir.canonicalize().ok()) {
-        Some(dir) if !value.is_empty() => dir.join(value).display().to_string(),
-        _ => value.to_owned(),
-    }
 }

@@ -1,7 +1,6 @@
 //! Assertions (RFC 7523): signed JSON web tokens with which a client authenticates to a token endpoint instead of using
 //! a secret. Kafka's properties for them begin with `sasl.oauthbearer.assertion.` (KIP-1139, KIP-1258).
 
-use std::fmt::Display;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{SystemTime, UNIX_EPOCH};
@@ -14,6 +13,7 @@ use ring::signature::{ECDSA_P256_SHA256_FIXED_SIGNING, EcdsaKeyPair, RSA_PKCS1_S
 use rustls::pki_types::PrivateKeyDer;
 use serde_json::{Map, Value};
 
+use super::oauth::read_token_file;
 use crate::connection::prepared::PrepareError;
 use crate::connection::tls::private_key;
 use crate::options::security::{AssertionOptions, Material, Place};
@@ -83,9 +83,8 @@ impl Assertion {
     pub async fn text(&self) -> Result<String, String> {
         match self {
             Self::File(file) => {
-                let failed = |error: &dyn Display| format!("cannot read {}: {error}", file.display());
-                let bytes = tokio::fs::read(file).await.map_err(|error| failed(&error))?;
-                let text = kr_text::file::decode(bytes).map_err(|error| failed(&error))?;
+                let text = read_token_file(file).await;
+                let text = text.map_err(|error| format!("cannot read {}: {error}", file.display()))?;
                 Ok(text.trim().to_owned())
             }
             Self::Signed(signer) => signer.sign(SystemTime::now()),
@@ -181,7 +180,7 @@ type Template = (Map<String, Value>, Map<String, Value>);
 fn template(file: &Path) -> Result<Template, String> {
     let text = kr_text::file::read(file).map_err(|error| error.to_string())?;
     let mut template: Map<String, Value> =
-        serde_json::from_str(&text).map_err(|error| format!("not a JSON object: {error}"))?;
+        kr_text::document::json(&text).map_err(|error| format!("not a JSON object: {error}"))?;
     let mut part = |name: &str| match template.remove(name) {
         None => Ok(Map::new()),
         Some(Value::Object(part)) => Ok(part),

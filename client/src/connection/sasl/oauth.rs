@@ -4,7 +4,7 @@
 //! configuration. For test clusters, this client can also create an unsecured token. Tokens are cached until shortly
 //! before they expire. Their signature is checked only by the broker.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use base64::Engine;
@@ -13,11 +13,11 @@ use serde::Deserialize;
 
 use super::ClientMessage;
 use super::assertion::Assertion;
-use crate::connection::failure::{SecurityError, TokenFailure};
+use crate::connection::failure::SecurityError;
 use crate::connection::prepared::PrepareError;
 use crate::connection::tls::Tls;
-use crate::connection::token_endpoint::{self, Endpoint, OauthClient};
-use crate::options::Secret;
+use crate::connection::token_endpoint::{self, Endpoint, OauthClient, TokenError};
+use crate::options::secret::{Secret, redact};
 use crate::options::security::OauthOptions;
 
 const MECHANISM: &str = "OAUTHBEARER";
@@ -122,15 +122,16 @@ impl TokenSource {
                 let file = file.strip_prefix("//").unwrap_or(file);
                 return Ok(From::File(PathBuf::from(file)));
             }
-            let tls = || Tls::for_endpoint(options.endpoint_trust.as_ref());
+            let url = token_endpoint::parse(url).map_err(|reason| PrepareError::Store {
+                place: format!("sasl.oauthbearer.token.endpoint.url {}", redact(url)),
+                reason: reason.to_owned(),
+            })?;
+            let is_https = url.scheme_str() == Some("https");
             let endpoint = Endpoint {
-                url: token_endpoint::parse(url).map_err(|reason| PrepareError::Store {
-                    place: format!("sasl.oauthbearer.token.endpoint.url {url}"),
-                    reason: reason.to_owned(),
-                })?,
+                url,
                 client: client(options)?,
                 scope: options.scope.clone(),
-                tls: url.starts_with("https:").then(tls).transpose()?,
+                tls: is_https.then(|| Tls::prepare(&options.endpoint_tls)).transpose()?,
             };
             return Ok(From::Endpoint(endpoint));
         }
@@ -146,21 +147,27 @@ impl TokenSource {
 
     /// Requests a token from the source.
     pub async fn token(&self) -> Result<Token, SecurityError> {
-        let got = match &self.from {
-            From::Endpoint(endpoint) => token_endpoint::request_token(endpoint).await,
-            From::File(file) => of_file(file).await,
-            From::Command(command) => of_command(command).await,
-            From::Fixed(token) => Token::new(token.expose(), None),
-            From::Unsecured(subject) => Token::new(&unsecured(subject, SystemTime::now()), Some(UNSECURED)),
-        };
-        let is_endpoint = matches!(self.from, From::Endpoint(_));
-        let kind = if is_endpoint { TokenFailure::Rejected } else { TokenFailure::NoToken };
-        got.map_err(|reason| SecurityError::Token { source_of: self.describe(), reason, kind })
+        let got = self.request_token().await;
+        got.map_err(|TokenError { kind, reason }| SecurityError::Token {
+            source_of: self.describe(),
+            reason,
+            kind,
+        })
+    }
+
+    async fn request_token(&self) -> Result<Token, TokenError> {
+        Ok(match &self.from {
+            From::Endpoint(endpoint) => token_endpoint::request_token(endpoint).await?,
+            From::File(file) => Token::new(&read_token_file(file).await?, None)?,
+            From::Command(command) => of_command(command).await?,
+            From::Fixed(token) => Token::new(token.expose(), None)?,
+            From::Unsecured(subject) => Token::new(&unsecured(subject, SystemTime::now()), Some(UNSECURED))?,
+        })
     }
 
     fn describe(&self) -> String {
         match &self.from {
-            From::Endpoint(endpoint) => endpoint.url.to_string(),
+            From::Endpoint(endpoint) => redact(&endpoint.url.to_string()).into_owned(),
             From::File(file) => file.display().to_string(),
             From::Command(_) => "sasl.oauthbearer.token.command".to_owned(),
             From::Fixed(_) => "sasl.oauthbearer.token".to_owned(),
@@ -201,13 +208,12 @@ fn client(options: &OauthOptions) -> Result<OauthClient, PrepareError> {
     })
 }
 
-async fn of_file(file: &PathBuf) -> Result<Token, String> {
-    let size = tokio::fs::metadata(file).await.map_err(|error| error.to_string())?.len();
-    if size > MAX_TOKEN_BYTES {
-        return Err("the output is too long for a token".to_owned());
-    }
-    let bytes = tokio::fs::read(file).await.map_err(|error| error.to_string())?;
-    Token::new(&kr_text::file::decode(bytes).map_err(|error| error.to_string())?, None)
+/// Reads a file with a token or an assertion.
+pub(super) async fn read_token_file(file: &Path) -> Result<String, String> {
+    let file = file.to_owned();
+    let read = tokio::task::spawn_blocking(move || kr_text::file::read_at_most(&file, MAX_TOKEN_BYTES));
+    let bytes = read.await.map_err(|error| error.to_string())?.map_err(|error| error.to_string())?;
+    kr_text::file::decode(bytes).map_err(|error| error.to_string())
 }
 
 /// Runs a shell command. Its output is the token, or JSON with the token in `token` or `access_token`.

@@ -26,7 +26,7 @@ use x509_parser::prelude::{FromDer, X509Certificate};
 
 use super::failure::SecurityError;
 use super::prepared::PrepareError;
-use crate::options::security::{Material, TlsOptions};
+use crate::options::security::TlsOptions;
 use certificate::CertificateView;
 use verify::CertificateVerifier;
 
@@ -68,11 +68,6 @@ impl Tls {
             .map_err(|reason| PrepareError::Store { place, reason: reason.to_owned() })?;
         let config = builder.with_client_cert_resolver(Arc::new(SingleCertAndKey::from(key)));
         Ok(Self { config: Arc::new(config), identity: Some(words.into()), versions: enabled })
-    }
-
-    /// Creates settings for a token endpoint. By default, the authorities of the system are trusted, as in browsers.
-    pub fn for_endpoint(trust: Option<&Material>) -> Result<Self, PrepareError> {
-        Self::prepare(&TlsOptions { trust: trust.cloned(), ..TlsOptions::default() })
     }
 
     /// Performs the TLS handshake on a connection.

@@ -113,11 +113,7 @@ fn contents(material: &Material, password: Option<&Secret>) -> Result<Contents, 
         Place::Text(text) => return Ok(Contents::Pem(text.expose().to_owned())),
         Place::File(file) => file,
     };
-    let size = std::fs::metadata(file).map_err(|error| failed(error.to_string()))?.len();
-    if size > MAX_BYTES {
-        return Err(failed("the file is too large for a certificate store".to_owned()));
-    }
-    let data = std::fs::read(file).map_err(|error| failed(error.to_string()))?;
+    let data = kr_text::file::read_at_most(file, MAX_BYTES).map_err(|error| failed(error.to_string()))?;
     parse(data, password.map(Secret::expose)).map_err(failed)
 }
 

@@ -283,12 +283,22 @@ pub struct TokenEndpoint {
 
 impl TokenEndpoint {
     pub async fn start(tls: Option<Arc<ServerConfig>>, status: &'static str, body: String) -> Self {
+        Self::start_with(tls, vec![status], body).await
+    }
+
+    /// Starts an endpoint that responds with these statuses in order, and then repeats the last one.
+    pub async fn start_with(
+        tls: Option<Arc<ServerConfig>>,
+        statuses: Vec<&'static str>,
+        body: String,
+    ) -> Self {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = listener.local_addr().unwrap();
         let requests: Arc<Mutex<Vec<String>>> = Arc::default();
         let seen = Arc::clone(&requests);
         tokio::spawn(async move {
             while let Ok((stream, _)) = listener.accept().await {
+                let status = statuses[seen.lock().unwrap().len().min(statuses.len() - 1)];
                 let (seen, body, tls) = (Arc::clone(&seen), body.clone(), tls.clone());
                 tokio::spawn(async move {
                     match tls {

@@ -203,6 +203,37 @@ async fn rejection_by_the_token_endpoint_is_reported() {
 }
 
 #[tokio::test]
+async fn token_request_is_repeated_after_a_temporary_failure() {
+    let cluster = FakeCluster::start(1);
+    let proxy = Proxy::start(&cluster, requirements(&["OAUTHBEARER"])).await;
+    let answer = format!("{{\"access_token\":\"{}\"}}", token("me", 3600));
+    let statuses = vec!["503 Service Unavailable", "429 Too Many Requests", "200 OK"];
+    let endpoint = TokenEndpoint::start_with(None, statuses, answer).await;
+    connect_and_list(options(&proxy, &oauth(&format!("http://{}/", endpoint.address)))).await.unwrap();
+    assert_eq!(endpoint.requests.lock().unwrap().len(), 3);
+}
+
+#[tokio::test]
+async fn token_endpoint_is_verified_with_the_trust_store_of_the_login_module() {
+    let cluster = FakeCluster::start(1);
+    let proxy = Proxy::start(&cluster, requirements(&["OAUTHBEARER"])).await;
+    let authority = Authority::new("IdP CA");
+    let tls = authority.issue("idp", &["127.0.0.1"]).server(None);
+    let answer = format!("{{\"access_token\":\"{}\"}}", token("me", 3600));
+    let endpoint = TokenEndpoint::start(Some(tls), "200 OK", answer).await;
+    let url = format!("https://{}/", endpoint.address);
+    let trusting = |file: &tempfile::NamedTempFile| {
+        let line =
+            format!("OAuthBearerLoginModule required ssl.truststore.location='{}';", file.path().display());
+        options(&proxy, &[oauth(&url), vec![("sasl.jaas.config", line.as_str())]].concat())
+    };
+    let (right, wrong) = (authority.file(), Authority::new("Other CA").file());
+    connect_and_list(trusting(&right)).await.unwrap();
+    let (_, message) = connect_error(trusting(&wrong)).await;
+    assert!(message.contains("the token endpoint's certificate \"CN=idp\" is issued by"), "{message}");
+}
+
+#[tokio::test]
 async fn token_rejected_by_the_broker_is_reported() {
     let cluster = FakeCluster::start(1);
     let proxy =

@@ -1,0 +1,123 @@
+//! Converts the properties of a configuration to client options. References, variables and paths are resolved here.
+
+use kr_client::Options;
+use kr_client::options::{OptionsError, Secret, properties};
+
+use super::paths::PathBase;
+use super::providers::{self, Providers};
+use super::{Config, MissingCluster, Property, SecretResolver, property_file, split};
+use crate::environment::Environment;
+use crate::error::{CliError, Kind};
+
+impl Config {
+    /// Returns the options for the client, with secrets resolved, and warnings about settings that are ignored.
+    ///
+    /// Unknown properties are not an error, because a file written for another client contains more than this one
+    /// needs.
+    pub fn client_options(
+        &self,
+        lookup: &mut SecretResolver<'_>,
+    ) -> Result<(Options, Vec<String>), CliError> {
+        self.check()?;
+        let mut options = Options::default();
+        let mut warnings = self.warnings.clone();
+        let providers = self.providers();
+        for property in self.properties.iter().filter(|property| !providers::is_setting(&property.key)) {
+            let warning = set_property(&mut options, property, &providers, lookup);
+            let warning = warning.map_err(|error| error.hint(format!("set by {}", property.value.source)))?;
+            let warning = warning.map(|warning| format!("{warning}, set by {}", property.value.source));
+            warnings.extend(warning.filter(|warning| !warnings.contains(warning)));
+        }
+        options.set_bootstrap(&self.bootstrap.value).map_err(|error| {
+            CliError::new(Kind::Config, error.to_string()).hint(format!("set by {}", self.bootstrap.source))
+        })?;
+        if let Some(timeout) = self.timeout {
+            options.timeout = timeout;
+            options.request_timeout = options.request_timeout.min(timeout);
+            options.connect_timeout = options.connect_timeout.min(timeout);
+        }
+        self.password(&mut options, lookup)?;
+        let unsupported = options.security.sasl().unsupported.iter();
+        let unsupported: Vec<String> = unsupported.map(|what| format!("{what} is not supported")).collect();
+        if let Err(error) = options.prepare_security() {
+            let failed = CliError::new(Kind::Config, error.to_string());
+            let hint = kr_client::Error::from(error).hint().map(str::to_owned);
+            return Err(unsupported.into_iter().chain(hint).fold(failed, CliError::hint));
+        }
+        warnings.extend(unsupported.into_iter().map(|what| format!("{what} and is ignored")));
+        Ok((options, warnings))
+    }
+
+    /// Replaces the variables of config providers in the bootstrap servers.
+    pub(super) fn expand_servers(&mut self, environment: &Environment) {
+        let source = &self.bootstrap.source;
+        let base = PathBase { environment, beside: source.dir() };
+        let servers = self.bootstrap.value.join(",");
+        match self.providers().expand(&servers, base) {
+            Ok(expanded) if expanded == servers => {}
+            Ok(expanded) => self.bootstrap.value = split(&expanded),
+            Err(why) => {
+                let message = format!("cannot get bootstrap.servers: {why}");
+                self.unusable = Some(MissingCluster { message, hints: vec![format!("set by {source}")] });
+            }
+        }
+    }
+
+    fn providers(&self) -> Providers<'_> {
+        Providers::of(self.properties().map(|(key, value)| (key, value.value.as_str())))
+    }
+
+    /// Reads the password from standard input if requested, and asks for a missing one.
+    fn password(&self, options: &mut Options, lookup: &mut SecretResolver<'_>) -> Result<(), CliError> {
+        if self.password_stdin {
+            let password = lookup.io.as_mut().map(|io| io.secret_line()).transpose()?;
+            options.security.sasl_mut().password = password.map(Secret::new);
+            return Ok(());
+        }
+        let sasl = options.security.sasl();
+        let needs_password =
+            sasl.mechanism.as_ref().is_some_and(|name| name == "PLAIN" || name.starts_with("SCRAM-"));
+        let is_missing = options.security.protocol().is_sasl() && needs_password && sasl.password.is_none();
+        if let (true, Some(user)) = (is_missing, sasl.username.clone())
+            && let Some(password) = lookup.ask(&format!("password of {user}"))?
+        {
+            options.security.sasl_mut().password = Some(Secret::new(password));
+        }
+        Ok(())
+    }
+}
+
+/// Sets one property. Returns a warning if it does not have the effect that the user may expect.
+fn set_property(
+    options: &mut Options,
+    Property { key, value }: &Property,
+    providers: &Providers<'_>,
+    lookup: &mut SecretResolver<'_>,
+) -> Result<Option<String>, CliError> {
+    let Some(known) = properties::find(key) else {
+        let name = property_file::shown_key(key, &value.value);
+        return Ok(Some(format!("unknown client property \"{name}\"")));
+    };
+    if !known.has_effect() {
+        return Ok(None);
+    }
+    let (written, dir) = lookup.resolve_with_dir(key, &value.value, value.source.dir())?;
+    let base = PathBase { environment: lookup.environment, beside: dir.as_deref() };
+    let failed = |why| CliError::new(Kind::Config, format!("cannot get {key}: {why}"));
+    let expanded = providers.expand(&written, base).map_err(failed)?;
+    // A password that looks like a variable must stay unchanged.
+    let has_paths = !known.is_secret || key == "sasl.jaas.config";
+    let is_unlisted = providers.has_unlisted(&written);
+    let resolved = if has_paths && !is_unlisted { base.absolute(key, &expanded) } else { expanded.clone() };
+    options.set_property(key, &resolved).map_err(|mut error| {
+        // A provider may have returned a secret.
+        if let OptionsError::Invalid { value, .. } | OptionsError::Unsupported { value, .. } = &mut error
+            && expanded != written
+            && !known.is_secret
+        {
+            value.clone_from(&written);
+        }
+        CliError::new(Kind::Config, error.to_string())
+    })?;
+    Ok(is_unlisted.then(|| format!("config.providers does not list the provider of a variable in {key}")))
+}

@@ -1,0 +1,111 @@
+//! Relative paths in client properties.
+//!
+//! As in other Kafka clients, a relative path starts at the current directory. If nothing exists there, it starts at
+//! the directory of the file that contains it. Contexts store absolute paths, so that they work in every directory.
+
+use std::path::{Path, PathBuf};
+
+use kr_client::options::{jaas, properties};
+
+use super::providers;
+use crate::environment::Environment;
+
+/// Directories at which the relative paths of one source start.
+#[derive(Clone, Copy, Debug)]
+pub struct PathBase<'a> {
+    /// Current directory and home directory.
+    pub environment: &'a Environment,
+    /// Directory of the file with the properties.
+    pub beside: Option<&'a Path>,
+}
+
+impl PathBase<'_> {
+    /// Returns the absolute path of a file.
+    pub fn locate(self, path: &Path) -> PathBuf {
+        let of_current_dir = self.environment.current_dir().map(|dir| dir.join(path));
+        match of_current_dir {
+            Some(found) if found.exists() => found,
+            _ => self.locate_beside(path),
+        }
+    }
+
+    /// Returns the absolute path of a file that does not depend on the current directory.
+    pub fn locate_beside(self, path: &Path) -> PathBuf {
+        if let (Ok(rest), Some(home)) = (path.strip_prefix("~"), self.environment.home()) {
+            return home.join(rest);
+        }
+        let current_dir = self.environment.current_dir().unwrap_or(Path::new(""));
+        let dir = self.beside.map_or_else(|| current_dir.to_owned(), |dir| current_dir.join(dir));
+        dir.canonicalize().unwrap_or(dir).join(path)
+    }
+
+    /// Makes all paths in the value of a property absolute.
+    pub fn absolute(self, key: &str, value: &str) -> String {
+        with_paths(key, value, &|path| self.locate(path))
+    }
+}
+
+/// Replaces the paths in the value of a property: the value itself, a `file:` URL, options of a login module, and the
+/// paths of config providers.
+pub fn with_paths(key: &str, value: &str, replace: &dyn Fn(&Path) -> PathBuf) -> String {
+    let path = |text: &str| replace(Path::new(text.trim())).display().to_string();
+    let value = providers::with_paths(value, &path);
+    // In librdkafka, `probe` selects the authorities of the system.
+    let is_file = !matches!(value.trim(), "" | "probe") && !value.starts_with("${");
+    if is_file && properties::find(key).is_some_and(|property| property.is_path) {
+        return path(&value);
+    }
+    match key {
+        "sasl.oauthbearer.token.endpoint.url" => match value.trim().strip_prefix("file:") {
+            Some(file) if !file.starts_with(['/', '$']) => format!("file:{}", path(file)),
+            _ => value,
+        },
+        "sasl.jaas.config" => {
+            let Ok(entry) = jaas::parse(&value) else { return value };
+            let option = |(name, value): &(String, String)| {
+                let is_tls = name.starts_with("ssl.");
+                (name.clone(), if is_tls { with_paths(name, value, replace) } else { value.clone() })
+            };
+            let options: Vec<(String, String)> = entry.options.iter().map(option).collect();
+            if options == entry.options { value } else { jaas::write(&entry.module, &options) }
+        }
+        _ => value,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_path_in_a_property_is_replaced() {
+        for (key, value, wanted) in [
+            ("ssl.ca.location", "ca.pem", "/d/ca.pem"),
+            ("ssl.ca.location", "probe", "probe"),
+            ("ssl.keystore.location", "${env:CERTS}/me.p12", "${env:CERTS}/me.p12"),
+            ("sasl.oauthbearer.assertion.private.key.file", "k.pem", "/d/k.pem"),
+            ("sasl.oauthbearer.token.endpoint.url", "file:token", "file:/d/token"),
+            ("sasl.oauthbearer.token.endpoint.url", "file:///token", "file:///token"),
+            ("client.id", "a-${file:v.properties:id}", "a-${file:/d/v.properties:id}"),
+            ("client.id", "ca.pem", "ca.pem"),
+            (
+                "sasl.jaas.config",
+                "X required a=b ssl.truststore.location=t.jks;",
+                "X required a=\"b\" ssl.truststore.location=\"/d/t.jks\";",
+            ),
+        ] {
+            assert_eq!(with_paths(key, value, &|path| Path::new("/d").join(path)), wanted);
+        }
+    }
+
+    #[test]
+    fn path_starts_at_the_current_directory_if_it_exists_there() {
+        let dir = tempfile::tempdir().unwrap();
+        let root = dir.path().canonicalize().unwrap();
+        std::fs::write(root.join("here.pem"), "").unwrap();
+        let environment = Environment::of([]).in_dir(root.clone());
+        let base = PathBase { environment: &environment, beside: Some(Path::new("conf")) };
+        assert_eq!(base.locate(Path::new("here.pem")), root.join("here.pem"));
+        assert_eq!(base.locate(Path::new("other.pem")), root.join("conf/other.pem"));
+    }
+}

@@ -1,0 +1,106 @@
+//! Applies the options of the login module in `sasl.jaas.config`. [`super::jaas`] parses them.
+
+use super::Options;
+use super::jaas::{self, JaasEntry};
+use super::properties::{InvalidValue, filled, find, hidden};
+use super::security::SaslOptions;
+
+/// Options that PLAIN and SCRAM use.
+const PASSWORD_OPTIONS: [&str; 3] = ["username", "password", "tokenauth"];
+
+/// Options that OAUTHBEARER uses, in addition to extensions and TLS settings.
+const OAUTH_OPTIONS: [&str; 4] = ["clientId", "clientSecret", "scope", "unsecuredLoginStringClaim_sub"];
+
+/// Sets the options of a login module, and records those that are not supported.
+pub(super) fn apply(options: &mut Options, line: &str) -> Result<(), InvalidValue> {
+    let entry = jaas::parse(line).map_err(InvalidValue::Refused)?;
+    let sasl = options.security.sasl_mut();
+    let is_used: fn(&str) -> bool = match entry.module.as_str() {
+        "PlainLoginModule" | "ScramLoginModule" => {
+            sasl.username = entry.option("username").and_then(filled);
+            sasl.password = entry.option("password").and_then(hidden);
+            sasl.is_delegation_token =
+                entry.option("tokenauth").is_some_and(|value| value.eq_ignore_ascii_case("true"));
+            // Only brokers read the options `user_NAME`.
+            |name| PASSWORD_OPTIONS.contains(&name) || name.starts_with("user_")
+        }
+        "OAuthBearerLoginModule" => {
+            apply_oauth(sasl, &entry)?;
+            |name| OAUTH_OPTIONS.contains(&name) || name.starts_with("extension_") || is_tls_option(name)
+        }
+        other => {
+            sasl.unsupported.push(format!("the login module {other}"));
+            return Ok(());
+        }
+    };
+    let unused = entry.options.iter().filter(|(name, _)| !is_used(name) && name != "serviceName");
+    sasl.unsupported.extend(unused.map(|(name, _)| format!("the option {name} of sasl.jaas.config")));
+    Ok(())
+}
+
+fn is_tls_option(name: &str) -> bool {
+    name.starts_with("ssl.") && find(name).is_some()
+}
+
+fn apply_oauth(sasl: &mut SaslOptions, entry: &JaasEntry) -> Result<(), InvalidValue> {
+    let oauth = &mut sasl.oauth;
+    let text = |name: &str| entry.option(name).and_then(filled);
+    oauth.client_id = text("clientId").or(oauth.client_id.take());
+    oauth.client_secret = entry.option("clientSecret").and_then(hidden).or(oauth.client_secret.take());
+    oauth.scope = text("scope").or(oauth.scope.take());
+    oauth.unsecured_subject = text("unsecuredLoginStringClaim_sub");
+    oauth.extensions.extend(extensions(&entry.options));
+    // As in Java, TLS settings among the options apply to the token endpoint, not to the brokers.
+    let mut endpoint = Options::default();
+    *endpoint.security.tls_mut() = oauth.endpoint_tls.clone();
+    for (name, value) in entry.options.iter().filter(|(name, _)| is_tls_option(name)) {
+        find(name).map(|property| property.apply(&mut endpoint, name, value)).transpose()?;
+    }
+    oauth.endpoint_tls = endpoint.security.tls().clone();
+    Ok(())
+}
+
+/// Returns the SASL extensions among options: `extension_NAME=VALUE`.
+pub(super) fn extensions(options: &[(String, String)]) -> impl Iterator<Item = (String, String)> {
+    options
+        .iter()
+        .filter_map(|(key, value)| Some((key.strip_prefix("extension_")?.to_owned(), value.clone())))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::options::Secret;
+    use crate::options::security::Place;
+
+    fn sasl(line: &str) -> SaslOptions {
+        let mut options = Options::default();
+        options.set_property("sasl.jaas.config", line).unwrap();
+        assert!(options.security.tls().trust.is_none());
+        options.security.sasl().clone()
+    }
+
+    #[test]
+    fn tls_options_apply_to_the_token_endpoint() {
+        let sasl = sasl(
+            "OAuthBearerLoginModule required ssl.truststore.location='/idp.jks' ssl.truststore.password=pw \
+            ssl.endpoint.identification.algorithm='';",
+        );
+        let tls = sasl.oauth.endpoint_tls;
+        assert_eq!(tls.trust.unwrap().place, Place::File("/idp.jks".into()));
+        assert_eq!((tls.trust_password, tls.verify_host), (Some(Secret::new("pw")), false));
+        assert_eq!(sasl.unsupported, [""; 0]);
+    }
+
+    #[test]
+    fn unsupported_modules_and_options_are_recorded_without_values() {
+        assert_eq!(
+            sasl("x.VaultLoginModule required a=b;").unsupported,
+            ["the login module VaultLoginModule"]
+        );
+        assert_eq!(
+            sasl("OAuthBearerLoginModule required oauth.client.secret=geheim;").unsupported,
+            ["the option oauth.client.secret of sasl.jaas.config"]
+        );
+    }
+}
