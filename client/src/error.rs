@@ -11,6 +11,7 @@ use kr_wire::primitives::DecodeError;
 use crate::attempt::{Attempt, ResourceName};
 use crate::connection::SecurityError;
 use crate::options::{Address, OptionsError};
+use crate::required_right::{denied_resource, required_right};
 use crate::safety::Refusal;
 
 crate::named_enum! {
@@ -158,7 +159,7 @@ pub enum Error {
         source: EncodeError,
     },
     /// The broker returned an error code.
-    #[error("cannot {what}: {}", describe_code(*code, message.as_deref()))]
+    #[error("cannot {what}: {}", describe_code(what, *code, message.as_deref()))]
     Broker {
         /// Verb and object: `create topic "orders"`.
         what: Box<Attempt>,
@@ -183,8 +184,13 @@ pub enum Error {
     Closed(&'static str),
 }
 
-/// Returns the broker's message, or this client's description of the code, with the name of the code.
-fn describe_code(code: ErrorCode, message: Option<&str>) -> String {
+/// Returns the broker's message, or this client's description of the code, with the name of the code. A denial names
+/// the missing right instead, because the broker's message is a dump of the request.
+fn describe_code(what: &Attempt, code: ErrorCode, message: Option<&str>) -> String {
+    if let Some(right) = required_right(&what.to_string(), code) {
+        return format!("this user needs {right} ({})", code.name());
+    }
+    let message = message.filter(|_| denied_resource(code).is_none());
     let words = message.filter(|message| !message.is_empty()).unwrap_or_else(|| code.message());
     if code.name() == "UNKNOWN" {
         return format!("{words} (error code {})", code.0);
@@ -203,6 +209,14 @@ impl Error {
         match self {
             Self::Broker { code, .. } => Some(*code),
             Self::TimedOut { source, .. } => source.code(),
+            _ => None,
+        }
+    }
+
+    /// Returns the right that the user lacks, such as `Delete on the topic`, if the broker denied the call.
+    pub fn required_right(&self) -> Option<String> {
+        match self {
+            Self::Broker { what, code, .. } => required_right(&what.to_string(), *code),
             _ => None,
         }
     }
@@ -288,15 +302,7 @@ impl Error {
 }
 
 fn is_denial(code: ErrorCode) -> bool {
-    matches!(
-        code,
-        ErrorCode::TOPIC_AUTHORIZATION_FAILED
-            | ErrorCode::GROUP_AUTHORIZATION_FAILED
-            | ErrorCode::CLUSTER_AUTHORIZATION_FAILED
-            | ErrorCode::TRANSACTIONAL_ID_AUTHORIZATION_FAILED
-            | ErrorCode::DELEGATION_TOKEN_AUTHORIZATION_FAILED
-            | ErrorCode::SASL_AUTHENTICATION_FAILED
-    )
+    denied_resource(code).is_some() || code == ErrorCode::SASL_AUTHENTICATION_FAILED
 }
 
 fn hint_of(code: ErrorCode) -> Option<&'static str> {

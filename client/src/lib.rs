@@ -31,6 +31,7 @@ pub mod options;
 mod pool;
 pub mod produce;
 mod records;
+mod required_right;
 mod retry;
 mod routing;
 pub mod safety;

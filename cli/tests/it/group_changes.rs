@@ -152,7 +152,7 @@ fn reset_reports_each_partition_separately() {
     GROUP    TOPIC   PARTITION  CURRENT  NEW  READ AGAIN  SKIPPED  TIME BEFORE                TIME AFTER  NOTE
     billing  orders          0        1    3           0        2  2023-11-14 22:13:20+00:00  -           set
     [stderr]
-    error: cannot set the offset of group "billing" in orders-1: access to the topic is denied (TOPIC_AUTHORIZATION_FAILED)
+    error: cannot set the offset of group "billing" in orders-1: this user needs Read on the topic (TOPIC_AUTHORIZATION_FAILED)
     "#);
     // The committed value is an actual offset, never -1.
     assert_eq!((committed(&cluster, "billing", 0), committed(&cluster, "billing", 1)), (Some(3), Some(2)));

@@ -276,7 +276,7 @@ fn delete_reports_each_topic() {
     orders           3        2       0          0  deleted
     [stderr]
     error: cannot find topic "gone": the topic or partition does not exist (UNKNOWN_TOPIC_OR_PARTITION)
-    error: cannot delete topic "orders-dlq": access to the topic is denied (TOPIC_AUTHORIZATION_FAILED)
+    error: cannot delete topic "orders-dlq": this user needs Delete on the topic (TOPIC_AUTHORIZATION_FAILED)
     hint: list the topics with `kr topic list`
     "#);
     assert_eq!(kr_on(&cluster, &["topic", "rm", "gone", "--if-exists", "-y"]).code, 0);
