@@ -14,13 +14,13 @@ use crate::args::GlobalArgs;
 use crate::change::JournalEntry;
 use crate::config::{Config, SecretResolver};
 use crate::environment::Environment;
-use crate::error::{CliError, Exit};
+use crate::error::{CliError, Exit, Kind};
 use crate::hint;
 use crate::io::Io;
 use crate::output::escape::escape;
 use crate::output::items::AnyReport;
 use crate::output::render::{self, Destination};
-use crate::output::{Failure, Format, Item, Report, ViewOptions};
+use crate::output::{Failure, Format, Incomplete, Item, Report, ViewOptions};
 
 /// Environment of a command.
 pub struct Context {
@@ -51,6 +51,10 @@ pub struct Context {
     /// Messages of the current poll; `None` if the command does not poll.
     current_messages: Option<BTreeSet<String>>,
     client: Option<Client>,
+    /// Clients of other clusters, by the name that the user gave.
+    other_clients: Vec<(String, Client)>,
+    /// Gaps in the data that the command has read, each with true if the user was told.
+    incomplete: Vec<(Incomplete, bool)>,
 }
 
 impl Context {
@@ -71,6 +75,8 @@ impl Context {
             previous_messages: BTreeSet::new(),
             current_messages: None,
             client: None,
+            other_clients: Vec::new(),
+            incomplete: Vec::new(),
         }
     }
 
@@ -105,9 +111,11 @@ impl Context {
         let config = Config::load(&global, &self.environment)?;
         let mut options = self.options_of(&config)?;
         options.guard = Arc::new(Guard::strict(true));
-        Client::connect(options).await.map_err(|error| {
+        let client = Client::connect(options).await.map_err(|error| {
             CliError::from(error).hint(format!("the address was set by {}", config.bootstrap.source))
-        })
+        })?;
+        self.other_clients.push((name.to_owned(), client.clone()));
+        Ok(client)
     }
 
     /// Returns a client for controllers with these addresses. `properties` is a file with settings for their listeners,
@@ -209,6 +217,11 @@ impl Context {
 
     fn show_contents(&mut self, report: AnyReport<'_>) -> Result<(), CliError> {
         self.has_shown = true;
+        self.collect_incomplete();
+        let is_explained = |gap: &Incomplete| report.failures.iter().any(|f| gap.is_explained_by(&f.message));
+        self.incomplete.retain(|(gap, _)| !is_explained(gap));
+        let incomplete: Vec<Incomplete> = self.incomplete.iter().map(|(gap, _)| gap.clone()).collect();
+        let report = AnyReport { incomplete: &incomplete, ..report };
         let place = Destination {
             context: self.config.context_name(),
             coloured: self.is_coloured(),
@@ -222,8 +235,44 @@ impl Context {
             _ => self.io.print(render::render(report, &self.view, place)?)?,
         }
         self.io.flush()?;
+        self.print_incomplete();
         self.print_failures(report.failures);
         Ok(())
+    }
+
+    /// Prints a warning for each gap in the data that the command has read, unless it was printed before.
+    pub fn print_incomplete(&mut self) {
+        self.collect_incomplete();
+        let mut incomplete = std::mem::take(&mut self.incomplete);
+        for (gap, is_printed) in incomplete.iter_mut().filter(|(_, is_printed)| !is_printed) {
+            self.warn(&format!("warning: {}", gap.message));
+            *is_printed = true;
+        }
+        self.incomplete = incomplete;
+    }
+
+    /// Prints the gaps that neither a report nor the error of the command has named, and forgets all of them.
+    pub(crate) fn end_command(&mut self, error: Option<&CliError>) {
+        self.collect_incomplete();
+        let is_silent = |error: &CliError| matches!(error.kind, Kind::ClosedPipe | Kind::Interrupted);
+        self.incomplete
+            .retain(|(gap, _)| error.is_none_or(|e| !is_silent(e) && !gap.is_explained_by(&e.message)));
+        self.print_incomplete();
+        self.incomplete.clear();
+        self.other_clients.clear();
+    }
+
+    fn collect_incomplete(&mut self) {
+        let own = self.client.iter().flat_map(Client::take_hidden).map(Incomplete::from);
+        let of_others = self.other_clients.iter().flat_map(|(name, client)| {
+            let gaps = client.take_hidden().into_iter().map(Incomplete::from);
+            gaps.map(move |gap| Incomplete { message: format!("{name}: {}", gap.message), ..gap })
+        });
+        for gap in own.chain(of_others) {
+            if self.incomplete.iter().all(|(known, _)| *known != gap) {
+                self.incomplete.push((gap, false));
+            }
+        }
     }
 
     /// Prints failures to standard error. A hint that several failures share is printed only once.

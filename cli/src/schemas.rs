@@ -12,7 +12,7 @@ use schemars::Schema;
 use schemars::generate::{SchemaGenerator, SchemaSettings};
 use serde_json::{Map, Value, json};
 
-use crate::output::{Failure, Item};
+use crate::output::{Failure, Incomplete, Item};
 
 /// Registered item type with a public JSON format.
 pub struct PublishedItem {
@@ -47,6 +47,7 @@ impl PublishedItem {
         let mut generator = SchemaSettings::draft2020_12().for_serialize().into_generator();
         let item = (self.items)(&mut generator);
         let error = generator.subschema_for::<Failure>();
+        let incomplete = generator.subschema_for::<Incomplete>();
         let definitions: Map<String, Value> = generator.take_definitions(true);
         let commands: Vec<String> = self.commands.iter().map(|command| format!("`kr {command}`")).collect();
         json!({
@@ -70,6 +71,11 @@ impl PublishedItem {
                     "description": "Targets that failed.",
                     "type": "array",
                     "items": error,
+                },
+                "incomplete": {
+                    "description": "Data that may be missing in the items. Absent if they are complete.",
+                    "type": "array",
+                    "items": incomplete,
                 },
             },
             "required": ["kind", "context", "items", "errors"],

@@ -84,6 +84,7 @@ struct Inner {
     pool: Pool,
     view: Mutex<ClusterView>,
     coordinators: Mutex<BTreeMap<(CoordinatorKind, String), NodeId>>,
+    visibility: Mutex<admin::Visibility>,
 }
 
 impl Inner {
@@ -102,7 +103,13 @@ impl Client {
         view.update(&metadata, false);
         let pool = Pool::default();
         pool.adopt(connection, ConnectionUse::Control);
-        let inner = Inner { options, pool, view: Mutex::new(view), coordinators: Mutex::default() };
+        let inner = Inner {
+            options,
+            pool,
+            view: Mutex::new(view),
+            coordinators: Mutex::default(),
+            visibility: Mutex::default(),
+        };
         Ok(Self { inner: Arc::new(inner) })
     }
 
@@ -113,7 +120,13 @@ impl Client {
     pub fn unconnected(options: Options) -> Result<Self, Error> {
         options.prepare_security()?;
         let view = Mutex::new(ClusterView::default());
-        let inner = Inner { options, pool: Pool::default(), view, coordinators: Mutex::default() };
+        let inner = Inner {
+            options,
+            pool: Pool::default(),
+            view,
+            coordinators: Mutex::default(),
+            visibility: Mutex::default(),
+        };
         Ok(Self { inner: Arc::new(inner) })
     }
 

@@ -173,7 +173,7 @@ pub enum Command {
 
 /// Runs a command.
 pub async fn run(command: Command, context: &mut Context) -> Result<Exit, CliError> {
-    match command {
+    let outcome = match command {
         // These commands handle interrupts themselves.
         Command::Dev(_)
         | Command::Consume(_)
@@ -193,7 +193,9 @@ pub async fn run(command: Command, context: &mut Context) -> Result<Exit, CliErr
             context.deadline = time_limit.map(Deadline::after).unwrap_or_default();
             run_until_interrupted(command, context).await
         }
-    }
+    };
+    context.end_command(outcome.as_ref().err());
+    outcome
 }
 
 /// Runs a command until it ends or is interrupted.

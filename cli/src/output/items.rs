@@ -8,7 +8,7 @@ use schemars::generate::SchemaSettings;
 use serde::ser::{Error as _, Serialize, Serializer};
 use serde_json::Value;
 
-use super::{Failure, Item, Page, Report};
+use super::{Failure, Incomplete, Item, Page, Report};
 
 /// List of items of any type.
 pub(crate) trait AnyItems {
@@ -69,11 +69,19 @@ pub(crate) struct AnyReport<'a> {
     pub(crate) failures: &'a [Failure],
     /// For a change: true if it was made, false for a dry run (`--dry-run`). `None` for other commands.
     pub(crate) applied: Option<bool>,
+    /// Data that may be missing in the items.
+    pub(crate) incomplete: &'a [Incomplete],
 }
 
 impl<T: Item> Report<T> {
     /// Returns the report independent of the type of its items.
     pub(crate) fn contents(&self) -> AnyReport<'_> {
-        AnyReport { kind: T::KIND, items: &self.items, failures: &self.failures, applied: self.applied }
+        AnyReport {
+            kind: T::KIND,
+            items: &self.items,
+            failures: &self.failures,
+            applied: self.applied,
+            incomplete: &[],
+        }
     }
 }

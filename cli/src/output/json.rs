@@ -1,4 +1,4 @@
-//! The JSON document: `{"kind", "context", "applied"?, "items", "errors"}`. Within a version, fields are only added.
+//! The JSON document: `{"kind", "context", "applied"?, "items", "errors", "incomplete"?}`. Within a version, fields are only added.
 //!
 //! Numbers are not formatted, unknown values are null, and characters that could manipulate a terminal are written as
 //! `\u` escapes: parsers see the same document, and it is safe to display.
@@ -7,8 +7,8 @@ use serde::Serialize;
 
 pub use kr_text::json::{line, pretty};
 
-use super::Failure;
 use super::items::AnyReport;
+use super::{Failure, Incomplete};
 
 /// Outer object of the document, which contains the items of a report.
 #[derive(Serialize)]
@@ -19,6 +19,8 @@ struct Envelope<'a, T: Serialize> {
     applied: Option<bool>,
     items: T,
     errors: &'a [Failure],
+    #[serde(skip_serializing_if = "<[_]>::is_empty")]
+    incomplete: &'a [Incomplete],
 }
 
 /// Writes a report as one document that ends with a newline. `items` replaces the items of the report.
@@ -40,13 +42,20 @@ pub(super) fn value(
 }
 
 fn envelope<'a, T: Serialize>(report: &AnyReport<'a>, items: T, context: Option<&'a str>) -> Envelope<'a, T> {
-    Envelope { kind: report.kind, context, applied: report.applied, items, errors: report.failures }
+    Envelope {
+        kind: report.kind,
+        context,
+        applied: report.applied,
+        items,
+        errors: report.failures,
+        incomplete: report.incomplete,
+    }
 }
 
 /// Writes the document of a command that failed completely.
 pub fn failed(kind: &'static str, context: Option<&str>, failure: &Failure) -> serde_json::Result<Vec<u8>> {
     let errors = std::slice::from_ref(failure);
-    pretty(&Envelope::<[(); 0]> { kind, context, applied: None, items: [], errors })
+    pretty(&Envelope::<[(); 0]> { kind, context, applied: None, items: [], errors, incomplete: &[] })
 }
 
 /// Returns a value as one line of JSON without a newline.

@@ -6,6 +6,7 @@
 mod arrange;
 mod columns;
 mod fields;
+mod incomplete;
 pub(crate) mod items;
 pub mod json;
 pub mod options;
@@ -25,6 +26,7 @@ use crate::error::{Exit, Kind};
 pub use kr_text::escape;
 
 pub use columns::{Column, Columns};
+pub use incomplete::Incomplete;
 pub use options::{Format, ViewOptions};
 pub use page::Page;
 pub use style::TextStyle;

@@ -22,6 +22,7 @@ mod migrate_status;
 mod operations;
 mod output;
 mod parity;
+mod partial_rights;
 mod partitions;
 mod process;
 mod reassignments;

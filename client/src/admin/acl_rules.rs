@@ -2,6 +2,9 @@
 //!
 //! A client does not know the super users (`super.users`). They may do everything, whatever these functions return.
 
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::acl_host::Host;
 use super::acls::{Acl, AclOperation, CLUSTER_NAME, PatternType, Permission, ResourceType};
 
 /// Principal that matches all users.
@@ -15,7 +18,8 @@ const ALL: &str = "*";
 pub struct AclQuestion<'a> {
     /// `User:NAME`.
     pub principal: &'a str,
-    /// The client's address.
+    /// The client's address as [`super::address_in_acls`] spells it. A subnet stands for an address in it that no
+    /// narrower ACL names.
     pub host: &'a str,
     /// Requested operation.
     pub operation: AclOperation,
@@ -72,14 +76,9 @@ impl ResourceType {
 }
 
 impl Acl {
-    /// Returns true if the ACL applies to a resource.
-    pub fn is_about(&self, resource_type: ResourceType, name: &str) -> bool {
-        self.resource_type == resource_type
-            && match self.pattern {
-                PatternType::Literal => self.resource_name == name || self.resource_name == ALL,
-                PatternType::Prefixed => name.starts_with(&self.resource_name),
-                PatternType::Other(_) => false,
-            }
+    /// Returns true if the ACL applies to all resources of its type.
+    pub fn has_wildcard_name(&self) -> bool {
+        self.pattern == PatternType::Literal && self.resource_name == ALL
     }
 
     /// Returns true if the ACL applies to an operation. If it allows READ, WRITE, DELETE or ALTER, it also allows
@@ -96,51 +95,120 @@ impl Acl {
                 _ => false,
             }
     }
-
-    fn decides(&self, question: &AclQuestion<'_>) -> bool {
-        (self.principal == question.principal || self.principal == WILDCARD_PRINCIPAL)
-            && (self.host == ALL || self.host == question.host)
-            && self.applies_to_operation(question.operation)
-    }
-
-    /// Returns true if the ACL makes another one with the same permission redundant.
-    pub fn covers(&self, other: &Self) -> bool {
-        let (name, other_name) = (&self.resource_name, &other.resource_name);
-        let covers_name = match (self.pattern, other.pattern) {
-            (PatternType::Literal, _) if name == ALL => true,
-            (PatternType::Literal, PatternType::Literal) => name == other_name,
-            // `*` matches all names, but no prefix pattern does.
-            (PatternType::Prefixed, PatternType::Literal) => {
-                other_name != ALL && other_name.starts_with(name)
-            }
-            (PatternType::Prefixed, PatternType::Prefixed) => other_name.starts_with(name),
-            _ => false,
-        };
-        self.resource_type == other.resource_type
-            && covers_name
-            && (self.principal == other.principal || self.principal == WILDCARD_PRINCIPAL)
-            && (self.host == other.host || self.host == ALL)
-            && self.applies_to_operation(other.operation)
-    }
 }
 
-/// Evaluates all ACLs of a cluster.
-pub fn decide<'a>(acls: &'a [Acl], question: &AclQuestion<'_>) -> AclVerdict<'a> {
-    let mut verdict = AclVerdict::NoAcls;
-    for acl in acls.iter().filter(|acl| acl.is_about(question.resource_type, question.resource_name)) {
-        if acl.decides(question) {
-            match acl.permission {
-                Permission::Deny => return AclVerdict::Denied(acl),
-                Permission::Allow if !matches!(verdict, AclVerdict::Allowed(_)) => {
-                    verdict = AclVerdict::Allowed(acl);
-                }
-                Permission::Allow | Permission::Other(_) => {}
+/// Positions of the ACLs of one resource pattern, by principal and host.
+type Entries<'a> = BTreeMap<(&'a str, Host<'a>), Vec<usize>>;
+
+/// ACLs of a cluster, arranged so that a question does not depend on their number. Results keep their order.
+#[derive(Debug)]
+pub struct AclIndex<'a> {
+    acls: &'a [Acl],
+    knows_subnets: bool,
+    patterns: BTreeMap<(ResourceType, PatternType), BTreeMap<&'a str, Entries<'a>>>,
+    prefix_lengths: BTreeSet<usize>,
+    subnet_sizes: BTreeSet<u32>,
+}
+
+impl<'a> AclIndex<'a> {
+    /// Creates the index. Without `knows_subnets`, a subnet is just a text that no address equals.
+    pub fn new(acls: &'a [Acl], knows_subnets: bool) -> Self {
+        let mut index = Self {
+            acls,
+            knows_subnets,
+            patterns: BTreeMap::new(),
+            prefix_lengths: BTreeSet::new(),
+            subnet_sizes: BTreeSet::new(),
+        };
+        for (position, acl) in acls.iter().enumerate() {
+            let host = Host::parse(&acl.host, knows_subnets);
+            if let Host::Network(network) = host {
+                index.subnet_sizes.insert(network.free_bits);
             }
-        } else if verdict == AclVerdict::NoAcls {
-            verdict = AclVerdict::NoneMatches;
+            if acl.pattern == PatternType::Prefixed {
+                index.prefix_lengths.insert(acl.resource_name.len());
+            }
+            let names = index.patterns.entry((acl.resource_type, acl.pattern)).or_default();
+            let entries = names.entry(acl.resource_name.as_str()).or_default();
+            entries.entry((acl.principal.as_str(), host)).or_default().push(position);
+        }
+        index
+    }
+
+    /// Returns true if any ACL applies to a resource.
+    pub fn protects(&self, kind: ResourceType, name: &str) -> bool {
+        !self.entries(kind, name, PatternType::Literal).is_empty()
+    }
+
+    /// Returns the ACLs that apply to a resource.
+    pub fn about(&self, kind: ResourceType, name: &str) -> Vec<&'a Acl> {
+        let entries = self.entries(kind, name, PatternType::Literal);
+        self.in_order(entries.into_iter().flat_map(BTreeMap::values).flatten().copied().collect())
+    }
+
+    /// Returns the ACLs that apply to every request that this one applies to, including itself.
+    pub fn covering(&self, acl: &Acl) -> Vec<&'a Acl> {
+        let entries = self.entries(acl.resource_type, &acl.resource_name, acl.pattern);
+        let mut found = self.of_client(&entries, &acl.principal, &acl.host);
+        found.retain(|wider| wider.applies_to_operation(acl.operation));
+        found
+    }
+
+    /// Evaluates the ACLs.
+    pub fn decide(&self, question: &AclQuestion<'_>) -> AclVerdict<'a> {
+        let entries = self.entries(question.resource_type, question.resource_name, PatternType::Literal);
+        let found = self.of_client(&entries, question.principal, question.host);
+        let first = |permission| {
+            let decides =
+                |acl: &&Acl| acl.permission == permission && acl.applies_to_operation(question.operation);
+            found.iter().copied().find(decides)
+        };
+        match (first(Permission::Deny), first(Permission::Allow)) {
+            (Some(acl), _) => AclVerdict::Denied(acl),
+            (None, Some(acl)) => AclVerdict::Allowed(acl),
+            (None, None) if entries.is_empty() => AclVerdict::NoAcls,
+            (None, None) => AclVerdict::NoneMatches,
         }
     }
-    verdict
+
+    /// Returns the entries of the patterns that match all names that this pattern matches.
+    fn entries(&self, kind: ResourceType, name: &str, pattern: PatternType) -> Vec<&Entries<'a>> {
+        let find = |pattern, name: &str| self.patterns.get(&(kind, pattern))?.get(name);
+        let mut found: Vec<_> = find(PatternType::Literal, ALL).into_iter().collect();
+        if pattern == PatternType::Literal {
+            if name == ALL {
+                return found;
+            }
+            found.extend(find(PatternType::Literal, name));
+        }
+        let prefixes = self.prefix_lengths.range(..=name.len()).filter_map(|length| name.get(..*length));
+        found.extend(prefixes.filter_map(|prefix| find(PatternType::Prefixed, prefix)));
+        found
+    }
+
+    /// Returns the ACLs among the entries that apply to this principal and host.
+    fn of_client(&self, entries: &[&Entries<'a>], principal: &str, host: &str) -> Vec<&'a Acl> {
+        let mut hosts = vec![Host::Any];
+        match Host::parse(host, self.knows_subnets) {
+            Host::Network(network) => {
+                let wider = self.subnet_sizes.iter().filter_map(|size| network.widened(*size));
+                hosts.extend(wider.map(Host::Network));
+            }
+            other => hosts.push(other),
+        }
+        let mut positions = BTreeSet::new();
+        for entries in entries {
+            for principal in [principal, WILDCARD_PRINCIPAL] {
+                positions.extend(hosts.iter().filter_map(|host| entries.get(&(principal, *host))).flatten());
+            }
+        }
+        self.in_order(positions)
+    }
+
+    fn in_order(&self, positions: BTreeSet<usize>) -> Vec<&'a Acl> {
+        let acls = self.acls;
+        positions.into_iter().map(|position| &acls[position]).collect()
+    }
 }
 
 /// Returns the access that a broker checks first, if there is one: whoever may create topics in the cluster may create
@@ -156,10 +224,11 @@ pub fn preceding_check<'a>(question: &AclQuestion<'a>) -> Option<AclQuestion<'a>
 }
 
 #[cfg(test)]
-mod tests {
+pub(super) mod tests {
     use super::*;
 
-    fn acl(rule: &str) -> Acl {
+    /// Parses `permission principal operation topic host`. A prefix ends with three dots.
+    pub(in super::super) fn acl(rule: &str) -> Acl {
         let words: Vec<&str> = rule.split(' ').collect();
         let [permission, principal, operation, name, host] = words[..] else { panic!("{rule}") };
         let (name, pattern) = match name.strip_suffix("...") {
@@ -189,7 +258,7 @@ mod tests {
             resource_type: ResourceType::Topic,
             resource_name: words[2],
         };
-        decide(&acls, &question).is_allowed(None)
+        AclIndex::new(&acls, true).decide(&question).is_allowed(None)
     }
 
     const H: &str = "10.0.0.1";
@@ -240,17 +309,44 @@ mod tests {
     }
 
     #[test]
+    fn a_subnet_applies_to_its_addresses() {
+        for (subnet, host, is_inside) in [
+            ("10.20.0.0/16", "10.20.255.255", true),
+            ("10.20.0.0/16", "10.21.0.0", false),
+            ("10.20.3.4/16", "10.20.0.0", true),
+            ("0.0.0.0/0", "10.0.0.1", true),
+            ("2001:db8::/32", "2001:db8:0:0:0:0:0:1", true),
+            ("2001:db8::/32", "2001:db9:0:0:0:0:0:1", false),
+            ("::/0", "0:0:0:0:0:0:0:1", true),
+            ("::/0", "10.0.0.1", false),
+        ] {
+            let (allow, deny) = (format!("allow a read t {subnet}"), format!("deny a read t {subnet}"));
+            let question = format!("a read t {host}");
+            assert_eq!(ask(&[&allow], &question), Some(is_inside), "{subnet} {host}");
+            assert_eq!(ask(&["allow a read t *", &deny], &question), Some(!is_inside), "{subnet} {host}");
+        }
+    }
+
+    #[test]
     fn a_wider_acl_covers_a_narrower_one() {
         for (wide, narrow, covers) in [
             ("allow * all * *", "allow a read t h", true),
             ("allow a read t *", "allow a describe t *", true),
             ("allow a read ord... *", "allow a read orders... *", true),
             ("allow a read ord... *", "allow a read * *", false),
+            ("allow a read ord *", "allow a read ord... *", false),
             ("allow a read t h", "allow a read t *", false),
+            ("allow a read t 10.0.0.0/8", "allow a read t 10.1.0.0/16", true),
+            ("allow a read t 10.0.0.0/16", "allow a read t 10.0.0.0/8", false),
             ("allow a read t *", "allow b read t *", false),
             ("allow a describe t *", "allow a read t *", false),
         ] {
-            assert_eq!(acl(wide).covers(&acl(narrow)), covers, "{wide} / {narrow}");
+            let acls = [acl(wide)];
+            assert_eq!(
+                !AclIndex::new(&acls, true).covering(&acl(narrow)).is_empty(),
+                covers,
+                "{wide} / {narrow}"
+            );
         }
     }
 

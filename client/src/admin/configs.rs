@@ -200,7 +200,9 @@ impl Client {
         let result = |target: &ConfigTarget| {
             (target.clone(), described.remove(target).unwrap_or_else(|| Err(missing_in_response(target))))
         };
-        Ok(targets.iter().map(result).collect())
+        let results: ConfigResult<Vec<ConfigEntry>> = targets.iter().map(result).collect();
+        self.note_denials("configs", results.iter().map(|(_, result)| result));
+        Ok(results)
     }
 }
 

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::NodeId;
 use kr_wire::messages::alter_replica_log_dirs_request::{AlterReplicaLogDir, AlterReplicaLogDirTopic};
 use kr_wire::messages::alter_replica_log_dirs_response::AlterReplicaLogDirPartitionResult;
@@ -54,7 +55,9 @@ impl Client {
             let topics = topics.map(<[String]>::to_vec);
             async move { (broker, client.log_dirs_of(broker, topics.as_deref()).await) }
         });
-        all_results(asked.collect()).await.into_iter().collect()
+        let found: LogDirs = all_results(asked.collect()).await.into_iter().collect();
+        self.note_denials("sizes and log directories", found.values());
+        found
     }
 
     async fn log_dirs_of(&self, broker: NodeId, topics: Option<&[String]>) -> Result<Vec<LogDir>, Error> {
@@ -71,7 +74,10 @@ impl Client {
         });
         let build = |_| DescribeLogDirsRequest::default().with_topics(topics.clone());
         let check = |response: &kr_wire::messages::DescribeLogDirsResponse| {
-            check_code(what.clone(), response.error_code, None)
+            check_code(what.clone(), response.error_code, None)?;
+            // Before version 3, a denied request gets no error code and no directories.
+            let denied = ErrorCode::CLUSTER_AUTHORIZATION_FAILED.0;
+            check_code(what.clone(), if response.results.is_empty() { denied } else { 0 }, None)
         };
         let answer = self.request(Route::Broker(broker), &what, build, check).await?;
         let dir = |result: kr_wire::messages::describe_log_dirs_response::DescribeLogDirsResult| {

@@ -1,6 +1,8 @@
 //! Administration of a cluster, with one file per kind of object. Each method sends one request or makes one change,
 //! and has typed arguments and results. Errors of individual items are part of the result.
 
+mod acl_host;
+mod acl_mistakes;
 mod acl_rules;
 mod acls;
 mod alter_configs;
@@ -12,6 +14,7 @@ mod epoch_history;
 mod feature_table;
 mod features;
 mod groups;
+mod hanging;
 mod leaders;
 mod log_dirs;
 mod metadata;
@@ -34,10 +37,12 @@ mod topic_partitions;
 mod topics;
 mod transactions;
 mod users;
+mod visibility;
 mod voters;
 mod wire_enum;
 
-pub use acl_rules::{AclQuestion, AclVerdict, decide, preceding_check};
+pub use acl_host::address_in_acls;
+pub use acl_rules::{AclIndex, AclQuestion, AclVerdict, preceding_check};
 pub use acls::{
     Acl, AclFilter, AclOperation, AclResults, CLUSTER_NAME, PatternFilter, PatternType, Permission,
     ResourceType,
@@ -56,6 +61,7 @@ pub use groups::{
     MemberName, NewOffset, Offsets, Position, Positions, RemovedMember, StreamsMemberTasks, Subscription,
     Subtopology, TaskId, Tasks, TopicPartition, Topology, TotalLag,
 };
+pub use hanging::{HangReason, OpenTransaction, OpenTransactions, TransactionVerdict};
 pub use log_dirs::{LogDir, LogDirReplica, LogDirs};
 pub use metadata::MetadataBytes;
 pub use metadata_copy::{MetadataCopy, MetadataLeader};
@@ -78,6 +84,8 @@ pub use topic_partitions::EligibleReplicas;
 pub use topics::{CreatedTopic, NewPartitions, NewTopic, TopicResult};
 pub use transactions::{ListedTransactions, TransactionDescription, TransactionFilter, TransactionListing};
 pub use users::{CredentialChange, ScramCredential, ScramMechanism, UserResults};
+pub(crate) use visibility::Visibility;
+pub use visibility::{Hidden, Listing};
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

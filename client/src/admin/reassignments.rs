@@ -99,8 +99,9 @@ impl Client {
                 .with_topics(topics.clone())
         };
         let answer =
-            self.request_on(ConnectionUse::Forwarded, Route::Controller, what, build, |_| Ok(())).await?;
-        Ok(ongoing_reassignments(answer.response))
+            self.request_on(ConnectionUse::Forwarded, Route::Controller, what, build, |_| Ok(())).await;
+        self.note_denials("reassignments", [&answer]);
+        Ok(ongoing_reassignments(answer?.response))
     }
 
     /// Like [`Client::list_reassignments`] for all partitions, but without retries, on a connection without other

@@ -15,7 +15,7 @@ use kr_wire::messages::{
     BrokerId, CreatePartitionsRequest, CreateTopicsRequest, DeleteTopicsRequest, MetadataRequest, TopicName,
 };
 
-use super::{check_code, wire_text};
+use super::{Listing, check_code, wire_text};
 use crate::Client;
 use crate::attempt::Attempt;
 use crate::cluster_view::Topic;
@@ -79,8 +79,15 @@ impl NewPartitions {
 pub type TopicResult<T> = Vec<(String, Result<T, Error>)>;
 
 impl Client {
-    /// Returns all topics, ascending by name, including internal ones.
+    /// Returns all topics, ascending by name, including internal ones. Records whether some may be hidden.
     pub async fn list_topics(&self) -> Result<Vec<Topic>, Error> {
+        let topics = self.visible_topics().await?;
+        self.hidden(Listing::Topics).await;
+        Ok(topics)
+    }
+
+    /// Like [`Client::list_topics`], for callers that draw no conclusion from a missing topic.
+    pub async fn visible_topics(&self) -> Result<Vec<Topic>, Error> {
         let mut tries = RetryLoop::new(self, "list topics");
         loop {
             match self.refresh(Topics::All, tries.wait()).await {

@@ -12,7 +12,7 @@ use kr_wire::messages::{
 
 use super::groups::TopicPartition;
 use super::producers::ActiveProducer;
-use super::{all_results, check_code, missing_in_response, wire_text};
+use super::{Listing, all_results, check_code, missing_in_response, wire_text};
 use crate::Client;
 use crate::error::Error;
 use crate::routing::Route;
@@ -74,7 +74,7 @@ pub struct ListedTransactions {
 }
 
 impl Client {
-    /// Lists transactional ids. Asks all brokers concurrently.
+    /// Lists transactional ids. Asks all brokers concurrently. Records whether some may be hidden.
     pub async fn list_transactions(&self, filter: &TransactionFilter) -> Result<ListedTransactions, Error> {
         if filter.longer_than_ms.is_some() {
             self.require::<ListTransactionsRequest>(1).await?;
@@ -85,7 +85,8 @@ impl Client {
             async move { (broker, client.transactions_on(broker, &filter).await) }
         });
         let mut listed = ListedTransactions::default();
-        for (broker, found) in all_results(asked.collect()).await {
+        let (answers, _) = tokio::join!(all_results(asked.collect()), self.hidden(Listing::TransactionalIds));
+        for (broker, found) in answers {
             match found {
                 Ok(transactions) => listed.transactions.extend(transactions),
                 Err(error) => listed.failures.push((broker, error)),

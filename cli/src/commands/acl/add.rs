@@ -1,11 +1,12 @@
-//! `kr acl add`: adds single ACLs or those of a role, and warns if the first ACL of a resource locks out other
-//! principals.
+//! `kr acl add`: adds single ACLs or those of a role, and warns if one cannot match, or if the first ACL of a resource
+//! locks out other principals.
 
 use std::collections::BTreeSet;
 
-use kr_client::admin::{Acl, AclFilter, Permission, ResourceType};
+use kr_client::admin::{Acl, AclFilter, AclIndex, Permission, ResourceType};
 use kr_client::undo::{AclEntry, UndoData};
 
+use super::authorizer::knows_subnets;
 use super::row::AclRow;
 use super::rules::RuleArgs;
 use crate::commands::prelude::*;
@@ -56,10 +57,12 @@ pub async fn run(args: &AddArgs, context: &mut Context) -> Result<Exit, CliError
     let wanted = args.rules.acls()?;
     let client = context.client_to_change().await?;
     let known = client.list_acls(&AclFilter::default()).await?;
-    let row = |acl: &Acl| AclAddRow { acl: AclRow::of(acl), existed: known.contains(acl) };
+    warn_of_mistakes(&wanted, knows_subnets(&client).await?, context);
+    let exists = |acl: &Acl| known.binary_search(acl).is_ok();
+    let row = |acl: &Acl| AclAddRow { acl: AclRow::of(acl), existed: exists(acl) };
     let rows = wanted.iter().map(row).collect();
     let report = Report::of(rows);
-    let fresh: Vec<Acl> = wanted.iter().filter(|acl| !known.contains(acl)).cloned().collect();
+    let fresh: Vec<Acl> = wanted.iter().filter(|acl| !exists(acl)).cloned().collect();
     change::make(context, &plan(&fresh, &known), &args.change, report, async |_, report| {
         let mut added: Vec<AclEntry> = Vec::new();
         let mut failed = BTreeSet::new();
@@ -79,11 +82,28 @@ pub async fn run(args: &AddArgs, context: &mut Context) -> Result<Exit, CliError
     .await
 }
 
+/// Prints a warning for the first ACL with each kind of mistake.
+fn warn_of_mistakes(acls: &[Acl], knows_subnets: bool, context: &mut Context) {
+    let mut seen = BTreeSet::new();
+    for acl in acls {
+        let warning = match acl.mistake(knows_subnets) {
+            Some(mistake) => format!("will not match as intended: {mistake}"),
+            None if acl.principal.starts_with("User:") => continue,
+            None => "matches only with a custom authorizer or principal builder: Kafka's own principals start with User:".to_owned(),
+        };
+        if seen.insert(warning.clone()) {
+            context.warn(&format!("warning: the ACL '{acl}' {warning}"));
+        }
+    }
+}
+
 fn plan(fresh: &[Acl], known: &[Acl]) -> Plan<'static> {
+    // Hosts do not matter here.
+    let known = AclIndex::new(known, true);
     let first: BTreeSet<(ResourceType, &str)> = fresh
         .iter()
         .map(|acl| (acl.resource_type, acl.resource_name.as_str()))
-        .filter(|(kind, name)| !known.iter().any(|acl| acl.is_about(*kind, name)))
+        .filter(|(kind, name)| !known.protects(*kind, name))
         .collect();
     let mut effects: Vec<String> = fresh.iter().map(Acl::to_string).collect();
     effects.extend(first.iter().map(|(kind, name)| {

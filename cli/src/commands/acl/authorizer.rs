@@ -1,9 +1,19 @@
 //! Broker configs that affect authorization in addition to the ACLs, as far as they are readable.
 
-use kr_client::Client;
-use kr_client::admin::{ConfigTarget, ResourceType};
+use kr_client::admin::{ConfigTarget, METADATA_VERSION, ResourceType};
+use kr_client::{Client, Route};
 
 use super::rules::principal;
+
+/// First level of `metadata.version` with subnets in ACLs (KIP-1276).
+const SUBNETS_LEVEL: i16 = 32;
+
+/// Returns true if the brokers are new enough to match the host of an ACL as a subnet.
+pub async fn knows_subnets(client: &Client) -> Result<bool, kr_client::Error> {
+    let features = client.node_versions(Route::Any).await?.features;
+    let levels = features.iter().find(|feature| feature.name == METADATA_VERSION).and_then(|f| f.supported);
+    Ok(levels.is_some_and(|(_, highest)| highest >= SUBNETS_LEVEL))
+}
 
 /// Settings of the authorizer; `None` if unknown.
 #[derive(Clone, Copy, Debug, Default)]

@@ -1,9 +1,13 @@
 //! `kr acl can`: shows whether a principal may perform an operation, and which ACL decides it. Exits with 3 if access
 //! is denied or unknown.
 
-use kr_client::admin::{Acl, AclFilter, AclOperation, AclQuestion, AclVerdict, decide, preceding_check};
+use std::net::IpAddr;
 
-use super::authorizer::{Authorizer, Resource};
+use kr_client::admin::{
+    AclFilter, AclIndex, AclOperation, AclQuestion, AclVerdict, address_in_acls, preceding_check,
+};
+
+use super::authorizer::{Authorizer, Resource, knows_subnets};
 use super::row::AclRow;
 use super::rules::principal;
 use crate::commands::prelude::*;
@@ -97,14 +101,20 @@ pub async fn run(args: &CanArgs, context: &mut Context) -> Result<Exit, CliError
     let acls = client.list_acls(&AclFilter::default()).await?;
     let authorizer = Authorizer::read(&client).await;
     let who = principal(&args.principal);
+    let host = args.host.as_ref().map(|host| host.parse().map_or_else(|_| host.clone(), address_in_acls));
+    if let Some(host) = args.host.as_ref().filter(|host| host.parse::<IpAddr>().is_err()) {
+        context.warn(&format!(
+            "warning: brokers know a client only by its IP address, and \"{host}\" is not one"
+        ));
+    }
     let question = AclQuestion {
         principal: &who,
-        host: args.host.as_deref().unwrap_or(ANY_HOST),
+        host: host.as_deref().unwrap_or(ANY_HOST),
         operation: args.operation,
         resource_type: args.resource.kind,
         resource_name: &args.resource.name,
     };
-    let row = check_access(&acls, &question, authorizer);
+    let row = check_access(&AclIndex::new(&acls, knows_subnets(&client).await?), &question, authorizer);
     if row.allowed != Some(true) && row.has_super_users != Some(false) {
         context.note("note: super users are always allowed; brokers do not report who is one");
     }
@@ -115,16 +125,16 @@ pub async fn run(args: &CanArgs, context: &mut Context) -> Result<Exit, CliError
 
 /// Returns the decision about a question. It may follow from an ACL about something else, which brokers check before.
 pub fn verdict<'a>(
-    acls: &'a [Acl],
+    acls: &AclIndex<'a>,
     question: &AclQuestion<'_>,
     allow_everyone: Option<bool>,
 ) -> AclVerdict<'a> {
-    let before = preceding_check(question).map(|question| decide(acls, &question));
+    let before = preceding_check(question).map(|question| acls.decide(&question));
     let allowed = before.filter(|verdict| verdict.is_allowed(allow_everyone) == Some(true));
-    allowed.unwrap_or_else(|| decide(acls, question))
+    allowed.unwrap_or_else(|| acls.decide(question))
 }
 
-fn check_access(acls: &[Acl], question: &AclQuestion<'_>, authorizer: Authorizer) -> AclCheckRow {
+fn check_access(acls: &AclIndex<'_>, question: &AclQuestion<'_>, authorizer: Authorizer) -> AclCheckRow {
     let verdict = verdict(acls, question, authorizer.allow_everyone);
     let (reason, acl) = match verdict {
         AclVerdict::Allowed(acl) | AclVerdict::Denied(acl) => ("acl", Some(AclRow::of(acl))),

@@ -1,10 +1,13 @@
-//! `kr acl lint`: finds ACLs without effect (redundant or overridden by a denial), ACLs that allow too much, and ACLs
-//! for missing topics.
+//! `kr acl lint`: finds ACLs without effect (redundant, overridden by a denial, or unable to match), ACLs that allow too
+//! much, and ACLs for missing topics.
 
 use std::collections::BTreeSet;
 
-use kr_client::admin::{Acl, AclFilter, AclOperation, PatternType, Permission, ResourceType};
+use kr_client::admin::{
+    Acl, AclFilter, AclIndex, AclOperation, Listing, PatternType, Permission, ResourceType,
+};
 
+use super::authorizer::knows_subnets;
 use super::row::AclRow;
 use crate::commands::prelude::*;
 
@@ -18,11 +21,13 @@ pub struct LintArgs {
 
 #[derive(Debug, Serialize, JsonSchema)]
 struct AclProblemRow {
-    /// `redundant`, `beaten`, `wide` or `no-such-topic`.
+    /// `redundant`, `beaten`, `wide`, `never-matches` or `no-such-topic`.
     finding: &'static str,
     acl: AclRow,
     /// ACL that makes this one redundant or overrides it.
     other: Option<AclRow>,
+    /// Reason why the ACL never matches; null for other findings.
+    mistake: Option<String>,
 }
 
 impl Item for AclProblemRow {
@@ -35,7 +40,7 @@ impl Item for AclProblemRow {
                 (Some(other), "beaten") => format!("denied by {}", other.name()),
                 (Some(other), _) => format!("already covered by {}", other.name()),
                 (None, "wide") => "allows every principal or every operation".to_owned(),
-                (None, _) => "no topic has this name".to_owned(),
+                (None, _) => row.mistake.as_deref().unwrap_or("no topic has this name").to_owned(),
             })
         }),
     ];
@@ -52,42 +57,64 @@ published!(AclProblemRow, "acl lint");
 pub async fn run(args: &LintArgs, context: &mut Context) -> Result<Exit, CliError> {
     let client = context.client().await?;
     let acls = client.list_acls(&AclFilter::default()).await?;
-    let topics = client.list_topics().await?.into_iter().map(|topic| topic.name).collect();
-    let rows = findings(&acls, &topics);
+    let missing = missing_topics(&client, &acls).await?;
+    let rows = findings(&acls, &missing, knows_subnets(&client).await?);
     let is_clean = rows.is_empty();
     let exit = context.show(&Report::of(rows))?;
     Ok(if args.fail && !is_clean { Exit::CONDITION } else { exit })
 }
 
-fn findings(acls: &[Acl], topics: &BTreeSet<String>) -> Vec<AclProblemRow> {
+/// Returns the name of the topic if the ACL is for a single one.
+fn single_topic(acl: &Acl) -> Option<&str> {
+    let is_single = acl.resource_type == ResourceType::Topic && acl.pattern == PatternType::Literal;
+    (is_single && !acl.has_wildcard_name()).then_some(acl.resource_name.as_str())
+}
+
+/// Returns the topics of the ACLs that are known not to exist. A topic that this user may not describe is not among them.
+async fn missing_topics<'a>(client: &Client, acls: &'a [Acl]) -> Result<BTreeSet<&'a str>, CliError> {
+    let mut missing: BTreeSet<&str> = acls.iter().filter_map(single_topic).collect();
+    for topic in client.list_topics().await? {
+        missing.remove(topic.name.as_str());
+    }
+    if client.hidden(Listing::Topics).await.is_some() {
+        let hidden = client.hidden_topics(&missing.iter().copied().collect::<Vec<_>>()).await?;
+        missing.retain(|name| !hidden.contains(*name));
+    }
+    Ok(missing)
+}
+
+fn findings(acls: &[Acl], missing_topics: &BTreeSet<&str>, knows_subnets: bool) -> Vec<AclProblemRow> {
     let row = |finding, acl, other: Option<&Acl>| AclProblemRow {
         finding,
         acl: AclRow::of(acl),
         other: other.map(AclRow::of),
+        mistake: None,
     };
+    let index = AclIndex::new(acls, knows_subnets);
     let mut rows = Vec::new();
     for acl in acls {
-        let others = || acls.iter().filter(|other| *other != acl);
-        // Roles add "describe" together with "write" on purpose.
-        let is_same_or_all =
-            |other: &&Acl| matches!(other.operation, AclOperation::All) || other.operation == acl.operation;
-        let same = others().filter(is_same_or_all).find(|o| o.permission == acl.permission && o.covers(acl));
+        if let Some(mistake) = acl.mistake(knows_subnets) {
+            rows.push(AclProblemRow { mistake: Some(mistake), ..row("never-matches", acl, None) });
+            continue;
+        }
+        let wider = index.covering(acl);
+        let others = || wider.iter().copied().filter(|other| *other != acl);
+        let same = others().find(|other| {
+            // Roles add "describe" together with "write" on purpose. Of two equivalent ACLs, the first one is needed.
+            other.permission == acl.permission
+                && (other.operation == AclOperation::All || other.operation == acl.operation)
+                && (*other < acl || !index.covering(other).contains(&acl))
+        });
         let denial = others().find(|other| {
             // A denial affects only its own operation. An ACL that allows "read" still allows "describe" if reading is
             // denied.
-            let is_whole = matches!(other.operation, AclOperation::All) || !implies_more(acl.operation);
-            acl.permission == Permission::Allow
-                && other.permission == Permission::Deny
-                && is_whole
-                && other.covers(acl)
+            let is_whole = other.operation == AclOperation::All || !implies_more(acl.operation);
+            acl.permission == Permission::Allow && other.permission == Permission::Deny && is_whole
         });
         let is_wide = acl.permission == Permission::Allow
             && (acl.principal == "User:*" && acl.operation != AclOperation::Describe
                 || acl.operation == AclOperation::All && acl.resource_name == "*");
-        let is_missing = acl.resource_type == ResourceType::Topic
-            && acl.pattern == PatternType::Literal
-            && acl.resource_name != "*"
-            && !topics.contains(&acl.resource_name);
+        let is_missing = single_topic(acl).is_some_and(|name| missing_topics.contains(name));
         rows.extend(denial.map(|denial| row("beaten", acl, Some(denial))));
         rows.extend(same.filter(|_| denial.is_none()).map(|same| row("redundant", acl, Some(same))));
         rows.extend(is_wide.then(|| row("wide", acl, None)));
@@ -119,8 +146,10 @@ mod tests {
     }
 
     fn found(acls: &[Acl]) -> Vec<(&'static str, String)> {
-        let topics = BTreeSet::from(["t".to_owned()]);
-        findings(acls, &topics).into_iter().map(|row| (row.finding, row.acl.operation.to_owned())).collect()
+        findings(acls, &BTreeSet::from(["gone"]), true)
+            .into_iter()
+            .map(|row| (row.finding, row.acl.operation.to_owned()))
+            .collect()
     }
 
     #[test]
@@ -141,6 +170,21 @@ mod tests {
         assert_eq!(found(&[allowed.clone(), read]), []);
         let all = acl(Permission::Deny, "User:a", AclOperation::All, "t");
         assert_eq!(found(&[allowed, all]), [("beaten", "read".to_owned())]);
+    }
+
+    #[test]
+    fn only_one_of_two_equivalent_acls_is_redundant() {
+        let from = |host: &str| Acl {
+            host: host.to_owned(),
+            ..acl(Permission::Allow, "User:a", AclOperation::Read, "t")
+        };
+        assert_eq!(found(&[from("10.0.0.1"), from("10.0.0.1/32")]), [("redundant", "read".to_owned())]);
+    }
+
+    #[test]
+    fn acl_that_cannot_match_is_found() {
+        let acls = [acl(Permission::Deny, "user:a", AclOperation::Read, "t")];
+        assert_eq!(found(&acls), [("never-matches", "read".to_owned())]);
     }
 
     #[test]

@@ -24,7 +24,6 @@ pub struct ListArgs {
 /// Runs `kr acl list`.
 pub async fn run(args: &ListArgs, context: &mut Context) -> Result<Exit, CliError> {
     let acls = context.client().await?.list_acls(&AclFilter::default()).await?;
-    let found = acls.iter().filter(|acl| args.filter.finds(acl, Pattern::Any));
-    let rows = found.map(AclRow::of).collect();
+    let rows = args.filter.select(acls, Pattern::Any).iter().map(AclRow::of).collect();
     context.show(&Report::of(rows))
 }

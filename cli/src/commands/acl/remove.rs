@@ -54,8 +54,7 @@ pub async fn run(args: &RemoveArgs, context: &mut Context) -> Result<Exit, CliEr
             .hint("use --principal, a resource or --op, or --all for every ACL"));
     }
     let client = context.client_to_change().await?;
-    let mut found = client.list_acls(&AclFilter::default()).await?;
-    found.retain(|acl| args.filter.finds(acl, Pattern::Literal));
+    let found = args.filter.select(client.list_acls(&AclFilter::default()).await?, Pattern::Literal);
     let row = |acl: &Acl| AclRemoveRow { acl: AclRow::of(acl) };
     let rows = found.iter().map(row).collect();
     let report = Report::of(rows);

@@ -1,7 +1,9 @@
 //! Converts options to ACLs for `kr acl add`, and to filters for `kr acl list` and `kr acl remove`. Pure.
 
+use std::collections::BTreeSet;
+
 use clap::{Args, ValueEnum};
-use kr_client::admin::{Acl, AclOperation, CLUSTER_NAME, PatternType, Permission, ResourceType};
+use kr_client::admin::{Acl, AclIndex, AclOperation, CLUSTER_NAME, PatternType, Permission, ResourceType};
 
 use crate::error::CliError;
 
@@ -23,7 +25,7 @@ pub struct ResourceArgs {
     /// Delegation token
     #[arg(long = "token", alias = "delegation-token", value_name = "ID")]
     tokens: Vec<String>,
-    /// User, for operations on the user's delegation tokens
+    /// User, for operations on the user's delegation tokens: NAME or User:NAME
     #[arg(long = "user", alias = "user-principal", value_name = "PRINCIPAL")]
     users: Vec<String>,
 }
@@ -102,7 +104,7 @@ pub struct RuleArgs {
     /// Match all resources whose name starts with the given name
     #[arg(long)]
     prefix: bool,
-    /// Client address; may be repeated [default: *]
+    /// IP address or subnet of the client; may be repeated [default: *]
     #[arg(long = "host", aliases = ["allow-host", "deny-host"], value_name = "ADDRESS")]
     hosts: Vec<String>,
     #[command(flatten)]
@@ -127,7 +129,7 @@ impl RuleArgs {
             for (permission, principal) in &principals {
                 acls.extend(hosts.iter().map(|host| Acl {
                     resource_type,
-                    resource_name: resource_name.to_owned(),
+                    resource_name: name_in_acls(resource_type, resource_name),
                     // There is only one cluster resource. `*` as a prefix would match only names that start with this
                     // character.
                     pattern: match resource_type {
@@ -197,6 +199,11 @@ pub fn principal(text: &str) -> String {
     if text.contains(':') { text.to_owned() } else { format!("User:{text}") }
 }
 
+/// Returns the name of a resource as brokers check it. A user is named by its whole principal.
+fn name_in_acls(kind: ResourceType, name: &str) -> String {
+    if kind == ResourceType::User && name != "*" { principal(name) } else { name.to_owned() }
+}
+
 /// `--pattern`: how the given name selects ACLs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub enum Pattern {
@@ -256,30 +263,25 @@ impl FilterArgs {
             && !self.roles.is_any()
     }
 
-    /// Returns true if the filter matches an ACL. `default` determines how names are compared without an option.
-    pub fn finds(&self, acl: &Acl, default: Pattern) -> bool {
-        self.finds_principal(acl)
-            && (self.hosts.is_empty() || self.hosts.contains(&acl.host))
-            && (self.types.is_empty() || self.types.contains(&acl.resource_type))
-            && self.finds_operation(acl)
-            && self.finds_resource(acl, default)
-    }
-
-    fn finds_principal(&self, acl: &Acl) -> bool {
-        let lists = [
+    /// Returns the ACLs that match the filter. `default` determines how names are compared without an option.
+    pub fn select(&self, mut acls: Vec<Acl>, default: Pattern) -> Vec<Acl> {
+        let mut principals = BTreeSet::new();
+        for (names, permission) in [
             (&self.principals, None),
             (&self.allow, Some(Permission::Allow)),
             (&self.deny, Some(Permission::Deny)),
-        ];
-        let mut is_asked = false;
-        for (names, permission) in lists {
-            is_asked |= !names.is_empty();
-            let is_permission = permission.is_none_or(|permission| acl.permission == permission);
-            if is_permission && names.iter().any(|name| principal(name) == acl.principal) {
-                return true;
-            }
+        ] {
+            principals.extend(names.iter().map(|name| (principal(name), permission)));
         }
-        !is_asked
+        let hosts: BTreeSet<&String> = self.hosts.iter().collect();
+        acls.retain(|acl| {
+            let is_named = |permission| principals.contains(&(acl.principal.clone(), permission));
+            (principals.is_empty() || is_named(None) || is_named(Some(acl.permission)))
+                && (hosts.is_empty() || hosts.contains(&acl.host))
+                && (self.types.is_empty() || self.types.contains(&acl.resource_type))
+                && self.finds_operation(acl)
+        });
+        self.select_resources(acls, default)
     }
 
     fn finds_operation(&self, acl: &Acl) -> bool {
@@ -291,21 +293,34 @@ impl FilterArgs {
         }
     }
 
-    fn finds_resource(&self, acl: &Acl, default: Pattern) -> bool {
+    fn select_resources(&self, mut acls: Vec<Acl>, default: Pattern) -> Vec<Acl> {
+        // The name as typed also finds an ACL whose user lacks `User:`, so that it can be removed.
+        let spellings =
+            |(kind, name): (ResourceType, &str)| [(kind, name.to_owned()), (kind, name_in_acls(kind, name))];
+        let named: BTreeSet<_> = self.resources.named().into_iter().flat_map(spellings).collect();
+        if named.is_empty() {
+            return acls;
+        }
         let pattern = if self.prefix { Pattern::Prefixed } else { self.pattern.unwrap_or(default) };
-        let resources = self.resources.named();
-        let finds = |(kind, name): &(ResourceType, &str)| {
-            let is_named = acl.resource_type == *kind && acl.resource_name == *name;
+        let mut applying = BTreeSet::new();
+        if pattern == Pattern::Applies {
+            let index = AclIndex::new(&acls, true);
+            let found: BTreeSet<&Acl> =
+                named.iter().flat_map(|(kind, name)| index.about(*kind, name)).collect();
+            applying.extend(found.into_iter().cloned());
+        }
+        acls.retain(|acl| {
+            let is_named = named.contains(&(acl.resource_type, acl.resource_name.clone()));
             match pattern {
                 // There is only one cluster resource.
-                _ if *kind == ResourceType::Cluster => acl.resource_type == *kind,
+                _ if acl.resource_type == ResourceType::Cluster => self.resources.cluster,
                 Pattern::Literal => is_named && acl.pattern == PatternType::Literal,
                 Pattern::Prefixed => is_named && acl.pattern == PatternType::Prefixed,
                 Pattern::Any => is_named,
-                Pattern::Applies => acl.is_about(*kind, name),
+                Pattern::Applies => applying.contains(acl),
             }
-        };
-        resources.is_empty() || resources.iter().any(finds)
+        });
+        acls
     }
 }
 
@@ -346,6 +361,14 @@ mod tests {
         assert_eq!(
             rules("--allow a --op all --group g- --prefix --host 10.0.0.1").unwrap(),
             ["allow User:a all on group \"g-\"... from 10.0.0.1"]
+        );
+    }
+
+    #[test]
+    fn user_resource_is_named_by_its_principal() {
+        assert_eq!(
+            rules("--allow a --op create-tokens --user b").unwrap(),
+            ["allow User:a create-tokens on user \"User:b\""]
         );
     }
 
@@ -394,8 +417,7 @@ mod tests {
             "--allow b --op read --group orders",
         ]
         .map(|line| Rules::try_parse_from(format!("x {line}").split(' ')).unwrap().rules.acls().unwrap());
-        let acls = acls.iter().flatten().filter(|acl| args.filter.finds(acl, default));
-        acls.map(Acl::to_string).collect()
+        args.filter.select(acls.concat(), default).iter().map(Acl::to_string).collect()
     }
 
     #[test]

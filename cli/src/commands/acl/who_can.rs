@@ -2,9 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use kr_client::admin::{Acl, AclFilter, AclOperation, AclQuestion, AclVerdict, preceding_check};
+use kr_client::admin::{AclFilter, AclIndex, AclOperation, AclQuestion, AclVerdict, preceding_check};
 
-use super::authorizer::{Authorizer, Resource};
+use super::authorizer::{Authorizer, Resource, knows_subnets};
 use super::can::{ANY_HOST, verdict};
 use super::row::AclRow;
 use crate::commands::prelude::*;
@@ -30,7 +30,7 @@ pub struct WhoCanArgs {
 struct PrincipalRow {
     /// `User:*` stands for all users without a row of their own.
     principal: String,
-    /// `*` is every address that has no row of its own.
+    /// Address or subnet. `*` and a subnet stand for the addresses in them that have no row of their own.
     host: String,
     allowed: bool,
     /// ACL that determines the result.
@@ -62,7 +62,9 @@ pub async fn run(args: &WhoCanArgs, context: &mut Context) -> Result<Exit, CliEr
         context.note("note: super users are always allowed; brokers do not report who they are");
     }
     let Resource { kind, name } = &args.resource;
-    if !acls.iter().any(|acl| acl.is_about(*kind, name)) {
+    let knows_subnets = knows_subnets(&client).await?;
+    let acls = AclIndex::new(&acls, knows_subnets);
+    if !acls.protects(*kind, name) {
         match authorizer.allow_everyone {
             Some(true) => context.note("note: no ACL applies, so everyone is allowed"),
             Some(false) => {}
@@ -71,63 +73,57 @@ pub async fn run(args: &WhoCanArgs, context: &mut Context) -> Result<Exit, CliEr
             }
         }
     }
-    let rows = rows(&acls, args.operation, &args.resource);
+    let rows = rows(&acls, args.operation, &args.resource, knows_subnets);
     context.show(&Report::of(rows))
 }
 
-/// Returns a row for each principal and host with a specific decision. Rows with the same result as a more general one
-/// are omitted.
-fn rows(acls: &[Acl], operation: AclOperation, resource: &Resource) -> Vec<PrincipalRow> {
-    let question = |principal, host| AclQuestion {
-        principal,
-        host,
+/// Returns a row for each principal and host that an ACL names. A row is omitted if a more general one has the same
+/// reason.
+fn rows(
+    acls: &AclIndex<'_>,
+    operation: AclOperation,
+    resource: &Resource,
+    knows_subnets: bool,
+) -> Vec<PrincipalRow> {
+    let question = AclQuestion {
+        principal: "",
+        host: "",
         operation,
         resource_type: resource.kind,
         resource_name: &resource.name,
     };
-    let before = preceding_check(&question("", ""));
-    let asks = |acl: &&Acl| {
-        let is_asked = |q: &AclQuestion<'_>| acl.is_about(q.resource_type, q.resource_name);
-        (is_asked(&question("", "")) || before.as_ref().is_some_and(is_asked))
-            && acl.applies_to_operation(operation)
+    let decide = |principal: &str, host: &str| {
+        // Use a host that no specific ACL mentions, to represent all others.
+        let host = if host == "*" { ANY_HOST } else { host };
+        verdict(acls, &AclQuestion { principal, host, ..question }, None)
     };
-    let mut principals: BTreeSet<&str> = acls.iter().filter(asks).map(|acl| acl.principal.as_str()).collect();
-    let mut hosts: BTreeSet<&str> = acls.iter().filter(asks).map(|acl| acl.host.as_str()).collect();
-    principals.insert("User:*");
-    hosts.insert("*");
-    let mut rows: Vec<PrincipalRow> = Vec::new();
-    for principal in principals {
-        for host in &hosts {
-            // Use a host that no specific ACL mentions, to represent all others.
-            let asked = question(principal, if *host == "*" { ANY_HOST } else { host });
-            let (allowed, acl) = match verdict(acls, &asked, None) {
-                AclVerdict::Allowed(acl) => (true, acl),
-                AclVerdict::Denied(acl) => (false, acl),
-                AclVerdict::NoneMatches | AclVerdict::NoAcls => continue,
-            };
-            let row = PrincipalRow {
-                principal: principal.to_owned(),
-                host: (*host).to_owned(),
-                allowed,
-                acl: AclRow::of(acl).name(),
-            };
-            let is_covered_by = |wider: &PrincipalRow| {
-                wider.allowed == row.allowed
-                    && wider.acl == row.acl
-                    && (wider.principal == row.principal || wider.principal == "User:*")
-                    && (wider.host == row.host || wider.host == "*")
-            };
-            if !rows.iter().any(is_covered_by) {
-                rows.push(row);
-            }
-        }
-    }
-    rows
+    let checks = std::iter::once(question).chain(preceding_check(&question));
+    let clients: BTreeSet<(&str, &str)> = checks
+        .flat_map(|check| acls.about(check.resource_type, check.resource_name))
+        .filter(|acl| acl.applies_to_operation(operation) && acl.has_possible_host(knows_subnets))
+        .map(|acl| (acl.principal.as_str(), acl.host.as_str()))
+        .collect();
+    let row = |(principal, host): (&str, &str)| {
+        let found = decide(principal, host);
+        let (allowed, acl) = match found {
+            AclVerdict::Allowed(acl) => (true, acl),
+            AclVerdict::Denied(acl) => (false, acl),
+            AclVerdict::NoneMatches | AclVerdict::NoAcls => return None,
+        };
+        let is_own = acl.principal == principal && acl.host == host;
+        (is_own || decide(&acl.principal, &acl.host) != found).then(|| PrincipalRow {
+            principal: principal.to_owned(),
+            host: host.to_owned(),
+            allowed,
+            acl: AclRow::of(acl).name(),
+        })
+    };
+    clients.into_iter().filter_map(row).collect()
 }
 
 #[cfg(test)]
 mod tests {
-    use kr_client::admin::{PatternType, Permission, ResourceType};
+    use kr_client::admin::{Acl, PatternType, Permission, ResourceType};
 
     use super::*;
 
@@ -145,7 +141,7 @@ mod tests {
 
     fn who(acls: &[Acl]) -> Vec<String> {
         let resource = Resource { kind: ResourceType::Topic, name: "t".to_owned() };
-        let rows = rows(acls, AclOperation::Read, &resource);
+        let rows = rows(&AclIndex::new(acls, true), AclOperation::Read, &resource, true);
         rows.iter().map(|row| format!("{} {} {}", row.principal, row.host, row.allowed)).collect()
     }
 
@@ -167,6 +163,16 @@ mod tests {
             acl(Permission::Allow, "User:b", "t", "10.0.0.2"),
         ];
         assert_eq!(who(&acls), ["User:a * true", "User:a 10.0.0.1 false", "User:b 10.0.0.2 true"]);
+    }
+
+    #[test]
+    fn address_in_a_denied_subnet_is_not_listed_as_allowed() {
+        let acls = [
+            acl(Permission::Deny, "User:a", "t", "10.0.0.0/8"),
+            acl(Permission::Allow, "User:a", "t", "10.0.0.1"),
+            acl(Permission::Allow, "User:b", "t", "desk.example"),
+        ];
+        assert_eq!(who(&acls), ["User:a 10.0.0.0/8 false"]);
     }
 
     #[test]

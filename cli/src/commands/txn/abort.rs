@@ -1,11 +1,10 @@
-//! `kr txn abort`: writes an abort marker to a single partition without the coordinator. It is rejected if the
-//! coordinator can still end the transaction.
+//! `kr txn abort`: writes an abort marker to a single partition without the coordinator. It is refused unless the
+//! transaction is known to hang.
 
 use std::collections::BTreeSet;
 
-use kr_client::admin::TopicPartition;
+use kr_client::admin::{OpenTransaction, TopicPartition, TransactionVerdict};
 
-use super::open_transactions::{CoordinatorStates, OpenTransaction, open_since};
 use crate::commands::prelude::*;
 use crate::commands::topic::partition_set::parse_partition;
 
@@ -24,7 +23,7 @@ pub struct AbortArgs {
     /// First offset of the transaction, see `kr txn producers`
     #[arg(long, value_name = "OFFSET", value_parser = clap::value_parser!(i64).range(0..))]
     start_offset: i64,
-    /// Abort the transaction even if its coordinator is going to end it
+    /// Abort the transaction even if its coordinator is going to end it, or may be
     #[arg(long)]
     even_alive: bool,
     #[command(flatten)]
@@ -38,7 +37,7 @@ struct AbortRow {
     producer_id: i64,
     producer_epoch: i32,
     start_offset: i64,
-    /// Reason why the transaction is hanging; null if its coordinator would end it.
+    /// Reason why the transaction is hanging; null if its coordinator would end it, or if that is unknown.
     reason: Option<&'static str>,
 }
 
@@ -65,27 +64,22 @@ pub async fn run(args: &AbortArgs, context: &mut Context) -> Result<Exit, CliErr
     }
     let mut report = Report::<AbortRow> { applied: Some(!args.change.dry_run), ..Report::default() };
     let places = BTreeSet::from([place.clone()]);
-    let open = open_since(&client, &places, i64::MAX, &mut report.failures).await;
-    if !report.failures.is_empty() {
+    let found = client.open_transactions(&places, i64::MAX).await;
+    if found.transactions.is_empty() && !found.failures.is_empty() {
+        report.failures = found.failures.iter().map(|(target, error)| Failure::of(target, error)).collect();
         return context.show(&report);
     }
     let begins =
         |open: &&OpenTransaction| open.producer.transaction_start.is_some_and(|at| at.0 == args.start_offset);
-    let open = open.iter().find(begins).ok_or_else(|| {
+    let open = found.transactions.iter().find(begins).ok_or_else(|| {
         let offset = args.start_offset;
-        CliError::failed(format!("no open transaction starts at offset {offset} of {place}"))
-            .hint(format!("list open transactions with `kr txn producers {place}`"))
+        CliError::failed(format!("no open transaction starts at offset {offset} of {place}")).hint(format!(
+            "list open transactions with `kr txn producers {}`",
+            kr_text::shell::operand(&place.to_string())
+        ))
     })?;
-    let known = CoordinatorStates::read(&client, std::slice::from_ref(open), &mut report.failures).await?;
-    let reason = known.reason(open);
-    if reason.is_none() && !args.even_alive {
-        let id = known.transactional_id(open.producer.id).unwrap_or("unknown");
-        let message = format!(
-            "did not abort the transaction in {place}: its coordinator (transactional id \"{id}\") will end it"
-        );
-        return Err(CliError::new(Kind::Refused, message).hint(
-            "stop its producer and let the transaction time out; --even-alive aborts it here, while it may still commit in other partitions",
-        ));
+    if !args.even_alive {
+        check_hanging(open)?;
     }
     let row = AbortRow {
         topic: place.topic.to_string(),
@@ -93,10 +87,29 @@ pub async fn run(args: &AbortArgs, context: &mut Context) -> Result<Exit, CliErr
         producer_id: open.producer.id,
         producer_epoch: open.producer.epoch,
         start_offset: args.start_offset,
-        reason: reason.map(|reason| reason.name()),
+        reason: open.hang_reason().map(|reason| reason.name()),
     };
     let (plan, send) = (plan(&row), client.abort_transaction(place, &open.producer));
     change::make_one(context, &plan, &args.change, row, place.to_string(), send).await
+}
+
+/// Fails unless the transaction is known to hang.
+fn check_hanging(open: &OpenTransaction) -> Result<(), CliError> {
+    let refused = |why: String| {
+        CliError::new(Kind::Refused, format!("did not abort the transaction in {}: {why}", open.place))
+    };
+    match &open.verdict {
+        TransactionVerdict::Hanging(_) => Ok(()),
+        TransactionVerdict::Alive => {
+            let id = open.transactional_id.as_deref().unwrap_or("unknown");
+            Err(refused(format!("its coordinator (transactional id \"{id}\") will end it")).hint(
+                "stop its producer and let the transaction time out; --even-alive aborts it here, while it may still commit in other partitions",
+            ))
+        }
+        TransactionVerdict::Unknown(why) => Err(refused(format!("it may be alive: {why}")).hint(
+            "--even-alive aborts it without this check; if its producer then commits, these records are lost",
+        )),
+    }
 }
 
 fn plan(row: &AbortRow) -> Plan<'static> {
@@ -106,9 +119,7 @@ fn plan(row: &AbortRow) -> Plan<'static> {
         row.producer_id, row.start_offset
     )];
     if row.reason.is_none() {
-        effects.push(
-            "its coordinator is alive and may commit the same transaction in other partitions".to_owned(),
-        );
+        effects.push("its coordinator may still commit the same transaction in other partitions".to_owned());
     }
     Plan {
         action: format!("abort the transaction in {place}"),

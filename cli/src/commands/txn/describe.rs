@@ -1,7 +1,7 @@
 //! `kr txn describe`: shows state, producer, age and partitions of transactions.
 
 use jiff::Timestamp;
-use kr_client::admin::TransactionDescription;
+use kr_client::admin::{Listing, TransactionDescription};
 
 use crate::commands::prelude::*;
 
@@ -72,6 +72,9 @@ pub async fn run(args: &DescribeArgs, context: &mut Context) -> Result<Exit, Cli
             Ok(found) => report.items.push(TransactionDescriptionRow::of(id.clone(), &found)),
             Err(error) => report.failures.push(Failure::of(id.as_str(), &error)),
         }
+    }
+    if report.items.iter().any(|row| row.started_ms.is_some()) {
+        client.hidden(Listing::TransactionPartitions).await;
     }
     context.show(&report)
 }

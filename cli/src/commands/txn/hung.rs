@@ -4,11 +4,9 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use jiff::Timestamp;
-use kr_client::ErrorClass;
-use kr_client::admin::{OffsetSpec, TopicPartition};
+use kr_client::admin::{OffsetSpec, OpenTransaction, TopicPartition, TransactionVerdict};
 use kr_wire::fetch::IsolationLevel;
 
-use super::open_transactions::{CoordinatorStates, OpenTransaction, open_since};
 use crate::commands::prelude::*;
 use crate::commands::topic::measure::all_partitions;
 use crate::spans::{parse_duration, parse_minutes};
@@ -18,9 +16,6 @@ Examples:
   kr txn hung
   kr txn hung -t orders -o json
   kr txn hung --abort --dry-run";
-
-/// Maximum number of groups to check. Reading their offsets requires a request per group.
-const GROUPS_MAX: usize = 1000;
 
 /// Arguments of `kr txn hung`.
 #[derive(Debug, Args)]
@@ -88,10 +83,11 @@ pub async fn run(args: &HungArgs, context: &mut Context) -> Result<Exit, CliErro
     let older_than = args.max_transaction_timeout.unwrap_or(args.older_than);
     let older_ms = i64::try_from(older_than.as_millis()).unwrap_or(i64::MAX);
     let before_ms = Timestamp::now().as_millisecond().saturating_sub(older_ms);
-    let open = open_since(&client, &places, before_ms, &mut report.failures).await;
-    let known = CoordinatorStates::read(&client, &open, &mut report.failures).await?;
-    let hung: Vec<OpenTransaction> = open.into_iter().filter(|open| known.reason(open).is_some()).collect();
-    report.items = rows(&client, &hung, &known).await;
+    let found = client.open_transactions(&places, before_ms).await;
+    report.failures.extend(found.failures.iter().map(|(target, error)| Failure::of(target, error)));
+    report.failures.extend(found.transactions.iter().filter_map(undecided));
+    let hung: Vec<_> = found.transactions.into_iter().filter(|open| open.hang_reason().is_some()).collect();
+    report.items = rows(&client, &hung).await;
     if !args.abort || hung.is_empty() {
         return context.show(&report);
     }
@@ -132,11 +128,16 @@ async fn select_partitions(
     Ok(all_partitions(&found).into_iter().collect())
 }
 
-async fn rows(
-    client: &Client,
-    hung: &[OpenTransaction],
-    known: &CoordinatorStates,
-) -> Vec<HungTransactionRow> {
+/// Returns a failure for a transaction that may or may not hang.
+fn undecided(open: &OpenTransaction) -> Option<Failure> {
+    let TransactionVerdict::Unknown(why) = &open.verdict else { return None };
+    let (producer, place) = (open.producer.id, &open.place);
+    let message =
+        format!("cannot tell whether the transaction of producer {producer} in {place} hangs: {why}");
+    Some(Failure::new("UNDECIDED", place.to_string(), message))
+}
+
+async fn rows(client: &Client, hung: &[OpenTransaction]) -> Vec<HungTransactionRow> {
     let at = hung.iter().map(|open| (open.place.clone(), OffsetSpec::Latest)).collect::<Vec<_>>();
     let ends = client.offsets_now(&at, IsolationLevel::ReadUncommitted).await;
     let stable = client.offsets_now(&at, IsolationLevel::ReadCommitted).await;
@@ -150,10 +151,10 @@ async fn rows(
             partition: open.place.partition.0,
             producer_id: open.producer.id,
             producer_epoch: open.producer.epoch,
-            transactional_id: known.transactional_id(open.producer.id).map(str::to_owned),
+            transactional_id: open.transactional_id.clone(),
             start_offset: open.producer.transaction_start.map(|offset| offset.0),
             last_timestamp_ms: open.producer.last_timestamp_ms,
-            reason: known.reason(open).map_or("", |reason| reason.name()),
+            reason: open.hang_reason().map_or("", |reason| reason.name()),
             held_back: end.zip(stable).map(|(end, stable)| end - stable),
             groups: waits.map(|(_, group)| group.clone()).collect(),
             aborted: false,
@@ -167,13 +168,12 @@ async fn rows(
 async fn waiting(client: &Client, hung: &[OpenTransaction]) -> Vec<(TopicPartition, String)> {
     let listed = match client.list_groups().await {
         Ok((listed, _)) => listed,
-        Err(error) if error.class() == ErrorClass::Denied => return Vec::new(),
         Err(error) => {
             tracing::debug!(%error, "unknown which groups wait for hanging transactions");
             return Vec::new();
         }
     };
-    let ids: Vec<String> = listed.into_iter().take(GROUPS_MAX).map(|group| group.id).collect();
+    let ids: Vec<String> = listed.into_iter().map(|group| group.id).collect();
     let mut found = Vec::new();
     for (group, offsets) in client.committed_offsets_of(&ids).await {
         let Ok(offsets) = offsets else { continue };

@@ -4,7 +4,6 @@ mod abort;
 mod describe;
 mod hung;
 mod list;
-mod open_transactions;
 mod producers;
 mod terminate;
 

@@ -9,7 +9,7 @@ use kr_wire::messages::offset_fetch_request::OffsetFetchRequestGroup;
 use kr_wire::messages::offset_fetch_response::OffsetFetchResponseGroup;
 use kr_wire::messages::{GroupId, OffsetFetchRequest, OffsetFetchResponse};
 
-use super::super::{all_results, by_partition, check_code, wire_text};
+use super::super::{Listing, all_results, by_partition, check_code, wire_text};
 use super::coordinators::PerGroup;
 use super::{TopicPartition, missing};
 use crate::Client;
@@ -24,6 +24,9 @@ const MANY_GROUPS: i16 = 8;
 
 /// First version of OffsetFetch that can wait for open transactions (KIP-447).
 const REQUIRE_STABLE: i16 = 7;
+
+/// Name of the data that is missing if a group is denied.
+pub(super) const OFFSETS_SUBJECT: &str = "offsets of groups";
 
 /// Committed offset of a group.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -59,10 +62,20 @@ impl Client {
 
     /// Returns the committed offsets of several groups. The result contains every group.
     pub async fn committed_offsets_of(&self, ids: &[String]) -> PerGroup<Offsets> {
-        self.fetch_offsets(ids, false).await
+        let found = self.fetch_offsets(ids, false).await;
+        self.note_hidden_offsets(&found).await;
+        found
     }
 
-    async fn fetch_offsets(&self, ids: &[String], is_stable: bool) -> PerGroup<Offsets> {
+    /// Records whether offsets were denied, or may have been omitted because of their topics.
+    pub(super) async fn note_hidden_offsets<T>(&self, found: &PerGroup<T>) {
+        self.note_denials(OFFSETS_SUBJECT, found.values());
+        if found.values().any(Result::is_ok) {
+            self.hidden(Listing::CommittedOffsets).await;
+        }
+    }
+
+    pub(super) async fn fetch_offsets(&self, ids: &[String], is_stable: bool) -> PerGroup<Offsets> {
         let ask = move |client: Client, node, groups: Vec<String>| async move {
             let connection = client.reach(Route::Broker(node), ConnectionUse::Control).await?;
             if connection.choose(OffsetFetchRequest::KEY, OffsetFetchRequest::NAME)? >= MANY_GROUPS {

@@ -8,7 +8,7 @@ use kr_wire::message::StrBytes;
 use kr_wire::messages::ListGroupsRequest;
 use kr_wire::messages::list_groups_response::ListedGroup;
 
-use super::super::all_results;
+use super::super::{Listing, all_results};
 use crate::Client;
 use crate::error::Error;
 use crate::routing::{CoordinatorKind, Route};
@@ -29,15 +29,21 @@ pub struct GroupListing {
 }
 
 impl Client {
-    /// Returns all groups, ascending by id, and the brokers that did not answer.
+    /// Returns all groups, ascending by id, and the brokers that did not answer. Records whether some may be hidden.
     pub async fn list_groups(&self) -> Result<(Vec<GroupListing>, Vec<(NodeId, Error)>), Error> {
         let brokers = self.brokers_in_service().await?;
+        Ok(self.list_groups_on(brokers).await)
+    }
+
+    /// Like [`Client::list_groups`], but asks only these brokers.
+    pub async fn list_groups_on(&self, brokers: Vec<NodeId>) -> (Vec<GroupListing>, Vec<(NodeId, Error)>) {
         let asked = brokers.into_iter().map(|broker| {
             let client = self.clone();
             async move { (broker, client.list_groups_of(broker).await) }
         });
         let (mut groups, mut failed) = (BTreeMap::new(), Vec::new());
-        for (broker, listed) in all_results(asked.collect()).await {
+        let (answers, _) = tokio::join!(all_results(asked.collect()), self.hidden(Listing::Groups));
+        for (broker, listed) in answers {
             match listed {
                 Ok(listed) => groups.extend(listed.into_iter().map(|group| (group.id.clone(), group))),
                 Err(error) => failed.push((broker, error)),
@@ -49,7 +55,7 @@ impl Client {
             .values()
             .map(|group: &GroupListing| ((CoordinatorKind::Group, group.id.clone()), group.coordinator));
         self.inner.coordinators().extend(known);
-        Ok((groups.into_values().collect(), failed))
+        (groups.into_values().collect(), failed)
     }
 
     /// Returns the brokers. While a cluster starts or the controller changes, brokers may report an empty list for a

@@ -10,6 +10,7 @@ use kr_wire::error_code::ErrorCode;
 use kr_wire::fetch::IsolationLevel;
 use kr_wire::ids::Offset;
 
+use super::committed::OFFSETS_SUBJECT;
 use super::coordinators::PerGroup;
 use super::{
     CommittedOffset, GroupDescription, GroupListing, GroupType, LogRange, Offsets, Position, Positions,
@@ -56,13 +57,19 @@ pub type ConsumedPartitions = BTreeMap<TopicPartition, Option<CommittedOffset>>;
 impl Client {
     /// Returns the committed offsets of groups with known types. Empty for a group that does not exist.
     pub async fn offsets_of_groups(&self, groups: &BTreeMap<String, GroupType>) -> PerGroup<Offsets> {
+        let offsets = self.visible_offsets(groups).await;
+        self.note_hidden_offsets(&offsets).await;
+        offsets
+    }
+
+    async fn visible_offsets(&self, groups: &BTreeMap<String, GroupType>) -> PerGroup<Offsets> {
         let of_type = |is_share: bool| -> Vec<String> {
             let wanted = groups.iter().filter(|(_, group)| (**group == GroupType::Share) == is_share);
             wanted.map(|(id, _)| id.clone()).collect()
         };
         let (share, others) = (of_type(true), of_type(false));
         let (mut offsets, of_share) =
-            tokio::join!(self.committed_offsets_of(&others), self.share_offsets_of(&share));
+            tokio::join!(self.fetch_offsets(&others, false), self.share_offsets_of(&share));
         offsets.extend(of_share);
         for outcome in offsets.values_mut() {
             if outcome.as_ref().is_err_and(|error| error.code() == Some(ErrorCode::GROUP_ID_NOT_FOUND)) {
@@ -99,10 +106,11 @@ impl Client {
         only: Option<&[&str]>,
     ) -> Result<PerGroup<ConsumedPartitions>, Error> {
         let types = groups.iter().map(|(id, group)| (id.clone(), group.group_type)).collect();
-        let is_wanted = |topic: &str| only.is_none_or(|only| only.contains(&topic));
+        let only: Option<BTreeSet<&str>> = only.map(|only| only.iter().copied().collect());
+        let is_wanted = |topic: &str| only.as_ref().is_none_or(|only| only.contains(topic));
         let mut consumed = PerGroup::new();
         let mut topics: BTreeMap<String, BTreeSet<Arc<str>>> = BTreeMap::new();
-        for (id, offsets) in self.offsets_of_groups(&types).await {
+        for (id, offsets) in self.visible_offsets(&types).await {
             let found = offsets.map(|offsets| {
                 let committed = offsets.into_iter().map(|(place, committed)| (place, Some(committed)));
                 let mut found: ConsumedPartitions = committed.collect();
@@ -121,6 +129,13 @@ impl Client {
         if !names.is_empty() {
             let names: Vec<&str> = names.into_iter().collect();
             self.refresh(Topics::Named(&names), self.options().request_timeout).await?;
+        }
+        // No offset is hidden in a topic whose metadata is known.
+        let is_known = |topic: &&str| self.view().topic(topic).is_some();
+        if only.as_ref().is_some_and(|only| only.iter().all(is_known)) {
+            self.note_denials(OFFSETS_SUBJECT, consumed.values());
+        } else {
+            self.note_hidden_offsets(&consumed).await;
         }
         let view = self.view();
         for (id, found) in &mut consumed {

@@ -7,8 +7,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use kr_client::admin::{
-    Acl, AclFilter, ConfigDetail, ConfigEntry, ConfigSource, ConfigTarget, EligibleReplicas, ResourceType,
-    TopicPartition,
+    Acl, AclFilter, AclIndex, ConfigDetail, ConfigEntry, ConfigSource, ConfigTarget, EligibleReplicas,
+    ResourceType, TopicPartition,
 };
 use kr_client::cluster_view::{Partition, Topic};
 use kr_wire::ids::NodeId;
@@ -86,7 +86,7 @@ struct Description {
     /// Highest replica count among the partitions.
     replication_factor: usize,
     partitions: Vec<PartitionRow>,
-    /// Null unless that section was asked for.
+    /// Null unless that section was asked for and could be read.
     configs: Option<Vec<ConfigRow>>,
     /// Null unless that section was asked for.
     groups: Option<Vec<TopicGroupRow>>,
@@ -280,13 +280,23 @@ fn describe(
     args: &DescribeArgs,
     failures: &mut Vec<Failure>,
 ) -> Vec<Description> {
+    let acls = facts.acls.as_deref().map(|acls| AclIndex::new(acls, true));
+    let mut groups: BTreeMap<String, Vec<TopicGroupRow>> = BTreeMap::new();
+    for row in facts.groups.iter_mut().flat_map(std::mem::take) {
+        groups.entry(row.topic.clone()).or_default().push(row);
+    }
     let mut described = Vec::new();
     for topic in topics {
         let configs = match facts.configs.as_mut().and_then(|all| all.remove(&topic.name)) {
             Some(Ok(configs)) => Some(configs),
+            // Producers and consumers usually lack this right. The client has recorded the gap.
+            Some(Err(error)) if args.sections.is_empty() && error.required_right().is_some() => None,
             Some(Err(error)) => {
                 failures.push(Failure::of(topic.name.as_str(), &error));
-                continue;
+                if args.sections == [Section::Configs] {
+                    continue;
+                }
+                None
             }
             None => None,
         };
@@ -296,11 +306,6 @@ fn describe(
             let place = TopicPartition::new(Arc::clone(&name), partition.id);
             PartitionRow::of(&place, partition, &facts.ends, facts.eligible.as_ref())
         };
-        let groups = facts.groups.as_mut().map(|all| {
-            let (of_topic, others) = std::mem::take(all).into_iter().partition(|row| row.topic == topic.name);
-            *all = others;
-            of_topic
-        });
         described.push(Description {
             name: topic.name.clone(),
             id: topic.id.map(|id| id.to_string()),
@@ -308,11 +313,10 @@ fn describe(
             replication_factor: topic.partitions.iter().map(|p| p.replicas.len()).max().unwrap_or(0),
             partitions: topic.partitions.iter().map(partition).collect(),
             configs: configs.map(|all| all.into_iter().filter(is_wanted).map(ConfigRow::from).collect()),
-            groups,
+            groups: facts.groups.is_some().then(|| groups.remove(&topic.name).unwrap_or_default()),
             producers: facts.producers.as_mut().and_then(|all| all.remove(&topic.name)),
-            acls: facts.acls.as_ref().map(|all| {
-                let applies = |acl: &&Acl| acl.is_about(ResourceType::Topic, &topic.name);
-                all.iter().filter(applies).map(AclRow::of).collect()
+            acls: acls.as_ref().map(|acls| {
+                acls.about(ResourceType::Topic, &topic.name).into_iter().map(AclRow::of).collect()
             }),
             shows: ShownSections {
                 summary: args.wants(Section::Summary),

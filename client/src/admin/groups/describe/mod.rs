@@ -140,6 +140,7 @@ impl Client {
             let error = missing(error_subject(&id));
             (id, Err(error))
         }));
+        self.note_denials("members of groups", described.values());
         described
     }
 
