@@ -5,8 +5,10 @@
 
 mod ending;
 
+use std::fs::File;
 use std::future::pending;
 use std::io;
+use std::process::Command;
 use std::thread;
 
 use signal_hook::consts::{SIGHUP, SIGINT, SIGQUIT, SIGTERM};
@@ -83,7 +85,11 @@ impl CommandSignals {
         let (sender, received) = mpsc::channel(RECEIVED_SIGNALS);
         thread::Builder::new().name("signals".to_owned()).spawn(move || {
             for origin in signals.forever() {
-                let is_from_terminal = matches!(origin.cause, Cause::Kernel);
+                let is_from_terminal = if cfg!(target_os = "linux") {
+                    matches!(origin.cause, Cause::Kernel)
+                } else {
+                    is_probably_from_terminal(origin.signal, is_in_foreground())
+                };
                 let _ = sender.try_send(Received { signal: origin.signal, is_from_terminal });
             }
         })?;
@@ -106,9 +112,28 @@ impl Drop for CommandSignals {
     }
 }
 
-/// Returns true if this process was started with SIGHUP ignored. This can only be detected on Linux.
+/// Guesses if the terminal sent a signal, on systems that do not report the sender.
+fn is_probably_from_terminal(signal: i32, is_in_foreground: bool) -> bool {
+    is_in_foreground && matches!(signal, SIGINT | SIGQUIT)
+}
+
+/// Returns true if this process has a terminal and receives the signals for its keys.
+fn is_in_foreground() -> bool {
+    let Ok(terminal) = File::open("/dev/tty") else { return false };
+    rustix::termios::tcgetpgrp(&terminal) == Ok(rustix::process::getpgrp())
+}
+
+/// Returns true if this process was started with SIGHUP ignored.
 fn ignores_hang_up() -> bool {
-    std::fs::read_to_string("/proc/self/status").is_ok_and(|status| has_ignored_hang_up(&status))
+    match std::fs::read_to_string("/proc/self/status") {
+        Ok(status) => has_ignored_hang_up(&status),
+        Err(_) => survives_hang_up(Command::new("/bin/sh")),
+    }
+}
+
+/// Returns true if a shell survives SIGHUP. It does if this process ignores the signal, because children inherit that.
+fn survives_hang_up(mut shell: Command) -> bool {
+    shell.args(["-c", "kill -HUP $$"]).output().is_ok_and(|output| output.status.success())
 }
 
 /// Returns true if SIGHUP is ignored according to the content of `/proc/<pid>/status`. It is the lowest bit of the
@@ -121,6 +146,22 @@ fn has_ignored_hang_up(status: &str) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn only_keyboard_signals_in_the_foreground_count_as_sent_by_the_terminal() {
+        assert!(is_probably_from_terminal(SIGINT, true) && is_probably_from_terminal(SIGQUIT, true));
+        assert!(!is_probably_from_terminal(SIGTERM, true) && !is_probably_from_terminal(SIGHUP, true));
+        assert!(!is_probably_from_terminal(SIGINT, false));
+    }
+
+    #[test]
+    fn nohup_is_detected_without_proc() {
+        let mut under_nohup = Command::new("nohup");
+        under_nohup.arg("/bin/sh");
+        assert!(survives_hang_up(under_nohup));
+        // The tests themselves may run under `nohup`.
+        assert_eq!(survives_hang_up(Command::new("/bin/sh")), ignores_hang_up());
+    }
 
     #[test]
     fn nohup_is_detected_in_the_mask_of_ignored_signals() {

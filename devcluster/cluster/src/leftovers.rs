@@ -6,6 +6,7 @@
 
 use std::fs;
 use std::path::Path;
+use std::process::Command;
 use std::time::{Duration, Instant};
 
 use rustix::process::{Pid, Signal, kill_process};
@@ -81,16 +82,33 @@ async fn end_processes(run: &str) {
     }
 }
 
-/// Returns the processes that have the variable of this run. Works only on Linux, and only for processes of this user.
+/// Returns the processes of this user that have the variable of this run.
 fn processes(run: &str) -> Vec<Pid> {
-    let wanted = format!("{RUN_VARIABLE}={run}");
+    let variable = format!("{RUN_VARIABLE}={run}");
+    if cfg!(target_os = "linux") { processes_in_proc(&variable) } else { processes_by_ps(&variable) }
+}
+
+fn processes_in_proc(variable: &str) -> Vec<Pid> {
     let Ok(entries) = fs::read_dir("/proc") else { return Vec::new() };
     let of_run = |entry: fs::DirEntry| {
         let pid = Pid::from_raw(entry.file_name().to_str()?.parse().ok()?)?;
         let environment = fs::read(entry.path().join("environ")).ok()?;
-        environment.split(|byte| *byte == 0).any(|variable| variable == wanted.as_bytes()).then_some(pid)
+        environment.split(|byte| *byte == 0).any(|found| found == variable.as_bytes()).then_some(pid)
     };
     entries.flatten().filter_map(of_run).collect()
+}
+
+fn processes_by_ps(variable: &str) -> Vec<Pid> {
+    // `x` includes processes without a terminal, `e` appends the environment to the command, and `ww` does not cut it.
+    let Ok(output) = Command::new("ps").args(["xeww", "-o", "pid=", "-o", "command="]).output() else {
+        return Vec::new();
+    };
+    let of_run = |line: &str| {
+        let mut words = line.split_whitespace();
+        let pid = Pid::from_raw(words.next()?.parse().ok()?)?;
+        words.any(|word| word == variable).then_some(pid)
+    };
+    String::from_utf8_lossy(&output.stdout).lines().filter_map(of_run).collect()
 }
 
 #[cfg(test)]
@@ -106,6 +124,27 @@ mod tests {
         let state = State::new(name.to_owned(), format!("id-of-{name}"), Profile::Fast, ephemeral);
         state.write(place.dir()).expect("written");
         place
+    }
+
+    #[test]
+    fn ps_finds_only_the_processes_with_the_variable() {
+        let run = format!("ps-{}", std::process::id());
+        let start = |value: &str| {
+            let mut command = Command::new("cat");
+            command.env(RUN_VARIABLE, value).stdin(std::process::Stdio::piped()).spawn().expect("cat runs")
+        };
+        let mut children = [start(&run), start(&format!("{run}0"))];
+        // A new process has no environment for a moment.
+        let deadline = Instant::now() + Duration::from_secs(30);
+        let mut found = Vec::new();
+        while found.is_empty() && Instant::now() < deadline {
+            found = processes_by_ps(&format!("{RUN_VARIABLE}={run}"));
+        }
+        assert_eq!(found, [Pid::from_child(&children[0])]);
+        for child in &mut children {
+            // Waiting closes the input.
+            child.wait().expect("cat ends");
+        }
     }
 
     #[tokio::test]

@@ -13,6 +13,9 @@ const MIN_CONNECTIONS: u64 = 16;
 /// Maximum number of client connections per node.
 const MAX_CONNECTIONS: u64 = 1024;
 
+/// Soft limit that macOS accepts. Its hard limit is usually unlimited, but it may reject that as a soft limit.
+const OPEN_MAX: u64 = 10_240;
+
 /// Maximum number of open files for each purpose.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Shares {
@@ -34,16 +37,20 @@ pub struct TooFew {
     pub needed: u64,
 }
 
-/// Raises the soft limit to the hard limit and distributes it.
+/// Raises the soft limit as far as possible and distributes it.
 pub fn raise(nodes: usize) -> Result<Shares, TooFew> {
-    let current = getrlimit(Resource::Nofile);
-    let wanted = Rlimit { current: current.maximum, maximum: current.maximum };
-    let limit = match setrlimit(Resource::Nofile, wanted) {
-        Ok(()) => current.maximum,
-        // Some systems reject an unlimited soft limit. Use the current one in that case.
-        Err(_) => current.current,
-    };
-    share(limit.unwrap_or(u64::MAX), nodes)
+    let limits = getrlimit(Resource::Nofile);
+    let set = |current| setrlimit(Resource::Nofile, Rlimit { current, ..limits }).is_ok();
+    share(highest_accepted(limits, set).unwrap_or(u64::MAX), nodes)
+}
+
+/// Returns the highest soft limit that `set` accepts, or the current one. `None` is unlimited.
+fn highest_accepted(limits: Rlimit, set: impl Fn(Option<u64>) -> bool) -> Option<u64> {
+    if set(limits.maximum) {
+        return limits.maximum;
+    }
+    let is_higher = limits.current.is_some_and(|current| current < OPEN_MAX);
+    if is_higher && set(Some(OPEN_MAX)) { Some(OPEN_MAX) } else { limits.current }
 }
 
 fn share(limit: u64, nodes: usize) -> Result<Shares, TooFew> {
@@ -77,6 +84,15 @@ mod tests {
                 }
             }
         }
+    }
+
+    #[test]
+    fn finite_limit_is_tried_if_an_unlimited_one_is_rejected() {
+        let limits = |current| Rlimit { current: Some(current), maximum: None };
+        assert_eq!(highest_accepted(limits(256), |_| true), None);
+        assert_eq!(highest_accepted(limits(256), |limit| limit.is_some()), Some(10_240));
+        assert_eq!(highest_accepted(limits(50_000), |limit| limit.is_some()), Some(50_000));
+        assert_eq!(highest_accepted(limits(256), |_| false), Some(256));
     }
 
     #[test]

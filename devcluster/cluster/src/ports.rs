@@ -44,10 +44,6 @@ pub enum PortError {
 #[derive(Debug)]
 pub struct Port {
     number: u16,
-    #[cfg_attr(
-        target_os = "linux",
-        expect(dead_code, reason = "other systems bind the addresses again after each run")
-    )]
     addresses: Vec<IpAddr>,
     sockets: Vec<Socket>,
     listens: bool,
@@ -104,6 +100,9 @@ impl Port {
 
     /// Starts to listen. The returned sockets are for one run of the node.
     pub fn listen(&mut self) -> io::Result<Vec<TcpListener>> {
+        if self.sockets.is_empty() {
+            *self = bind(self.number, &self.addresses)?;
+        }
         self.listens = true;
         let mut listeners = Vec::new();
         for socket in &self.sockets {
@@ -122,19 +121,22 @@ impl Port {
         if !std::mem::take(&mut self.listens) {
             return;
         }
-        #[cfg(target_os = "linux")]
+        if !cfg!(target_os = "linux") {
+            return self.close_and_bind_again();
+        }
         for socket in &self.sockets {
             // On Linux, this stops listening but keeps the address bound.
             let _ = socket.shutdown(Shutdown::Read);
             let _ = socket.set_reuse_address(false);
         }
-        #[cfg(not(target_os = "linux"))]
-        {
-            // On other systems, only closing the socket stops listening. The address is then bound again.
-            self.sockets.clear();
-            if let Ok(again) = bind(self.number, &self.addresses) {
-                *self = again;
-            }
+    }
+
+    /// Stops listening on systems where only closing the socket does that. If the node still has its duplicates, the
+    /// address cannot be bound yet, and [`Port::listen`] binds it.
+    fn close_and_bind_again(&mut self) {
+        self.sockets.clear();
+        if let Ok(again) = bind(self.number, &self.addresses) {
+            *self = again;
         }
     }
 }
@@ -227,6 +229,29 @@ mod tests {
     }
 
     #[test]
+    fn port_listens_again_after_its_sockets_were_closed() {
+        for node_has_ended in [true, false] {
+            let mut port = reserve(PortRule::Any).expect("a port");
+            let mut listeners = port.listen().expect("listening");
+            if node_has_ended {
+                listeners.clear();
+            }
+            port.close_and_bind_again();
+            drop(listeners);
+            // A process that another test is starting can hold copies of the sockets for a moment.
+            let deadline = std::time::Instant::now() + std::time::Duration::from_secs(30);
+            let listeners = loop {
+                match port.listen() {
+                    Err(error) if is_taken(&error) && std::time::Instant::now() < deadline => {}
+                    listening => break listening.expect("listening again"),
+                }
+            };
+            let _client = dial(port.number()).expect("connected");
+            listeners[0].accept().expect("accepted");
+        }
+    }
+
+    #[test]
     fn error_for_a_used_port_names_the_process() {
         let holder = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).expect("a port");
         let number = holder.local_addr().expect("address").port();
@@ -245,6 +270,7 @@ mod tests {
     }
 
     #[test]
+    #[cfg_attr(not(target_os = "linux"), ignore = "only Linux configures 127.0.0.2")]
     fn port_is_reserved_on_each_address() {
         let mut port = Port::reserve(PortRule::Any, &addresses(Some([127, 0, 0, 2].into()))).expect("a port");
         let listeners = port.listen().expect("listening");

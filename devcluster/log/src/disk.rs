@@ -3,6 +3,12 @@
 //! Paths are absolute. Only one owner may write to a file at a time, which is not checked. Content is durable only
 //! after [`DiskFile::sync`], and file names only after [`Disk::sync_dir`]. The exception is [`Disk::replace`].
 
+#[cfg(target_os = "linux")]
+#[expect(clippy::disallowed_types, reason = "part of the real disk")]
+mod linux;
+#[cfg(any(test, not(target_os = "linux")))]
+#[expect(clippy::disallowed_types, reason = "part of the real disk")]
+mod portable;
 #[expect(clippy::disallowed_types, reason = "this is the one place at which files are opened")]
 mod real;
 

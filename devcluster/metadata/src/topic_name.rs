@@ -50,19 +50,33 @@ pub fn is_internal(name: &str) -> bool {
     INTERNAL.contains(&name)
 }
 
-/// Returns true if another name could differ from this one only in '.' and '_'. Such names collide in metrics.
+/// True on systems whose default file system ignores case. There, `Orders` and `orders` would share their directories.
+pub(crate) const FILE_NAMES_IGNORE_CASE: bool = cfg!(target_os = "macos");
+
+/// Returns true if another name could collide with this one: in metrics, where '.' equals '_', or in the file system.
 pub(crate) fn may_collide(name: &str) -> bool {
-    name.contains(['.', '_'])
+    FILE_NAMES_IGNORE_CASE || name.contains(['.', '_'])
 }
 
 /// Returns a key that is equal for colliding names.
 pub(crate) fn collision_key(name: &str) -> String {
-    name.replace('.', "_")
+    normalized(name, FILE_NAMES_IGNORE_CASE)
+}
+
+fn normalized(name: &str, ignore_case: bool) -> String {
+    let key = name.replace('.', "_");
+    if ignore_case { key.to_ascii_lowercase() } else { key }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn names_that_differ_in_case_collide_only_if_file_names_ignore_case() {
+        assert_eq!(normalized("Orders.eu", true), normalized("orders_EU", true));
+        assert_ne!(normalized("Orders", false), normalized("orders", false));
+    }
 
     #[test]
     fn topic_names_are_validated_like_in_kafka() {

@@ -7,7 +7,6 @@
 use std::collections::VecDeque;
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, Write};
-use std::ops::Range;
 use std::os::fd::BorrowedFd;
 use std::os::unix::fs::{FileExt, MetadataExt};
 use std::path::{Path, PathBuf};
@@ -15,11 +14,13 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 use std::time::SystemTime;
 
-#[cfg(any(target_os = "linux", target_os = "android"))]
-use rustix::fs::{FallocateFlags, fallocate};
-use rustix::fs::{FlockOperation, fcntl_lock, statvfs, syncfs};
+use rustix::fs::{FlockOperation, fcntl_lock, statvfs};
 use rustix::io::Errno;
 
+#[cfg(target_os = "linux")]
+use super::linux as system;
+#[cfg(not(target_os = "linux"))]
+use super::portable as system;
 use super::{DirEntry, Disk, DiskFile, FreeSpace};
 
 /// Disk of the operating system. Clones share the limit for open files.
@@ -111,12 +112,11 @@ impl Disk for RealDisk {
     }
 
     fn sync_dir(&self, path: &Path) -> io::Result<()> {
-        File::open(path)?.sync_all()
+        system::sync_dir(path)
     }
 
     fn sync_all(&self, path: &Path) -> io::Result<()> {
-        // One call for the whole file system is faster than thousands of calls for single files.
-        Ok(syncfs(File::open(path)?)?)
+        system::sync_all(path)
     }
 
     fn read(&self, path: &Path) -> io::Result<Vec<u8>> {
@@ -134,7 +134,7 @@ impl Disk for RealDisk {
         let mut file = File::create(&temporary)?;
         file.write_all(content)?;
         if sync {
-            file.sync_data()?;
+            system::sync(&file)?;
         }
         drop(file);
         fs::rename(&temporary, path)
@@ -218,7 +218,7 @@ impl DiskFile for RealFile {
     }
 
     fn send_to(&self, socket: BorrowedFd<'_>, at: u64, len: usize) -> io::Result<usize> {
-        send(&*self.handle()?, socket, at, len)
+        system::send(&*self.handle()?, socket, at, len)
     }
 
     fn write_at(&self, bytes: &[u8], at: u64) -> io::Result<()> {
@@ -230,11 +230,11 @@ impl DiskFile for RealFile {
     }
 
     fn reserve(&self, bytes: u64) -> io::Result<()> {
-        allocate(&*self.handle()?, 0..bytes, true)
+        system::allocate(&*self.handle()?, 0..bytes, true)
     }
 
     fn release(&self, from: u64, to: u64) -> io::Result<()> {
-        allocate(&*self.handle()?, from..to, false)
+        system::allocate(&*self.handle()?, from..to, false)
     }
 
     fn len(&self) -> io::Result<u64> {
@@ -243,48 +243,12 @@ impl DiskFile for RealFile {
 
     fn sync(&self) -> io::Result<()> {
         match self.handle() {
-            Ok(file) => file.sync_data(),
+            Ok(file) => system::sync(&file),
             // The file was renamed or deleted after it had been closed, so there is nothing to sync.
             Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
             Err(error) => Err(error),
         }
     }
-}
-
-/// Allocates or releases the disk space of a range.
-#[cfg(any(target_os = "linux", target_os = "android"))]
-fn allocate(file: &File, range: Range<u64>, take: bool) -> io::Result<()> {
-    let release = if take { FallocateFlags::empty() } else { FallocateFlags::PUNCH_HOLE };
-    let bytes = range.end.saturating_sub(range.start);
-    if bytes == 0 {
-        return Ok(());
-    }
-    match fallocate(file, FallocateFlags::KEEP_SIZE | release, range.start, bytes) {
-        // Some file systems do not support this.
-        Err(Errno::OPNOTSUPP | Errno::NOSYS) => Ok(()),
-        done => Ok(done?),
-    }
-}
-
-/// Does nothing. On other systems, the calls would also change the size of the file.
-#[cfg(not(any(target_os = "linux", target_os = "android")))]
-fn allocate(_file: &File, _range: Range<u64>, _take: bool) -> io::Result<()> {
-    Ok(())
-}
-
-/// Sends data from the page cache to a socket without copying it.
-#[cfg(any(target_os = "linux", target_os = "android"))]
-fn send(file: &File, socket: BorrowedFd<'_>, at: u64, len: usize) -> io::Result<usize> {
-    let mut at = at;
-    Ok(rustix::fs::sendfile(socket, file, Some(&mut at), len)?)
-}
-
-/// Sends data to a socket. Bytes that the socket does not accept are read again in the next call.
-#[cfg(not(any(target_os = "linux", target_os = "android")))]
-fn send(file: &File, socket: BorrowedFd<'_>, at: u64, len: usize) -> io::Result<usize> {
-    let mut buffer = vec![0; len.min(64 * 1024)];
-    let read = file.read_at(&mut buffer, at)?;
-    Ok(rustix::io::write(socket, &buffer[..read])?)
 }
 
 /// Open files, in the order in which they are considered for closing.

@@ -163,7 +163,13 @@ impl Controller {
         });
         match taken.get(&topic_name::collision_key(name)) {
             Some(other) => Err(illegal(format!("Topic '{name}' collides with existing topic: {other}"))),
-            None => Ok(()),
+            None => {
+                // Kafka does not compare the names of one request, but two topics must never share a directory.
+                if topic_name::FILE_NAMES_IGNORE_CASE {
+                    taken.insert(topic_name::collision_key(name), name.to_owned());
+                }
+                Ok(())
+            }
         }
     }
 
