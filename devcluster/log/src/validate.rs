@@ -16,11 +16,6 @@ use crate::log::Origin;
 /// Maximum number of invalid records that are reported per batch.
 const MAX_RECORD_ERRORS: usize = 100;
 
-/// Limit for decompressing batches of clients. Up to 8 MiB, any compression ratio is allowed, which is more than
-/// Kafka's clients put into a batch. Above that, the ratio is limited, so that a small batch of zeros cannot use
-/// hundreds of megabytes of memory.
-const CLIENT_LIMIT: Limit = Limit { max_bytes: 256 << 20, max_ratio: 16 };
-
 /// Valid batch that has no offsets yet.
 #[derive(Debug)]
 pub(crate) struct Valid {
@@ -62,8 +57,7 @@ pub(crate) fn validate(
     let batch = parse_single(bytes)?;
     let header = batch.header;
     check_header(&header, origin, config)?;
-    let limit = if origin == Origin::Client { CLIENT_LIMIT } else { Limit::default() };
-    let payload = batch.payload(limit).map_err(of_records)?;
+    let payload = batch.payload(Limit::default()).map_err(of_records)?;
     let largest = check_records(&header, &payload, origin, config, now_ms)?;
     let (timestamp_type, max_timestamp) = match config.timestamp_type {
         TimestampType::LogAppendTime => (TimestampType::LogAppendTime, now_ms),

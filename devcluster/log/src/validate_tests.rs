@@ -204,15 +204,16 @@ fn raft_batch_must_continue_the_log_and_have_an_epoch() {
 }
 
 #[test]
-fn decompression_bomb_of_a_client_is_rejected() {
+fn highly_compressed_batch_is_limited_only_by_the_size_of_its_records() {
     // Half a mebibyte of incompressible data, followed by zeros. The compression ratio is 60 to 1.
     let mut value: Vec<u8> =
         (0..1u32 << 17).flat_map(|i| crc32c::crc32c(&i.to_be_bytes()).to_be_bytes()).collect();
     value.resize(30 << 20, 0);
     let mut builder = BatchBuilder::new(Offset::ZERO).codec(Codec::Zstd);
     builder.push(NOW, None, Some(&value), &[]);
-    let bomb = builder.build();
+    let batch = builder.build();
     let config = LogConfig::default();
-    assert!(bomb.len() < config.max_message_bytes as usize, "{}", bomb.len());
-    assert!(check(&bomb, &config).is_err());
+    assert!(batch.len() < config.max_message_bytes as usize, "{}", batch.len());
+    assert!(check(&batch, &config).is_ok());
+    assert!(check(&batch, &LogConfig { max_decompressed_bytes: 8 << 20, ..config }).is_err());
 }

@@ -249,8 +249,10 @@ fn noise_in_batches(victim: &Victim, rng: &mut ChaCha8Rng) -> usize {
     })
 }
 
+/// Sends batches that decompress to a huge size. As in Kafka, any compression ratio is valid, so a node may use the memory
+/// of the limit for decompressed records. An eighth of it counts as the size of the frames.
 fn bombs(victim: &Victim, _: &mut ChaCha8Rng) -> usize {
-    let mut largest = 0;
+    let mut largest = kr_wire::batch::Limit::default().max_bytes / 8;
     for codec in [Codec::Gzip, Codec::Snappy, Codec::Lz4, Codec::Zstd] {
         let batch = frames::batch(codec, &frames::bomb(codec));
         for partition in 0..3 {
