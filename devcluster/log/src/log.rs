@@ -9,6 +9,7 @@ mod epochs_file;
 mod flush;
 mod open;
 mod read;
+mod repair;
 mod retention;
 mod truncate;
 
@@ -56,7 +57,7 @@ pub struct OpenLog {
 }
 
 /// Result of the recovery when a log was opened.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Recovered {
     /// Number of invalid bytes that were removed at the end.
     pub truncated_bytes: u64,
@@ -64,6 +65,8 @@ pub struct Recovered {
     pub dropped_segments: usize,
     /// Number of segments whose batches were checked and whose indexes were rebuilt.
     pub recovered_segments: usize,
+    /// Files that were damaged or missing. Their content was restored from the batches.
+    pub repaired: Vec<PathBuf>,
 }
 
 /// Source of a batch that a leader appends.

@@ -3,6 +3,7 @@
 //! Leader epochs and producer state are handled by the log.
 
 mod rebuild;
+mod repair;
 mod search;
 
 use std::sync::{Arc, OnceLock};

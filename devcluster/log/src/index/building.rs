@@ -35,6 +35,12 @@ impl Building {
         }
     }
 
+    /// Returns true if the entries of both indexes ascend.
+    pub(crate) fn is_ordered(&self) -> bool {
+        self.offset_entries.is_sorted_by(|a, b| a.relative < b.relative && a.position < b.position)
+            && self.time_entries.is_sorted_by(|a, b| a.timestamp < b.timestamp && a.relative <= b.relative)
+    }
+
     /// Adds a batch after it was appended.
     pub(crate) fn note(&mut self, batch: IndexedBatch, interval_bytes: u32) {
         if self.largest.is_none_or(|largest| batch.max_timestamp > largest.timestamp) {

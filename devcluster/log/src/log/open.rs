@@ -1,10 +1,12 @@
 //! Opening of a log: cleanup of its directory, recovery after an unclean shutdown, and producer state.
 //!
 //! After an unclean shutdown, all batches from the recovery point on are checked, and the indexes, epochs and producer
-//! state are rebuilt from them. Data below the recovery point is durable and is not checked.
+//! state are rebuilt from them. Data below the recovery point is durable. Only the files that are derived from it are
+//! checked (see `repair`).
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
+use std::path::PathBuf;
 use std::sync::Arc;
 
 use kr_wire::batch::Batches;
@@ -30,7 +32,7 @@ impl Log {
     /// Opens a log, and recovers it after an unclean shutdown. If it does not exist, creates an empty log that starts
     /// at offset 0 and has no files yet.
     ///
-    /// **Errors:** I/O error or corrupt checkpoint. Invalid batches are not an error: the log ends before them.
+    /// **Errors:** I/O error or corrupt topic id. Invalid batches are not an error: the log ends before them.
     pub fn open(open: OpenLog) -> Result<(Self, Recovered), LogError> {
         let found = DirContent::clean_up(&Dir { disk: Arc::clone(&open.disk), path: open.dir.clone() })?;
         Self::open_found(open, found)
@@ -46,11 +48,8 @@ impl Log {
         let dir = Dir { disk: open.disk, path: open.dir };
         let exists = found.is_some();
         let found = found.unwrap_or_default();
-        let epochs = if exists {
-            checkpoint::read_epochs(dir.disk.as_ref(), &dir.path.join(LEADER_EPOCH_CHECKPOINT))?
-        } else {
-            Default::default()
-        };
+        let mut repaired = Vec::new();
+        let epochs = if exists { read_epochs(&dir, &mut repaired)? } else { EpochCache::default() };
         let mut log = Self {
             dir,
             topic_id: open.topic_id,
@@ -78,7 +77,7 @@ impl Log {
         if exists {
             log.make_dir()?;
         }
-        let recovered = log.load(&found, open.clean)?;
+        let recovered = log.load(&found, open.clean, repaired)?;
         // Without a directory, the checkpoint belongs to an earlier log with the same name.
         let log_start = open.log_start.filter(|_| exists);
         log.finish_opening(open.clean && recovered == Recovered::default(), log_start)?;
@@ -86,7 +85,12 @@ impl Log {
     }
 
     /// Loads the segments, epochs and producer state.
-    fn load(&mut self, found: &DirContent, clean: bool) -> Result<Recovered, LogError> {
+    fn load(
+        &mut self,
+        found: &DirContent,
+        clean: bool,
+        mut repaired: Vec<PathBuf>,
+    ) -> Result<Recovered, LogError> {
         let segments: Vec<(Offset, u64)> = found.logs.iter().map(|(base, size)| (*base, *size)).collect();
         let unindexed =
             segments.iter().position(|(base, _)| !found.indexed.contains(base)).unwrap_or(segments.len());
@@ -99,6 +103,7 @@ impl Log {
             unflushed.saturating_sub(1).min(unindexed)
         };
         let (trusted, mut unchecked) = segments.split_at(from);
+        repaired.extend(self.repair(trusted, found.has_transaction_index)?);
         for (at, (base, size)) in trusted.iter().enumerate() {
             let next = segments.get(at + 1).map_or(*base, |(next, _)| *next);
             self.segments.push(Segment::sealed(*base, next, *size, self.seen.wall_ms));
@@ -117,7 +122,7 @@ impl Log {
                 unchecked = &trusted[trusted.len() - 1..];
             }
         }
-        self.check(unchecked)
+        Ok(Recovered { repaired, ..self.check(unchecked)? })
     }
 
     /// Checks the last segments of the log. Removes invalid batches and all data after them.
@@ -315,10 +320,25 @@ impl Log {
     }
 }
 
+/// Reads the file with the leader epochs. A damaged one is deleted and added to `repaired`, because the batches contain
+/// the epochs too.
+fn read_epochs(dir: &Dir, repaired: &mut Vec<PathBuf>) -> Result<EpochCache, LogError> {
+    let path = dir.path.join(LEADER_EPOCH_CHECKPOINT);
+    match checkpoint::read_epochs(dir.disk.as_ref(), &path) {
+        Err(LogError::Corrupt { .. }) => {
+            dir.remove(&path)?;
+            repaired.push(path);
+            Ok(EpochCache::default())
+        }
+        read => read,
+    }
+}
+
 /// Content of a partition's directory after the cleanup.
 #[derive(Debug, Default)]
 struct DirContent {
     has_topic_id: bool,
+    has_transaction_index: bool,
     /// Sizes of the segments, by base offset.
     logs: BTreeMap<Offset, u64>,
     /// Base offsets of the segments that have both index files.
@@ -370,6 +390,7 @@ impl DirContent {
             dir.remove(&dir.leftover(*base, *kind, Leftover::Swap))?;
         }
         for (base, kind) in &indexes {
+            found.has_transaction_index |= *kind == FileKind::TransactionIndex;
             if !found.logs.contains_key(base) {
                 dir.remove(&dir.file(*base, *kind))?;
             } else if indexes.contains(&(*base, FileKind::OffsetIndex))

@@ -7,6 +7,7 @@ mod crash;
 mod model;
 mod read;
 mod recovery;
+mod repair;
 mod retention;
 mod truncate;
 

@@ -8,7 +8,7 @@
 //! left out: quotas (no throttling)
 
 use bytes::Bytes;
-use kr_log::{Piece, Span};
+use kr_log::{LogError, Piece, Span};
 use kr_wire::error_code::ErrorCode;
 use kr_wire::fetch::{
     AbortedTransaction, EpochEndOffset, FetchPartition, FetchPartitionResponse, FetchReplica, FetchRequest,
@@ -227,7 +227,10 @@ fn fetch_partition(
         }
     }
     if wait.replica.is_none() && wait.isolation == IsolationLevel::ReadCommitted {
-        answer.aborted_transactions = Some(aborted(partition, from, answer.records.as_ref(), bound));
+        match aborted(partition, from, answer.records.as_ref(), bound) {
+            Ok(aborted) => answer.aborted_transactions = Some(aborted),
+            Err(_) => return failed(ErrorCode::KAFKA_STORAGE_ERROR),
+        }
     }
     answer
 }
@@ -328,7 +331,7 @@ fn aborted(
     from: Offset,
     records: Option<&Piece>,
     bound: Offset,
-) -> Vec<AbortedTransaction> {
+) -> Result<Vec<AbortedTransaction>, LogError> {
     let end = match records {
         Some(Piece::Memory(bytes)) => {
             let last = kr_wire::batch::Batches::new(bytes).filter_map(Result::ok).last();
@@ -339,13 +342,10 @@ fn aborted(
         Some(Piece::File(_)) => bound,
         None => from,
     };
-    partition
-        .log
-        .aborted_transactions(from, end)
-        .unwrap_or_default()
-        .into_iter()
+    let aborted = partition.log.aborted_transactions(from, end)?.into_iter();
+    Ok(aborted
         .map(|t| AbortedTransaction { producer_id: t.producer, first_offset: t.first_offset })
-        .collect()
+        .collect())
 }
 
 #[cfg(test)]

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 
 use kr_log::{Log, LogConfig, OpenLog, Recovered};
 use kr_metadata::configs::Scope;
-use kr_metadata::{Delta, PartitionDelta, ResourceType};
+use kr_metadata::{Delta, PartitionDelta, ResourceType, Topic};
 use kr_wire::ids::{NodeId, Offset, PartitionId, TopicId};
 
 use super::log_config::PartitionSettings;
@@ -27,15 +27,8 @@ impl Node {
             }
         }
         delta.partitions.iter().for_each(|change| self.partition_changed(change));
-        let topics = delta.configs.iter().filter(|(kind, _)| *kind == ResourceType::Topic);
-        let reconfigured: BTreeSet<&str> = topics.map(|(_, name)| name.as_str()).collect();
-        let brokers_reconfigured = delta.configs.iter().any(|(kind, _)| *kind == ResourceType::Broker);
-        if brokers_reconfigured || !reconfigured.is_empty() {
-            // Partitions of new topics were opened with these configs.
-            let created: BTreeSet<TopicId> = delta.created.iter().copied().collect();
-            self.reconfigure_logs(|id, topic| {
-                (brokers_reconfigured || reconfigured.contains(topic)) && !created.contains(&id)
-            });
+        if !delta.configs.is_empty() {
+            self.reconfigure_logs(delta);
         }
         if !delta.brokers.is_empty() {
             self.brokers_changed(&delta.brokers);
@@ -147,6 +140,10 @@ impl Node {
                     );
                     self.log(Level::Warn, message);
                 }
+                for file in recovered.repaired {
+                    let message = format!("{} was damaged or missing and is rebuilt", file.display());
+                    self.log(Level::Warn, message);
+                }
                 Some((log, high_watermark))
             }
             Err(error) => {
@@ -194,14 +191,23 @@ impl Node {
         }
     }
 
-    fn reconfigure_logs(&mut self, concerns: impl Fn(TopicId, &str) -> bool) {
+    /// Applies changed configs of topics or brokers to the partitions.
+    fn reconfigure_logs(&mut self, delta: &Delta) {
         let Some(broker) = &self.broker else { return };
-        let hit: Vec<(PartitionKey, String)> = broker
-            .replicas
-            .iter()
-            .filter(|p| concerns(p.key.topic, &p.topic))
-            .map(|p| (p.key, p.topic.clone()))
-            .collect();
+        let image = self.quorum.image();
+        let mut topics: Vec<&Topic> = if delta.configs.iter().any(|(kind, _)| *kind == ResourceType::Broker) {
+            image.topics().collect()
+        } else {
+            let named = delta.configs.iter().filter(|(kind, _)| *kind == ResourceType::Topic);
+            named.filter_map(|(_, name)| image.topic_by_name(name)).collect()
+        };
+        // Partitions of new topics were opened with these configs.
+        let created: BTreeSet<TopicId> = delta.created.iter().copied().collect();
+        topics.retain(|topic| !created.contains(&topic.id));
+        let keys =
+            topics.iter().flat_map(|topic| topic.partitions.keys().map(|index| key_of(topic.id, *index)));
+        let hosted = keys.filter_map(|key| broker.replicas.get(key));
+        let hit: Vec<(PartitionKey, String)> = hosted.map(|p| (p.key, p.topic.clone())).collect();
         for (key, topic) in hit {
             let Some(settings) = self.partition_settings(&topic) else { return };
             let Some(partition) = self.broker.as_mut().and_then(|b| b.replicas.touch(key)) else { continue };
