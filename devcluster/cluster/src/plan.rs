@@ -125,8 +125,8 @@ pub enum PlanError {
     /// An option conflicts with the brokers in the metadata snapshot.
     #[error("the metadata snapshot defines the brokers; leave out {0}")]
     ConflictsWithMetadata(&'static str),
-    /// A property that Kafka does not have.
-    #[error("Kafka has no broker property \"{0}\"")]
+    /// A property that is mistyped, or that belongs to a plugin, a single listener or another release of Kafka.
+    #[error("`kr dev` does not support the broker property \"{0}\"")]
     UnknownProperty(String),
     /// The cluster sets this property for each node itself.
     #[error("the cluster sets property {name} of each node itself; use {option}")]

@@ -26,7 +26,7 @@ const OWN: [(&str, &str); 15] = [
     ("security.inter.broker.protocol", "--port"),
 ];
 
-/// Rejects properties that Kafka does not have, that the cluster sets itself, or whose value is invalid.
+/// Rejects properties that are unknown, that the cluster sets itself, or whose value is invalid.
 pub(crate) fn check(properties: &BTreeMap<String, String>) -> Result<(), PlanError> {
     for (name, value) in properties {
         if let Some((_, option)) = OWN.iter().find(|(own, _)| own == name) {
@@ -62,6 +62,14 @@ mod tests {
             checked("num.partition", "4"),
             Err(PlanError::UnknownProperty("num.partition".to_owned()))
         );
+        for real in [
+            "super.users=User:admin",
+            "allow.everyone.if.no.acl.found=true",
+            "producer.id.expiration.check.interval.ms=500",
+        ] {
+            let (name, value) = real.split_once('=').expect("it has a value");
+            assert_eq!(checked(name, value), Ok(()), "{name}");
+        }
         assert!(matches!(checked("num.partitions", "many"), Err(PlanError::PropertyValue { .. })));
         let own = PlanError::OwnProperty { name: "node.id".to_owned(), option: "-n" };
         assert_eq!(checked("node.id", "7"), Err(own));

@@ -180,7 +180,7 @@ impl NodeConfig {
 /// Checks a broker property. Returns true if it has an effect on this node.
 ///
 /// # Errors
-/// `None` if Kafka has no such property, or a message if the value is invalid.
+/// `None` if the property is unknown, or a message if the value is invalid.
 pub fn check_property(name: &str, value: &str) -> Result<bool, Option<String>> {
     let key = kr_metadata::configs::broker_key(name).ok_or(None)?;
     key.check(value).map_err(|bad| {
@@ -250,6 +250,7 @@ settings! {
         recovery_checkpoint_interval: Duration = ms("log.flush.offset.checkpoint.interval.ms", 60_000),
         log_start_checkpoint_interval: Duration = ms("log.flush.start.offset.checkpoint.interval.ms", 60_000),
         retention_check_interval: Duration = ms("log.retention.check.interval.ms", 300_000),
+        producer_expiration_check_interval: Duration = ms("producer.id.expiration.check.interval.ms", 600_000),
         fetch_max_bytes: i32 = int("fetch.max.bytes", 57_671_680),
         auto_create_topics: bool = bool("auto.create.topics.enable", true),
         num_partitions: i32 = int("num.partitions", 1),

@@ -91,6 +91,7 @@ pub(crate) struct Replicas {
     next_log_starts: Mono,
     next_flush: Mono,
     next_retention: Mono,
+    next_producer_expiration: Mono,
 }
 
 impl Replicas {
@@ -121,6 +122,7 @@ impl Replicas {
             next_log_starts: now.mono + settings.log_start_checkpoint_interval,
             next_flush: now.mono,
             next_retention: now.mono + settings.retention_check_interval,
+            next_producer_expiration: now.mono + settings.producer_expiration_check_interval,
         }
     }
 
@@ -174,6 +176,7 @@ impl Replicas {
             self.next_log_starts,
             self.next_flush,
             self.next_retention,
+            self.next_producer_expiration,
         ];
         [
             self.appends.next_deadline(),
@@ -216,6 +219,15 @@ impl Replicas {
         for key in &self.index.lagging {
             if let Some(partition) = self.partitions.get_mut(key) {
                 partition.await_followers(now);
+            }
+        }
+    }
+
+    /// Removes the state of producers that have been idle for `producer.id.expiration.ms`.
+    fn expire_producers(&mut self, now: Now) {
+        for key in &self.index.written {
+            if let Some(partition) = self.partitions.get_mut(key) {
+                partition.log.expire_producers(now);
             }
         }
     }

@@ -4,7 +4,7 @@
 
 use std::fmt::Write as _;
 
-use kr_metadata::configs::{GROUP_KEYS, Key, TOPIC_KEYS, broker_keys};
+use kr_metadata::configs::{GROUP_KEYS, Key, TOPIC_KEYS, UNDESCRIBED_BROKER_KEYS, broker_keys};
 
 use crate::generated::check_page;
 use crate::tree::files;
@@ -24,7 +24,7 @@ fn settings_page_is_up_to_date() {
     let mut page = INTRODUCTION.to_owned();
     section(&mut page, "Topics", TOPIC_KEYS.iter().collect());
     section(&mut page, "Groups", GROUP_KEYS.iter().collect());
-    section(&mut page, "Brokers", broker_keys().collect());
+    section(&mut page, "Brokers", broker_keys().chain(&UNDESCRIBED_BROKER_KEYS).collect());
     check_page(PAGE, &page);
 }
 

@@ -10,14 +10,12 @@ use crate::layout::FileKind;
 impl Log {
     /// Removes segments that are too old, exceed the maximum size of the log, or are below the log start offset. Only
     /// segments below the high watermark are removed. If the active segment is removed, an empty one replaces it. The
-    /// files are renamed to `.deleted`, and later calls delete them after a delay. Also removes the state of expired
-    /// producers.
+    /// files are renamed to `.deleted`, and later calls delete them after a delay.
     pub fn retain(&mut self, high_watermark: Offset, now: Now) -> Result<Vec<DeletedSegment>, LogError> {
         self.seen = now;
         self.reap(now)?;
         self.high_watermark = high_watermark;
         self.producers.forget_ended_below(high_watermark);
-        self.producers.expire(now.wall_ms, self.config.producer_expiration);
         let count = if self.is_being_cleaned { 0 } else { self.deletable(high_watermark, now)? };
         if count == 0 {
             return Ok(Vec::new());
@@ -32,6 +30,11 @@ impl Log {
         self.advance_start(self.first_segment_base())?;
         self.drop_old_snapshots()?;
         Ok(deleted)
+    }
+
+    /// Removes the state of producers that have been idle for too long and have no open transaction.
+    pub fn expire_producers(&mut self, now: Now) {
+        self.producers.expire(now.wall_ms, self.config.producer_expiration);
     }
 
     /// Returns the number of segments at the start of the log that can be deleted.

@@ -1,4 +1,4 @@
-//! DescribeProducers: active producers of a partition, as its leader knows them.
+//! DescribeProducers: active producers of a partition, as its leader or a follower knows them.
 //!
 //! versions: 0
 //! behaviours: epoch, last sequence and last timestamp of each producer, and the start offset of its open transaction
@@ -23,8 +23,7 @@ pub(crate) fn handle(image: &Image, replicas: &Replicas, request: &DescribeProdu
     let topics = request.topics.iter().map(|topic| {
         let partitions = topic.partition_indexes.iter().map(|index| {
             let answer = PartitionResponse::default().with_partition_index(*index).with_error_message(None);
-            match replicas.answering_partition(image, &topic.name, *index, NO_EPOCH, AllowedReplicas::Leader)
-            {
+            match replicas.answering_partition(image, &topic.name, *index, NO_EPOCH, AllowedReplicas::Any) {
                 Ok((_, partition)) => {
                     let producers = partition.log.producers();
                     answer.with_active_producers(producers.iter().map(state).collect())

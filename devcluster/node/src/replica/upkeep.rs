@@ -11,7 +11,7 @@ use super::inner_start;
 use crate::node::Node;
 
 impl Node {
-    /// Runs periodic tasks: timeouts, ISR shrinks, checkpoints, flushes and retention.
+    /// Runs periodic tasks: timeouts, ISR shrinks, checkpoints, flushes, retention and the expiration of producers.
     pub(crate) fn tick_replicas(&mut self) {
         let now = self.now;
         let Some(broker) = &mut self.broker else { return };
@@ -28,6 +28,10 @@ impl Node {
             due(&mut broker.replicas.next_log_starts, self.settings.log_start_checkpoint_interval, now);
         let flush = broker.replicas.next_flush <= now.mono;
         let retention = due(&mut broker.replicas.next_retention, self.settings.retention_check_interval, now);
+        let interval = self.settings.producer_expiration_check_interval;
+        if due(&mut broker.replicas.next_producer_expiration, interval, now) {
+            broker.replicas.expire_producers(now);
+        }
         for owner in late {
             self.append_decided(owner, kr_wire::error_code::ErrorCode::REQUEST_TIMED_OUT);
         }

@@ -7,6 +7,7 @@ mod dead_letters;
 mod log_dirs;
 mod long_tasks;
 mod offsets;
+mod producers;
 mod queries;
 mod refusals;
 mod sessions;

@@ -97,7 +97,7 @@ fn producer_state_outlives_deleted_segments_until_it_expires() {
     let mut log = open(&disk, config);
     assert_eq!(log.start_offset(), Offset(23));
     assert!(produce(&mut log, &sequenced(4, 0, 3, false)).duplicate);
-    retained(&mut log, 23, at(501));
+    log.expire_producers(at(501));
     assert!(log.producers().is_empty());
 }
 
