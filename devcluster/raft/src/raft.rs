@@ -135,11 +135,14 @@ impl Raft {
     pub fn describe(&self) -> Result<QuorumView, Refusal> {
         let State::Leader(leader) = &self.state else { return Err(Refusal::NotLeaderOrFollower) };
         let session = self.config.timers.observer_session;
+        // Only the voter set assigns directories to voters. A static one has none.
+        let mut voters = leader.progress.voter_views(self.own_key(), self.log.end, self.now);
+        voters.iter_mut().for_each(|voter| voter.replica = self.config.voters.key(voter.replica.id));
         Ok(QuorumView {
             leader: self.config.node_id,
             epoch: leader.epoch,
             high_watermark: leader.high_watermark,
-            voters: leader.progress.voter_views(self.own_key(), self.log.end, self.now),
+            voters,
             observers: leader.progress.observer_views(self.now.mono, session),
         })
     }

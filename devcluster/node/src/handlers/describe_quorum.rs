@@ -1,8 +1,8 @@
 //! DescribeQuorum: voters and observers of the metadata log, as the leader knows them.
 //!
 //! versions: 0-2
-//! behaviours: only the leader of the quorum answers; only partition 0 of `__cluster_metadata` exists; directory ids
-//! and listeners of the voters (v2)
+//! behaviours: only the leader of the quorum answers; only partition 0 of `__cluster_metadata` exists; listeners of
+//! the voters and directory ids of the observers (v2); the voters of a static quorum have no directory ids
 //! kips: 595, 836, 853
 //! left out: authorization
 

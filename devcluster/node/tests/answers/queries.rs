@@ -232,6 +232,7 @@ fn the_quorum_is_described_through_a_broker() {
     let partition = &answer.topics[0].partitions[0];
     assert_eq!((answer.error_code, partition.error_code, partition.leader_id.0), (0, 0, 1));
     assert_eq!(partition.current_voters.len(), 1);
+    assert!(partition.current_voters[0].replica_directory_id.is_nil(), "the quorum is static");
     assert!(partition.high_watermark > 0);
     assert_eq!((answer.nodes[0].node_id.0, answer.nodes[0].listeners[0].port), (1, 9093));
 }
