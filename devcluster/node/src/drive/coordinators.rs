@@ -284,8 +284,13 @@ impl Node {
         self.change_shards(is_due, |shard| shard.tick(now));
     }
 
-    /// Creates and unloads shards, because they move with the leaders of their partitions.
+    /// Creates and unloads shards, because they move with the leaders of their partitions and end with their topic.
     pub(crate) fn move_coordinators<S: Shard>(&mut self, delta: &Delta) {
+        for topic in delta.deleted.iter().filter(|topic| &*topic.name == S::TOPIC) {
+            for partition in topic.partitions.keys() {
+                self.move_coordinator::<S>(PartitionKey { topic: topic.id, partition: *partition });
+            }
+        }
         for change in delta.partitions.iter().filter(|change| &*change.topic == S::TOPIC) {
             self.move_coordinator::<S>(PartitionKey { topic: change.topic_id, partition: change.partition });
         }
