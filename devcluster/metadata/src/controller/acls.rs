@@ -2,6 +2,8 @@
 //!
 //! ACLs can be stored and described, but they are not enforced.
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use kr_wire::error_code::ErrorCode;
 use kr_wire::messages::create_acls_request::AclCreation;
 use kr_wire::messages::create_acls_response::AclCreationResult;
@@ -80,15 +82,20 @@ impl Controller {
     pub fn create_acls(&mut self, request: &CreateAclsRequest, _call: Call) -> Outcome<CreateAclsResponse> {
         let mut records: Vec<AccessControlEntryRecord> = Vec::new();
         let mut results = Vec::with_capacity(request.creations.len());
-        for creation in &request.creations {
+        let entries: Vec<_> = request.creations.iter().map(entry).collect();
+        let mut missing: BTreeSet<AclContent<'_>> = entries.iter().flatten().map(content).collect();
+        for stored in self.image.acls().values() {
+            missing.remove(&content(stored));
+        }
+        for entry in &entries {
             let result = AclCreationResult::default().with_error_message(None);
-            results.push(match entry(creation) {
+            results.push(match entry {
                 Ok(acl) => {
-                    let is_same = |other: &AccessControlEntryRecord| {
-                        AccessControlEntryRecord { id: acl.id, ..other.clone() } == acl
-                    };
-                    if !self.image.acls().values().chain(&records).any(is_same) {
-                        records.push(AccessControlEntryRecord { id: chance::uuid(&mut self.rng), ..acl });
+                    if missing.remove(&content(acl)) {
+                        records.push(AccessControlEntryRecord {
+                            id: chance::uuid(&mut self.rng),
+                            ..acl.clone()
+                        });
                     }
                     result
                 }
@@ -101,10 +108,11 @@ impl Controller {
 
     /// Deletes all ACLs that match any of the filters.
     pub fn delete_acls(&mut self, request: &DeleteAclsRequest, _call: Call) -> Outcome<DeleteAclsResponse> {
-        let mut deleted = std::collections::BTreeSet::new();
+        let mut deleted = BTreeSet::new();
+        let index = AclIndex::new(self.image.acls().values().collect());
         let results = request.filters.iter().map(|wanted| {
             let filter = filter(wanted);
-            let matching = self.image.acls().values().filter(|acl| filter.matches(acl));
+            let matching = index.candidates(&filter).iter().filter(|acl| filter.matches(acl));
             let matching = matching.map(|acl| {
                 deleted.insert(acl.id);
                 DeleteAclsMatchingAcl::default()
@@ -122,6 +130,45 @@ impl Controller {
         let response = DeleteAclsResponse::default().with_filter_results(results.collect());
         let records = deleted.into_iter().map(|id| RemoveAccessControlEntryRecord { id }.into());
         Outcome::atomic(records.collect(), response)
+    }
+}
+
+/// Parts of an ACL without its id: resource name, principal, host, and the numbers.
+type AclContent<'a> = (&'a str, &'a str, &'a str, [i8; 4]);
+
+fn content(acl: &AccessControlEntryRecord) -> AclContent<'_> {
+    let numbers = [acl.resource_type, acl.pattern_type, acl.operation, acl.permission_type];
+    (&acl.resource_name, &acl.principal, &acl.host, numbers)
+}
+
+/// ACLs by the texts that filters compare exactly, so that a request with many filters does not read all ACLs for each.
+struct AclIndex<'a> {
+    all: Vec<&'a AccessControlEntryRecord>,
+    /// By resource name, by principal and by host.
+    by_text: [BTreeMap<&'a str, Vec<&'a AccessControlEntryRecord>>; 3],
+}
+
+impl<'a> AclIndex<'a> {
+    fn new(all: Vec<&'a AccessControlEntryRecord>) -> Self {
+        let mut by_text: [BTreeMap<&str, Vec<&AccessControlEntryRecord>>; 3] = Default::default();
+        for acl in &all {
+            for (index, text) in by_text.iter_mut().zip([&acl.resource_name, &acl.principal, &acl.host]) {
+                index.entry(text).or_default().push(acl);
+            }
+        }
+        Self { all, by_text }
+    }
+
+    /// Returns the shortest list that contains all ACLs that a filter matches.
+    fn candidates(&self, filter: &AclFilter<'_>) -> &[&'a AccessControlEntryRecord] {
+        let texts =
+            [filter.resource_name.filter(|_| filter.pattern_type != MATCH), filter.principal, filter.host];
+        let lists = self
+            .by_text
+            .iter()
+            .zip(texts)
+            .filter_map(|(index, text)| Some(index.get(text?).map_or(&[][..], Vec::as_slice)));
+        lists.min_by_key(|list| list.len()).unwrap_or(&self.all)
     }
 }
 

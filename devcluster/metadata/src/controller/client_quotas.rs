@@ -2,7 +2,7 @@
 //!
 //! Quotas can be stored and described, but they are not enforced.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use kr_wire::error_code::ErrorCode;
 use kr_wire::messages::alter_client_quotas_request as request;
@@ -43,14 +43,12 @@ impl Controller {
     ) -> Outcome<AlterClientQuotasResponse> {
         let mut records = Vec::new();
         let mut entries = Vec::with_capacity(request.entries.len());
-        for (index, entry) in request.entries.iter().enumerate() {
-            let is_named_before =
-                request.entries[..index].iter().any(|other| same(&other.entity, &entry.entity));
-            let changed = if is_named_before {
-                Err(invalid("the request names the entity twice"))
-            } else {
-                self.quota_records(entry)
-            };
+        let mut named = BTreeSet::new();
+        for entry in &request.entries {
+            let changed = entity(&entry.entity).and_then(|key| match named.insert(key.clone()) {
+                true => self.quota_records(key, entry),
+                false => Err(invalid("the request names the entity twice")),
+            });
             let entity = entry.entity.iter().map(|part| {
                 EntityData::default()
                     .with_entity_type(part.entity_type.clone())
@@ -66,8 +64,11 @@ impl Controller {
         Outcome::atomic(records, AlterClientQuotasResponse::default().with_entries(entries))
     }
 
-    fn quota_records(&self, entry: &request::EntryData) -> Result<Vec<MetadataRecord>, Refusal> {
-        let key = entity(&entry.entity)?;
+    fn quota_records(
+        &self,
+        key: QuotaKey,
+        entry: &request::EntryData,
+    ) -> Result<Vec<MetadataRecord>, Refusal> {
         let known: &[(&str, bool)] = if key[0].0 == IP { &OF_ADDRESSES } else { &OF_CLIENTS };
         // If a quota occurs twice, the last value applies, as in Kafka.
         let operations: BTreeMap<&str, &request::OpData> =
@@ -99,10 +100,6 @@ impl Controller {
         }
         Ok(records)
     }
-}
-
-fn same(one: &[request::EntityData], other: &[request::EntityData]) -> bool {
-    matches!((entity(one), entity(other)), (Ok(one), Ok(other)) if one == other)
 }
 
 /// Parses an entity: a user, a client id, both, or an IP address.

@@ -42,7 +42,7 @@ impl Node {
         requests: Vec<GroupRequest>,
     ) {
         let parts = requests.iter().map(|_| None).collect();
-        let wait = GroupWait { version: ctx.version, api, parts };
+        let wait = GroupWait { version: ctx.version, api, parts, missing: requests.len() };
         let Some(broker) = &mut self.broker else { return };
         broker.group_waits.insert(ctx.token, wait);
         if requests.is_empty() {
@@ -63,8 +63,8 @@ impl Node {
         let Some(broker) = &mut self.broker else { return };
         let response = create_internal_topics(&mut broker.auto_create, self.now.mono, response);
         let Some(wait) = broker.group_waits.get_mut(&request) else { return };
-        wait.parts[place] = Some(response);
-        if wait.parts.iter().all(Option::is_some) {
+        wait.missing -= usize::from(wait.parts[place].replace(response).is_none());
+        if wait.missing == 0 {
             self.finish_groups(request);
         }
     }

@@ -78,11 +78,11 @@ impl Node {
     ) {
         let Some(broker) = &mut self.broker else { return };
         let Some(wait) = broker.share_state_waits.get_mut(&request) else { return };
-        wait.parts[place].1 = Some(result);
-        if wait.parts.iter().any(|(_, result)| result.is_none()) {
+        wait.missing -= usize::from(wait.parts[place].1.replace(result).is_none());
+        if wait.missing > 0 {
             return;
         }
-        if let Some(ShareStateWait { api, parts }) = broker.share_state_waits.remove(&request) {
+        if let Some(ShareStateWait { api, parts, .. }) = broker.share_state_waits.remove(&request) {
             let parts = parts.into_iter().filter_map(|(key, result)| Some((key, result?))).collect();
             self.respond(request, join(api, parts));
         }

@@ -52,9 +52,9 @@ impl Node {
     ) {
         let Some(broker) = &mut self.broker else { return };
         let answered = parts.iter().map(|part| part.as_ref().err().cloned()).collect::<Vec<_>>();
-        let is_complete = answered.iter().all(Option::is_some);
-        broker.txn_waits.insert(ctx.token, TxnWait { version: ctx.version, api, parts: answered });
-        if is_complete {
+        let missing = answered.iter().filter(|part| part.is_none()).count();
+        broker.txn_waits.insert(ctx.token, TxnWait { version: ctx.version, api, parts: answered, missing });
+        if missing == 0 {
             return self.finish_transactions(ctx.token);
         }
         for (place, (shard, part)) in shards.into_iter().zip(parts).enumerate() {
@@ -67,8 +67,8 @@ impl Node {
     /// Handles the response of one coordinator.
     pub(crate) fn transaction_replied(&mut self, request: Token, place: usize, response: TxnResponse) {
         let Some(wait) = self.broker.as_mut().and_then(|b| b.txn_waits.get_mut(&request)) else { return };
-        wait.parts[place] = Some(response);
-        if wait.parts.iter().all(Option::is_some) {
+        wait.missing -= usize::from(wait.parts[place].replace(response).is_none());
+        if wait.missing == 0 {
             self.finish_transactions(request);
         }
     }

@@ -18,6 +18,9 @@ use kr_wire::messages::{DescribeUserScramCredentialsRequest, DescribeUserScramCr
 
 use crate::request::Answer;
 
+/// SCRAM-SHA-256 and SCRAM-SHA-512.
+const MECHANISMS: [i8; 2] = [1, 2];
+
 /// Handles DescribeUserScramCredentials.
 pub(crate) fn handle(image: &Image, request: &DescribeUserScramCredentialsRequest) -> Answer {
     let asked = request.users.iter().flatten().map(|user| user.name.to_string());
@@ -46,10 +49,13 @@ fn describe(image: &Image, user: &str, times: usize) -> DescribeUserScramCredent
         let message = "Cannot describe SCRAM credentials for the same user twice in a single request";
         return refused(ErrorCode::DUPLICATE_RESOURCE, message);
     }
-    let credentials = image.scram().iter().filter(|((_, name), _)| name == user);
+    let credentials =
+        MECHANISMS.iter().filter_map(|mechanism| image.scram().get(&(*mechanism, user.to_owned())));
     let infos: Vec<CredentialInfo> = credentials
-        .map(|((mechanism, _), credential)| {
-            CredentialInfo::default().with_mechanism(*mechanism).with_iterations(credential.iterations)
+        .map(|credential| {
+            CredentialInfo::default()
+                .with_mechanism(credential.mechanism)
+                .with_iterations(credential.iterations)
         })
         .collect();
     if infos.is_empty() {

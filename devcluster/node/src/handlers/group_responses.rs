@@ -27,6 +27,8 @@ pub(crate) struct GroupWait {
     pub(crate) version: i16,
     pub(crate) api: GroupApi,
     pub(crate) parts: Vec<Option<GroupResponse>>,
+    /// Number of parts without a response.
+    pub(crate) missing: usize,
 }
 
 /// Method to combine the responses of the coordinators.

@@ -22,6 +22,6 @@ pub(crate) fn handle(waits: &mut ShareStateWaits, ctx: &Context, request: Reques
         return Answer::now(join(api, Vec::new())).into();
     }
     let parts = requests.iter().map(|request| (request.key.clone(), None)).collect();
-    waits.insert(ctx.token, ShareStateWait { api, parts });
+    waits.insert(ctx.token, ShareStateWait { api, parts, missing: requests.len() });
     Action::AskShareStates(requests)
 }

@@ -24,6 +24,8 @@ use crate::conns::Token;
 pub(crate) struct ShareStateWait {
     pub(crate) api: ShareStateApi,
     pub(crate) parts: Vec<(SharePartitionKey, Option<ShareStateResult>)>,
+    /// Number of parts without a result.
+    pub(crate) missing: usize,
 }
 
 /// Requests whose results are not complete.

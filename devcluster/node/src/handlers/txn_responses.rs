@@ -29,6 +29,8 @@ pub(crate) struct TxnWait {
     pub(crate) version: i16,
     pub(crate) api: TxnApi,
     pub(crate) parts: Vec<Option<TxnResponse>>,
+    /// Number of parts without a response.
+    pub(crate) missing: usize,
 }
 
 /// Requests that wait for responses of coordinators.

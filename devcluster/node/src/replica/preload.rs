@@ -3,7 +3,7 @@
 //! Opening thousands of logs at once would take longer than the timeouts of the quorum. The replicas are neither
 //! leaders nor followers before the broker takes part, and the metadata may still change.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 
 use kr_log::Log;
@@ -29,9 +29,10 @@ pub(crate) struct Preload {
 impl Preload {
     /// Schedules the logs of the partitions that a broker hosts. New ones have no files and are opened later.
     pub(super) fn expect(&mut self, delta: &Delta, broker: NodeId, log_dirs: &LogDirs, now: Mono) {
-        for topic in &delta.deleted {
-            self.waiting.retain(|(key, _)| key.topic != topic.id);
-            self.opened.retain(|key, _| key.topic != topic.id);
+        if !delta.deleted.is_empty() {
+            let deleted: BTreeSet<_> = delta.deleted.iter().map(|topic| topic.id).collect();
+            self.waiting.retain(|(key, _)| !deleted.contains(&key.topic));
+            self.opened.retain(|key, _| !deleted.contains(&key.topic));
         }
         let hosted = delta.partitions.iter().filter(|change| change.after.replicas.contains(&broker));
         let may_exist = |change: &&PartitionDelta| log_dirs.may_hold(&change.topic, change.partition);

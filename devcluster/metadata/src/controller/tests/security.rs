@@ -121,3 +121,40 @@ fn existing_acls_are_not_added_again_and_match_filter_deletes_prefixes() {
     assert_eq!(delete(Some("ordinary")), 2, "the prefix and the wildcard");
     assert_eq!((delete(None), delete(None)), (1, 0));
 }
+
+#[test]
+fn thousands_of_acls_are_created_once_and_deleted_by_exact_filters() {
+    let mut cluster = TestCluster::new();
+    let names: Vec<String> = (0..5000).map(|number| format!("t{number}")).collect();
+    let request =
+        CreateAclsRequest::default().with_creations(names.iter().map(|name| acl(name, 3)).collect());
+    for _ in 0..2 {
+        cluster.request(3, |controller, call| controller.create_acls(&request, call));
+        assert_eq!(cluster.image().acls().len(), 5000);
+    }
+    let filter = |name: &String| {
+        DeleteAclsFilter::default()
+            .with_resource_type_filter(2)
+            .with_resource_name_filter(Some(s(name)))
+            .with_pattern_type_filter(3)
+            .with_principal_filter(Some(s("User:alice")))
+            .with_host_filter(Some(s("*")))
+            .with_operation(3)
+            .with_permission_type(3)
+    };
+    let request = DeleteAclsRequest::default().with_filters(names[1..].iter().map(filter).collect());
+    let response = cluster.request(3, |controller, call| controller.delete_acls(&request, call));
+    assert!(response.filter_results.iter().all(|result| result.matching_acls.len() == 1));
+    let left: Vec<&str> = cluster.image().acls().values().map(|acl| acl.resource_name.as_str()).collect();
+    assert_eq!(left, ["t0"]);
+}
+
+#[test]
+fn quota_entity_that_is_named_twice_is_refused_the_second_time() {
+    let entry = quota(&[("user", Some("alice"))], &[("producer_byte_rate", Some(5.0))]);
+    let request = AlterClientQuotasRequest::default().with_entries(vec![entry.clone(), entry]);
+    let response =
+        TestCluster::new().request(1, |controller, call| controller.alter_client_quotas(&request, call));
+    let codes: Vec<ErrorCode> = response.entries.iter().map(|entry| ErrorCode(entry.error_code)).collect();
+    assert_eq!(codes, [ErrorCode::NONE, ErrorCode::INVALID_REQUEST]);
+}
