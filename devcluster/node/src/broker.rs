@@ -399,6 +399,7 @@ impl Node {
             CallTag::TxnMarkers { call } => self.markers_answered(call, message(result)),
             CallTag::ShareState { call } => self.share_state_call_ended(call, message(result)),
             CallTag::DeadLetters { copy } => self.dead_letters_answered(copy, message(result)),
+            CallTag::LogEnds { broker } => self.log_ends_received(broker, message(result).as_ref()),
             CallTag::ShareEndOffsets { request } => self.share_end_offsets_read(request, message(result)),
         }
     }

@@ -41,6 +41,8 @@ pub(crate) enum Purpose {
     ShareState(NodeId),
     /// Dead letters of share groups. The response is delayed until they are replicated.
     DeadLetters(NodeId),
+    /// Requests of the active controller for the log ends of a broker.
+    LogEnds(NodeId),
 }
 
 impl Purpose {
@@ -54,14 +56,22 @@ impl Purpose {
             | Self::Transactions(id)
             | Self::Markers(id)
             | Self::ShareState(id)
-            | Self::DeadLetters(id) => id,
+            | Self::DeadLetters(id)
+            | Self::LogEnds(id) => id,
         }
     }
 
     /// Returns true if the connection is in permanent use. Its end is then a hint that the other node has failed. Other
     /// connections are closed after a long idle time.
     pub(crate) fn is_always_used(self) -> bool {
-        !matches!(self, Self::Transactions(_) | Self::Markers(_) | Self::ShareState(_) | Self::DeadLetters(_))
+        !matches!(
+            self,
+            Self::Transactions(_)
+                | Self::Markers(_)
+                | Self::ShareState(_)
+                | Self::DeadLetters(_)
+                | Self::LogEnds(_)
+        )
     }
 }
 
@@ -96,6 +106,8 @@ pub(crate) enum CallTag {
     ShareEndOffsets { request: Token },
     /// Produce request with dead letters of a share group.
     DeadLetters { copy: u64 },
+    /// OffsetForLeaderEpoch request for an unclean recovery.
+    LogEnds { broker: NodeId },
     /// Fetch request of a follower.
     ReplicaFetch { leader: NodeId, generation: u64 },
 }

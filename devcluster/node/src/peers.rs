@@ -1,5 +1,5 @@
-//! Requests to other brokers for transactions and share groups. Requests to this broker itself are handled without a
-//! connection.
+//! Requests to other brokers for transactions, share groups and unclean recoveries. Requests to this broker itself are
+//! handled without a connection.
 
 use std::net::SocketAddr;
 use std::time::Duration;

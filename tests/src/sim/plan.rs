@@ -136,6 +136,13 @@ pub struct Plan {
 }
 
 impl Plan {
+    /// Returns the smallest number of replicas that the administrator moves a partition to. A single replica keeps its
+    /// records only if no machine loses unflushed data.
+    pub fn min_replicas(&self) -> u64 {
+        let may_lose_data = self.faults.power > 0 || self.faults.disk_error > 0;
+        if self.mode == Mode::Within && may_lose_data { 2 } else { 1 }
+    }
+
     /// Draws the parameters for a seed.
     pub fn draw(seed: u64, mode: Mode, mutant: Option<Mutant>) -> Self {
         let chance = &mut Chance::new(seed ^ 0x706c_616e);

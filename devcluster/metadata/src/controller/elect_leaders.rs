@@ -84,7 +84,7 @@ impl Controller {
             Election::Preferred => {
                 partition.leader.is_some() && partition.leader == partition.preferred_leader()
             }
-            Election::Online | Election::Unclean => partition.leader.is_some(),
+            Election::Online | Election::Unclean | Election::Recovered(_) => partition.leader.is_some(),
         };
         if needless {
             return Err(Refusal::new(
@@ -99,7 +99,7 @@ impl Controller {
                 ErrorCode::PREFERRED_LEADER_NOT_AVAILABLE,
                 "the preferred leader is not in sync or not alive",
             ),
-            Election::Online | Election::Unclean => Refusal::new(
+            Election::Online | Election::Unclean | Election::Recovered(_) => Refusal::new(
                 ErrorCode::ELIGIBLE_LEADERS_NOT_AVAILABLE,
                 "no replica of the partition is alive",
             ),

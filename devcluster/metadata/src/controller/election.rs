@@ -20,6 +20,8 @@ pub(super) enum Election {
     Preferred,
     /// As for `Online`, but if there is no such replica, any live one.
     Unclean,
+    /// This replica, which an unclean recovery has chosen.
+    Recovered(NodeId),
 }
 
 /// Conditions for a change, in addition to the current state of the partition.
@@ -116,14 +118,16 @@ impl<'a> Target<'a> {
     }
 
     /// Derives the eligible leader replicas. While the ISR is below its minimum size, replicas that leave it stay
-    /// eligible. Otherwise there are none.
+    /// eligible, unless a reassignment has removed them. Otherwise there are none.
     fn derive_elr(&mut self, min_isr: usize) {
         if self.isr.len() >= min_isr {
             self.elr.clear();
             return;
         }
         let candidates: BTreeSet<NodeId> = self.elr.iter().chain(self.before.isr.iter()).copied().collect();
-        let eligible = |r: &NodeId| !self.isr.contains(r) && self.unclean_shutdown != Some(*r);
+        let eligible = |r: &NodeId| {
+            self.replicas.contains(r) && !self.isr.contains(r) && self.unclean_shutdown != Some(*r)
+        };
         self.elr = candidates.into_iter().filter(eligible).collect();
     }
 
@@ -162,6 +166,7 @@ impl<'a> Target<'a> {
         let clean = match self.election {
             Election::Preferred => first.or(current),
             Election::Online | Election::Unclean => current,
+            Election::Recovered(leader) => return (Some(leader), true),
         };
         if let Some(leader) = clean.or_else(|| self.replicas.iter().copied().find(valid)) {
             return (Some(leader), false);
@@ -176,11 +181,13 @@ impl<'a> Target<'a> {
         (None, false)
     }
 
-    /// Returns the last known leader of a partition without ISR and ELR, if its broker is active.
+    /// Returns the last known leader of a partition without ISR and ELR, if its broker is active. If there are other
+    /// replicas, [`recovery`](super::recovery) compares their logs first, unless the election may be unclean.
     fn last_known_leader(&self, rules: &Rules<'_>) -> Option<NodeId> {
+        let is_immediate = self.replicas.len() == 1 || self.election == Election::Unclean;
         match *self.before.last_known_elr {
-            [last] if rules.elr && self.isr.is_empty() && self.elr.is_empty() => {
-                Some(last).filter(|r| (rules.acceptable)(*r))
+            [last] if is_immediate && rules.elr && self.isr.is_empty() && self.elr.is_empty() => {
+                Some(last).filter(|r| self.replicas.contains(r) && (rules.acceptable)(*r))
             }
             _ => None,
         }
@@ -397,12 +404,32 @@ mod tests {
     }
 
     #[test]
-    fn last_known_leader_is_elected_uncleanly_if_isr_and_elr_are_empty() {
-        let before = Partition { last_known_elr: nodes(&[3]), ..partition(&[1, 2, 3], &[], None) };
-        let after = WITH_ELR.run(&before, |_| {}).unwrap();
+    fn last_known_leader_is_elected_at_once_if_it_is_alone_or_the_election_is_unclean() {
+        let alone = Partition { last_known_elr: nodes(&[3]), ..partition(&[3], &[], None) };
+        let after = WITH_ELR.run(&alone, |_| {}).unwrap();
         assert_eq!((after.leader, after.recovering), (Some(NodeId(3)), true));
-        let dead = ElectionCase { live: &[1, 2], ..WITH_ELR };
-        assert_eq!(dead.run(&before, |_| {}), None);
+        assert_eq!(ElectionCase { live: &[1, 2], ..WITH_ELR }.run(&alone, |_| {}), None);
+
+        let before = Partition { last_known_elr: nodes(&[3]), ..partition(&[1, 2, 3], &[], None) };
+        assert_eq!(WITH_ELR.run(&before, |_| {}), None);
+        let after = WITH_ELR.run(&before, |t| t.election = Election::Unclean).unwrap();
+        assert_eq!(after.leader, Some(NodeId(3)));
+    }
+
+    #[test]
+    fn replica_that_a_reassignment_removes_does_not_join_the_elr() {
+        let before =
+            Partition { adding: nodes(&[2]), removing: nodes(&[3]), ..partition(&[2, 3], &[3], Some(3)) };
+        let after = WITH_ELR.run(&before, |t| t.isr.push(NodeId(2))).unwrap();
+        assert_eq!((&*after.replicas, after.leader, after.elr.len()), (&*nodes(&[2]), Some(NodeId(2)), 0));
+    }
+
+    #[test]
+    fn stored_elr_member_without_a_replica_does_not_keep_the_partition_offline() {
+        let before =
+            Partition { elr: nodes(&[3]), last_known_elr: nodes(&[2]), ..partition(&[2], &[], None) };
+        let after = WITH_ELR.run(&before, |_| {}).unwrap();
+        assert_eq!((after.leader, after.elr.len()), (Some(NodeId(2)), 0));
     }
 
     #[test]

@@ -33,6 +33,7 @@ impl Controller {
     pub fn activate(&mut self, bootstrap: &[MetadataRecord], call: Call) -> Outcome<()> {
         let now = call.now.mono;
         self.liveness.restart(&self.image, session_end(now, self.config.session_timeout));
+        self.recoveries.restart(&self.image);
         self.schedule = Some(Schedule {
             no_op: self.config.max_idle.map(|idle| now + idle),
             balance: self.balance_interval().map(|interval| now + interval),
@@ -93,7 +94,8 @@ impl Controller {
     /// Returns the time at which [`tick`](Self::tick) must be called next, or `None` if the controller is inactive.
     pub fn next_deadline(&self) -> Option<Mono> {
         let schedule = self.schedule?;
-        let periodic = [schedule.no_op, schedule.balance, Some(schedule.unclean)];
+        let periodic =
+            [schedule.no_op, schedule.balance, Some(schedule.unclean), self.recoveries.next_deadline()];
         periodic.into_iter().flatten().chain(self.liveness.next_end(&self.image)).min()
     }
 
@@ -109,7 +111,9 @@ impl Controller {
             return Outcome::split(self.fence(broker.id, broker.epoch), ());
         }
         let mut records = Vec::new();
-        if schedule.balance.is_some_and(|due| due <= now) {
+        if self.recoveries.next_deadline().is_some_and(|due| due <= now) {
+            records = self.recover_partitions(now);
+        } else if schedule.balance.is_some_and(|due| due <= now) {
             let more;
             (records, more) = self.balance_leaders();
             schedule.balance = self.balance_interval().map(|i| if more { now } else { now + i });
@@ -136,9 +140,8 @@ impl Controller {
     }
 
     fn unclean_interval(&self) -> Duration {
-        let ms = self.config.static_config.get("unclean.leader.election.interval.ms");
-        let ms = ms.and_then(|ms| ms.trim().parse().ok()).unwrap_or(300_000);
-        Duration::from_millis(std::cmp::max(ms, 1))
+        let ms = self.scope().broker_i64("unclean.leader.election.interval.ms");
+        Duration::from_millis(u64::try_from(ms).unwrap_or_default().max(1))
     }
 }
 

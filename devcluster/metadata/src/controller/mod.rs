@@ -5,8 +5,8 @@
 //!    ^                     |
 //!    +------ resign -------+   (the driver installs the last committed image)
 //! ```
-//! Requests change only state that is not recorded: broker sessions, deadlines and the random generator. Replaying the
-//! records changes the image. The node authorizes requests, enforces quotas and waits for commits.
+//! Requests change only state that is not recorded: broker sessions, recoveries, deadlines and the random generator.
+//! Replaying the records changes the image. The node authorizes requests, enforces quotas and waits for commits.
 
 mod acls;
 mod alter_configs;
@@ -26,6 +26,7 @@ mod liveness;
 mod outcome;
 mod producer_ids;
 mod reassignment;
+mod recovery;
 mod register_broker;
 mod scram_credentials;
 mod settings;
@@ -41,6 +42,7 @@ use rand_chacha::rand_core::SeedableRng;
 use crate::image::{Image, ReplayError};
 use lifecycle::Schedule;
 use liveness::Liveness;
+use recovery::Recoveries;
 
 pub use acls::AclFilter;
 pub use outcome::{Call, MAX_RECORDS, Outcome, Refusal};
@@ -55,6 +57,7 @@ pub struct Controller {
     image: Image,
     rng: ChaCha8Rng,
     liveness: Liveness,
+    recoveries: Recoveries,
     /// Schedule of periodic tasks. `None` if the controller is inactive.
     schedule: Option<Schedule>,
 }
@@ -67,6 +70,7 @@ impl Controller {
             image: Image::new(),
             rng: ChaCha8Rng::seed_from_u64(seed),
             liveness: Liveness::default(),
+            recoveries: Recoveries::default(),
             schedule: None,
         }
     }
@@ -87,6 +91,7 @@ impl Controller {
     /// The record contradicts the image. This is a bug, and the node must stop.
     pub fn replay(&mut self, record: &MetadataRecord, offset: Offset) -> Result<(), ReplayError> {
         self.image.apply(record)?;
+        self.recoveries.replay(record, &self.image);
         match record {
             MetadataRecord::RegisterBroker(r) => self.liveness.set_registered_at(r.broker_id, offset),
             MetadataRecord::UnregisterBroker(r) => self.liveness.remove(r.broker_id),

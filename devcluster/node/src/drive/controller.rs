@@ -12,6 +12,7 @@ use kr_wire::time::Mono;
 
 use crate::conns::Token;
 use crate::handlers::refusals;
+use crate::links::{CallTag, Purpose};
 use crate::node::Node;
 use crate::output::Level;
 use crate::request::{Answer, Context};
@@ -248,9 +249,29 @@ impl Node {
             let call = self.controller_call(0);
             let Some(drive) = self.controller.as_mut() else { return };
             let outcome = drive.machine.tick(call);
-            if !self.append_outcome(outcome.records, outcome.atomic) {
+            let queries = drive.machine.take_log_queries();
+            let leads = self.append_outcome(outcome.records, outcome.atomic);
+            for (broker, request) in queries {
+                let request = RequestKind::OffsetForLeaderEpoch(request);
+                if !leads || !self.call_broker(Purpose::LogEnds(broker), CallTag::LogEnds { broker }, request)
+                {
+                    self.log_ends_received(broker, None);
+                }
+            }
+            if !leads {
                 return;
             }
+        }
+    }
+
+    /// Handles the response of a broker to a query for an unclean recovery, or `None` if there is none.
+    pub(crate) fn log_ends_received(&mut self, broker: NodeId, response: Option<&ResponseKind>) {
+        let response = match response {
+            Some(ResponseKind::OffsetForLeaderEpoch(response)) => Some(response),
+            _ => None,
+        };
+        if let Some(drive) = &mut self.controller {
+            drive.machine.log_ends_received(broker, response, self.now.mono);
         }
     }
 

@@ -151,6 +151,12 @@ impl Bench {
         self.place(id).disk.remove_dir_all(Path::new(path)).expect("it was there");
     }
 
+    /// Removes bytes from the end of a file of a node.
+    pub fn shorten_file(&mut self, id: i32, path: &str, bytes: u64) {
+        let file = self.place(id).disk.open(Path::new(path), false).expect("it exists");
+        file.set_len(file.len().expect("it is open") - bytes).expect("the disk is sound");
+    }
+
     /// Sets the function that decides how requests between nodes are handled.
     pub fn intercept(&mut self, interceptor: impl FnMut(&PeerRequest) -> Delivery + 'static) {
         self.interceptor = Box::new(interceptor);

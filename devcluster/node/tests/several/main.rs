@@ -7,4 +7,5 @@ mod following;
 mod forwarding;
 mod in_sync;
 mod nearest;
+mod recovery;
 mod registering;

@@ -258,9 +258,9 @@ fn configure(topic: &'static str, key: &'static str, value: Option<u64>) -> Incr
     request
 }
 
-/// Returns two or three brokers in random order, which is enough for `min.insync.replicas`.
+/// Returns up to three brokers in random order.
 fn some_brokers(ctx: &mut Context<'_>) -> Vec<i32> {
-    let wanted = ctx.chance.between(2, 3) as usize;
+    let wanted = ctx.chance.between(ctx.plan.min_replicas(), 3) as usize;
     let mut brokers = Vec::new();
     while brokers.len() < wanted {
         let broker = any_broker(ctx);

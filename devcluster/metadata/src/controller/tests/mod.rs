@@ -7,6 +7,7 @@ mod feature_levels;
 mod lifecycle;
 mod partitions;
 mod random;
+mod recovery;
 mod security;
 mod topics;
 
