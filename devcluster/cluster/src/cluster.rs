@@ -97,12 +97,16 @@ impl Cluster {
         self.inner.notices.subscribe()
     }
 
-    /// Waits until every running broker is unfenced and up to date, so that a produce request would succeed.
+    /// Waits until every running broker is unfenced and up to date, and every partition that can get a leader has one.
+    /// Nodes that are cut off from the active controller are not waited for.
     ///
     /// # Errors
-    /// Fails if a node failed or the timeout has passed.
+    /// Fails if a node failed, the faults leave the quorum without a majority, or the timeout has passed.
     pub async fn ready(&self, timeout: Duration) -> Result<(), UpError> {
         let began = Instant::now();
+        let State { name, nodes, .. } = &self.inner.state;
+        let voters: Vec<i32> =
+            nodes.iter().filter(|node| node.roles.is_controller()).map(|node| node.id).collect();
         loop {
             let snapshots = self.snapshots().await;
             if let Some(failed) = snapshots.iter().find(|snapshot| snapshot.state == "failed") {
@@ -110,11 +114,12 @@ impl Cluster {
                 return Err(UpError::NodeEnded { node: failed.node.id, reason });
             }
             let seen = running(&snapshots, ask_all(&snapshots).await);
-            let missing = readiness::missing(&seen).or_else(|| readiness::leaderless(&seen));
+            let seen = readiness::with_quorum(seen, &voters)
+                .map_err(|reason| UpError::NoQuorum { name: name.clone(), reason })?;
+            let missing = readiness::missing(&seen).or_else(|| readiness::pending_elections(&seen));
             let Some(reason) = missing else { return Ok(()) };
             if began.elapsed() >= timeout {
-                let name = self.inner.state.name.clone();
-                return Err(UpError::NotReady { name, waited: timeout, reason });
+                return Err(UpError::NotReady { name: name.clone(), waited: timeout, reason });
             }
             let pause = began.elapsed() / READY_POLL_DIVISOR;
             tokio::time::sleep(pause.clamp(READY_POLL, READY_POLL_MAX)).await;
@@ -161,6 +166,10 @@ impl Cluster {
             controller: readiness::controller(&seen),
             ..ClusterStatus::down(state, self.inner.place.dir().display().to_string())
         };
+        if let Some(cluster) = readiness::controller_status(&seen) {
+            status.offline_partitions = Some(cluster.offline);
+            status.offline_examples.clone_from(&cluster.offline_examples);
+        }
         status.reason = readiness::missing(&running(&snapshots, seen));
         status.state = if status.reason.is_none() { "ready" } else { "not ready" }.to_owned();
         status.profile = profile_name(state.profile).to_owned();
@@ -396,7 +405,7 @@ async fn ask_all(snapshots: &[NodeSnapshot]) -> Vec<Seen> {
             Some(handle) => handle.status(STATUS_TIMEOUT).await,
             None => None,
         };
-        seen.push(Seen { id: snapshot.node.id, status });
+        seen.push(Seen { id: snapshot.node.id, status, cut_off: snapshot.cut_off.clone() });
     }
     seen
 }

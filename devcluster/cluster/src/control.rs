@@ -23,6 +23,10 @@ use crate::targets::Target;
 /// Maximum length of a request or reply. The status of the largest cluster needs a tenth of it.
 const LINE_MAX_BYTES: u64 = 1 << 20;
 
+/// Default time limits of a request for the status, and of one that changes the cluster.
+const STATUS_TIMEOUT: Duration = Duration::from_secs(10);
+const ACTION_TIMEOUT: Duration = Duration::from_secs(60);
+
 /// Request to a running cluster.
 #[derive(Clone, Debug, PartialEq, Eq, JsonSchema, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
@@ -110,17 +114,24 @@ pub enum RemoteError {
 #[derive(Clone, Debug)]
 pub struct Remote {
     socket: PathBuf,
+    timeout: Option<Duration>,
 }
 
 impl Remote {
     /// Returns the cluster that listens on this socket.
     pub fn new(socket: PathBuf) -> Self {
-        Self { socket }
+        Self { socket, timeout: None }
+    }
+
+    /// Replaces the default time limits of the requests that have no limit as an argument.
+    #[must_use]
+    pub fn with_timeout(self, timeout: Option<Duration>) -> Self {
+        Self { timeout, ..self }
     }
 
     /// Returns the status of the cluster.
     pub async fn status(&self) -> Result<ClusterStatus, RemoteError> {
-        match self.call(&Request::Status, Duration::from_secs(10)).await? {
+        match self.call(&Request::Status, self.timeout.unwrap_or(STATUS_TIMEOUT)).await? {
             Reply::Status(status) => Ok(*status),
             other => Err(invalid_response(&other)),
         }
@@ -128,7 +139,7 @@ impl Remote {
 
     /// Applies a fault to the targets, or ends one.
     pub async fn act(&self, action: Action, targets: Vec<String>) -> Result<Vec<NodeReport>, RemoteError> {
-        match self.call(&Request::Act { action, targets }, Duration::from_secs(60)).await? {
+        match self.call(&Request::Act { action, targets }, self.timeout.unwrap_or(ACTION_TIMEOUT)).await? {
             Reply::Reports(reports) => Ok(reports),
             other => Err(invalid_response(&other)),
         }
@@ -136,7 +147,7 @@ impl Remote {
 
     /// Cuts the links between groups of nodes, given as the user wrote them.
     pub async fn partition(&self, groups: Vec<Vec<String>>) -> Result<(), RemoteError> {
-        match self.call(&Request::Partition { groups }, Duration::from_secs(60)).await? {
+        match self.call(&Request::Partition { groups }, self.timeout.unwrap_or(ACTION_TIMEOUT)).await? {
             Reply::Partition => Ok(()),
             other => Err(invalid_response(&other)),
         }
@@ -144,7 +155,7 @@ impl Remote {
 
     /// Ends all faults.
     pub async fn heal(&self) -> Result<Vec<NodeReport>, RemoteError> {
-        match self.call(&Request::Heal, Duration::from_secs(60)).await? {
+        match self.call(&Request::Heal, self.timeout.unwrap_or(ACTION_TIMEOUT)).await? {
             Reply::Reports(reports) => Ok(reports),
             other => Err(invalid_response(&other)),
         }
@@ -170,7 +181,7 @@ impl Remote {
 
     /// Shuts the cluster down.
     pub async fn down(&self) -> Result<(), RemoteError> {
-        match self.call(&Request::Down, Duration::from_secs(60)).await? {
+        match self.call(&Request::Down, self.timeout.unwrap_or(ACTION_TIMEOUT)).await? {
             Reply::Down => Ok(()),
             other => Err(invalid_response(&other)),
         }

@@ -44,6 +44,14 @@ pub enum UpError {
         /// Details.
         why: String,
     },
+    /// The file of `--metadata` cannot be used.
+    #[error("cannot read the metadata snapshot {}: {why}", path.display())]
+    Snapshot {
+        /// Path of the file.
+        path: PathBuf,
+        /// Details.
+        why: String,
+    },
     /// The directory belongs to another cluster, or is not a cluster's directory.
     #[error("{} is not the directory of this cluster: {why}", path.display())]
     Foreign {
@@ -74,6 +82,14 @@ pub enum UpError {
         /// Time waited.
         waited: Duration,
         /// Missing condition.
+        reason: String,
+    },
+    /// The injected faults prevent the election of a controller.
+    #[error("cluster \"{name}\" cannot become ready: {reason}")]
+    NoQuorum {
+        /// Name of the cluster.
+        name: String,
+        /// Reason why there is no majority.
         reason: String,
     },
     /// A topic could not be created.
@@ -117,8 +133,12 @@ impl UpError {
             Self::State { .. } => {
                 "start again with --fresh, which deletes all data of the cluster, or choose another --name"
             }
+            Self::Snapshot { .. } => "--metadata needs a snapshot, such as `kr migrate dry-run --out` writes",
             Self::Foreign { .. } => "choose another --name or KR_DATA_DIR, or remove the directory yourself",
             Self::Busy { name } => return Some(format!("check it with `kr dev status --name {name}`")),
+            Self::NoQuorum { name, .. } => {
+                return Some(format!("undo the faults with `kr dev heal --name {name}`"));
+            }
             Self::NodeEnded { reason, .. } if reason.contains(&Errno::NOSPC.to_string()) => {
                 "free some space, or choose another directory with KR_DATA_DIR"
             }

@@ -1,10 +1,10 @@
 //! Determines if a cluster is ready, from the status of its nodes. Pure functions.
 //!
 //! A cluster is ready if a controller is active, every running broker is unfenced and has applied all metadata that was
-//! committed at the time of the check, and every running controller follows the active one. The records that unfence
-//! brokers also elect partition leaders, so a produce request then succeeds.
+//! committed at the time of the check, and every running controller follows the active one. A wait also lasts until
+//! every partition that can get a leader has one. It does not wait for what the injected faults make impossible.
 
-use kr_node::NodeStatus;
+use kr_node::{ControllerStatus, NodeStatus};
 
 /// Response of a node to a status request.
 #[derive(Clone, Debug)]
@@ -13,6 +13,34 @@ pub struct Seen {
     pub id: i32,
     /// Response of the node; `None` if it did not respond.
     pub status: Option<NodeStatus>,
+    /// Ids of the nodes that it cannot reach, because the links are cut.
+    pub cut_off: Vec<i32>,
+}
+
+/// Returns the running nodes that can become ready, which excludes those that are cut off from the active controller.
+/// `voters` are all controllers of the cluster.
+///
+/// # Errors
+/// Fails with the reason if no controller can be elected.
+pub fn with_quorum(mut running: Vec<Seen>, voters: &[i32]) -> Result<Vec<Seen>, String> {
+    let alive: Vec<&Seen> = running.iter().filter(|seen| voters.contains(&seen.id)).collect();
+    let is_majority = |count: usize| count * 2 > voters.len();
+    if !is_majority(alive.len()) {
+        return Err(format!(
+            "the quorum has no majority with {} of {} controllers running",
+            alive.len(),
+            voters.len()
+        ));
+    }
+    let reached = |from: &Seen| alive.iter().filter(|to| !from.cut_off.contains(&to.id)).count();
+    let electable: Vec<Seen> =
+        alive.iter().filter(|seen| is_majority(reached(seen))).map(|seen| (*seen).clone()).collect();
+    if electable.is_empty() {
+        return Err("no controller can reach a majority of the quorum, because links are cut".to_owned());
+    }
+    let Some(active) = controller(&electable) else { return Ok(electable) };
+    running.retain(|seen| !seen.cut_off.contains(&active));
+    Ok(running)
 }
 
 /// Describes the missing condition, or returns `None` if the cluster is ready. `running` are the nodes that should
@@ -53,17 +81,31 @@ pub fn missing(running: &[Seen]) -> Option<String> {
     None
 }
 
-/// Describes partitions without a running leader, or returns `None` if there are none. The metadata can still name a
+/// Describes the elections that are still to come, or returns `None` if there are none. The metadata can still name a
 /// stopped node as the leader for a moment.
-pub fn leaderless(running: &[Seen]) -> Option<String> {
-    let statuses = || running.iter().filter_map(|seen| seen.status.as_ref());
-    let controller = statuses().filter(|status| status.active_controller).max_by_key(|s| s.quorum.epoch)?;
-    let is_running = |id: i32| statuses().any(|status| status.node_id.0 == id && status.broker.is_some());
-    controller.leaders.iter().find_map(|leader| match leader {
-        None => Some("a partition has no leader".to_owned()),
-        Some(id) if !is_running(id.0) => Some(format!("broker {id} leads partitions but is not running")),
-        Some(_) => None,
-    })
+pub fn pending_elections(running: &[Seen]) -> Option<String> {
+    let Some(cluster) = controller_status(running) else { return Some("no controller is active".to_owned()) };
+    let brokers = || {
+        running
+            .iter()
+            .filter_map(|seen| seen.status.as_ref())
+            .filter_map(|s| Some((s.node_id, s.broker.as_ref()?)))
+    };
+    // The controller may have responded before it unfenced a broker, which elects leaders.
+    if let Some((id, _)) = brokers().find(|(id, broker)| cluster.unfenced.get(id) != broker.epoch.as_ref()) {
+        return Some(format!("broker {id} is fenced"));
+    }
+    if let Some(id) = cluster.leaders.iter().find(|leader| brokers().all(|(id, _)| id != **leader)) {
+        return Some(format!("broker {id} leads partitions but is not running"));
+    }
+    (cluster.recovering > 0)
+        .then(|| "the controller is comparing the logs of replicas that crashed".to_owned())
+}
+
+/// Returns the state of brokers and partitions, if the active controller is among these nodes.
+pub fn controller_status(seen: &[Seen]) -> Option<&ControllerStatus> {
+    let active = controller(seen)?;
+    seen.iter().find(|seen| seen.id == active)?.status.as_ref()?.controller.as_ref()
 }
 
 /// Returns the active controller if it is among these nodes.
@@ -78,7 +120,7 @@ pub fn controller(seen: &[Seen]) -> Option<i32> {
 #[cfg(test)]
 mod tests {
     use kr_node::{BrokerStatus, QuorumStatus, Roles};
-    use kr_wire::ids::{LeaderEpoch, NodeId, Offset};
+    use kr_wire::ids::{BrokerEpoch, LeaderEpoch, NodeId, Offset};
 
     use super::*;
 
@@ -91,17 +133,26 @@ mod tests {
             log_end: Offset(10),
             applied: Offset(10),
         };
-        let broker =
-            BrokerStatus { epoch: None, fenced: false, partitions: 0, leading: 0, under_replicated: 0 };
+        let broker = BrokerStatus {
+            epoch: Some(BrokerEpoch(7)),
+            fenced: false,
+            partitions: 0,
+            leading: 0,
+            under_replicated: 0,
+        };
         let status = NodeStatus {
             node_id: NodeId(id),
             roles: Roles::Combined,
             quorum,
             active_controller: id == 1,
-            leaders: [1, 2, 3].map(|id| Some(NodeId(id))).into(),
+            controller: (id == 1).then(|| ControllerStatus {
+                unfenced: [1, 2, 3].map(|id| (NodeId(id), BrokerEpoch(7))).into(),
+                leaders: [1, 2, 3].map(NodeId).into(),
+                ..ControllerStatus::default()
+            }),
             broker: Some(broker),
         };
-        Seen { id, status: Some(status) }
+        Seen { id, status: Some(status), cut_off: Vec::new() }
     }
 
     fn changed(id: i32, change: impl FnOnce(&mut NodeStatus)) -> Option<String> {
@@ -130,19 +181,39 @@ mod tests {
             "broker 3 is fenced",
         );
         says(changed(3, |status| status.quorum.applied = Offset(9)), "node 3 has applied 9 of 10");
-        says(missing(&[node(1), Seen { id: 2, status: None }]), "node 2 does not respond");
+        says(missing(&[node(1), Seen { status: None, ..node(2) }]), "node 2 does not respond");
         says(missing(&[]), "no node");
     }
 
     #[test]
-    fn partitions_need_a_running_leader() {
-        let mut nodes = vec![node(1), node(2), node(3)];
-        assert_eq!(leaderless(&nodes), None);
-        let stopped = nodes.pop().expect("there are three");
-        assert_eq!(leaderless(&nodes).as_deref(), Some("broker 3 leads partitions but is not running"));
-        nodes.push(stopped);
-        nodes[0].status.as_mut().expect("it answered").leaders.insert(None);
-        assert_eq!(leaderless(&nodes).as_deref(), Some("a partition has no leader"));
+    fn wait_lasts_for_possible_elections_only() {
+        let pending = |change: fn(&mut ControllerStatus)| {
+            let mut nodes = [node(1), node(2), node(3)];
+            change(
+                nodes[0].status.as_mut().and_then(|status| status.controller.as_mut()).expect("it is active"),
+            );
+            pending_elections(&nodes)
+        };
+        assert_eq!(pending(|_| ()), None);
+        assert_eq!(pending(|cluster| cluster.offline = 1), None);
+        assert!(pending(|cluster| cluster.recovering = 1).is_some());
+        assert_eq!(pending(|cluster| cluster.unfenced.clear()).as_deref(), Some("broker 1 is fenced"));
+        let stopped = pending_elections(&[node(1), node(2)]);
+        assert_eq!(stopped.as_deref(), Some("broker 3 leads partitions but is not running"));
+    }
+
+    #[test]
+    fn wait_needs_a_majority_and_ignores_nodes_that_are_cut_off() {
+        let cut = |id, cut_off: &[i32]| Seen { cut_off: cut_off.to_vec(), ..node(id) };
+        let ids = |nodes: Vec<Seen>| {
+            with_quorum(nodes, &[1, 2, 3]).map(|nodes| nodes.iter().map(|seen| seen.id).collect::<Vec<_>>())
+        };
+        assert_eq!(ids(vec![node(1), node(2), node(4)]), Ok(vec![1, 2, 4]));
+        assert!(ids(vec![node(1), node(4)]).is_err_and(|reason| reason.contains("1 of 3 controllers")));
+        assert!(ids(vec![cut(1, &[3]), cut(3, &[1])]).is_err_and(|reason| reason.contains("links are cut")));
+        assert_eq!(ids(vec![cut(1, &[3]), cut(2, &[3]), cut(3, &[1, 2])]), Ok(vec![1, 2]));
+        let isolated_controller = vec![cut(1, &[2, 3]), cut(2, &[1]), cut(3, &[1])];
+        assert_eq!(ids(isolated_controller), Ok(vec![2, 3]));
     }
 
     #[test]

@@ -37,6 +37,12 @@ pub struct ClusterStatus {
     pub data_dir: String,
     /// Id of the active controller.
     pub controller: Option<i32>,
+    /// Number of partitions that none of the running brokers can lead; null if no controller is active.
+    #[serde(default)]
+    pub offline_partitions: Option<usize>,
+    /// Names of up to three of these partitions.
+    #[serde(default)]
+    pub offline_examples: Vec<String>,
     /// Its nodes, by id.
     pub nodes: Vec<NodeView>,
 }
@@ -136,6 +142,8 @@ impl ClusterStatus {
             ephemeral: state.ephemeral,
             data_dir,
             controller: None,
+            offline_partitions: None,
+            offline_examples: Vec::new(),
             nodes: state.nodes.iter().map(|node| NodeView::of(node, "stopped", None)).collect(),
         }
     }

@@ -1,7 +1,7 @@
 //! Starts a cluster: reads the existing state, plans, reserves ports, writes the new state and starts the nodes.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::io;
+use std::io::{self, Read};
 use std::net::IpAddr;
 use std::path::Path;
 use std::sync::{Arc, Mutex};
@@ -81,12 +81,19 @@ pub async fn up(root: &Path, spec: &Spec) -> Result<Up, UpError> {
     Ok(Up::Started(started?))
 }
 
+/// Maximum size of a metadata snapshot. It is enough for more than a million partitions.
+const SEED_MAX_BYTES: u64 = 256 << 20;
+
 /// Reads the initial metadata of a cluster.
 fn seed(path: &Path) -> Result<Arc<Seed>, UpError> {
-    let bytes = std::fs::read(path).map_err(|source| UpError::disk("read", path, source))?;
-    let why =
-        |error: kr_node::SnapshotError| UpError::State { path: path.to_owned(), why: error.to_string() };
-    Seed::read(&bytes).map(Arc::new).map_err(why)
+    let unusable = |why: String| UpError::Snapshot { path: path.to_owned(), why };
+    let mut bytes = Vec::new();
+    let read =
+        std::fs::File::open(path).and_then(|file| file.take(SEED_MAX_BYTES + 1).read_to_end(&mut bytes));
+    if read.map_err(|error| unusable(error.to_string()))? as u64 > SEED_MAX_BYTES {
+        return Err(unusable(format!("it has more than {} MiB", SEED_MAX_BYTES >> 20)));
+    }
+    Seed::read(&bytes).map(Arc::new).map_err(|error| unusable(error.to_string()))
 }
 
 /// Inputs that are collected before a cluster is planned.

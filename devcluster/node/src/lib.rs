@@ -47,4 +47,4 @@ pub use node::Node;
 pub use output::{Level, Output};
 pub use seed::Seed;
 pub use start::{StartError, format};
-pub use status::{BrokerStatus, NodeStatus, QuorumStatus};
+pub use status::{BrokerStatus, ControllerStatus, NodeStatus, QuorumStatus};

@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::fmt::Display;
 use std::sync::Arc;
 
-use kr_log::{Disk, DiskFile, FlushMark};
+use kr_log::{Disk, DiskFile, FlushMark, LogError};
 use kr_raft::FlushId;
 use kr_wire::ids::{NodeId, Uuid};
 use kr_wire::message::ResponseKind;
@@ -29,7 +29,7 @@ use crate::refused_clients::RefusedClients;
 use crate::replica::log_dirs::LogDirs;
 use crate::replica::partition::PartitionKey;
 use crate::replica::preload::Joining;
-use crate::status::{BrokerStatus, NodeStatus, QuorumStatus};
+use crate::status::{BrokerStatus, ControllerStatus, NodeStatus, QuorumStatus};
 use crate::view::ClusterView;
 
 /// Purpose of a flush.
@@ -103,6 +103,8 @@ pub(crate) struct Parts {
     pub(crate) broker: Option<Broker>,
     pub(crate) rng: ChaCha8Rng,
     pub(crate) now: Now,
+    /// Errors of the checkpoints that were ignored.
+    pub(crate) unreadable: Vec<LogError>,
 }
 
 impl Node {
@@ -138,6 +140,9 @@ impl Node {
         for dir in node.log_dirs.offline() {
             let message = format!("cannot read meta.properties; log directory {} is offline", dir.display());
             node.log(Level::Error, message);
+        }
+        for error in parts.unreadable {
+            node.log(Level::Warn, format!("a checkpoint is ignored: {error}"));
         }
         node.drain_raft();
         node.settle();
@@ -242,7 +247,7 @@ impl Node {
                 applied: self.quorum.applied(),
             },
             active_controller: self.is_active_controller(),
-            leaders: self.leaders(),
+            controller: self.controller_status(),
             broker: self.broker.as_ref().map(|broker| BrokerStatus {
                 epoch: broker.lifecycle.epoch(),
                 fenced: broker.lifecycle.is_fenced(),
@@ -253,19 +258,9 @@ impl Node {
         }
     }
 
-    /// Returns the unfenced leaders of all partitions, and `None` if a partition has no such leader.
-    fn leaders(&self) -> BTreeSet<Option<NodeId>> {
+    fn controller_status(&self) -> Option<ControllerStatus> {
         let is_starting = self.broker.as_ref().is_some_and(|broker| broker.lifecycle.is_fenced());
-        if !self.is_active_controller() || is_starting {
-            return BTreeSet::new();
-        }
-        let image = self.quorum.image();
-        let mut leaders = BTreeSet::new();
-        for partition in image.topics().flat_map(|topic| topic.partitions.values()) {
-            leaders.insert(partition.leader);
-        }
-        let is_unfenced = |id: &NodeId| image.broker(*id).is_some_and(|broker| !broker.fenced);
-        leaders.into_iter().map(|leader| leader.filter(is_unfenced)).collect()
+        (self.is_active_controller() && !is_starting).then(|| ControllerStatus::of(self.quorum.image()))
     }
 
     /// Runs all components until none of them has work left.

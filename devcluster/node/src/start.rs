@@ -170,30 +170,21 @@ fn load(config: NodeConfig, disk: Arc<dyn Disk>, mut rng: ChaCha8Rng, now: Now) 
     } else {
         None
     };
-    let broker = if config.roles.is_broker() {
+    let mut unreadable = Vec::new();
+    let broker = config.roles.is_broker().then(|| {
         log_dirs.find_logs(&*disk);
-        let recovery_points = log_dirs.checkpoints(&*disk, layout::RECOVERY_POINT_CHECKPOINT);
-        let log_starts = log_dirs.checkpoints(&*disk, layout::LOG_START_CHECKPOINT);
-        let high_watermarks = log_dirs.checkpoints(&*disk, layout::HIGH_WATERMARK_CHECKPOINT);
-        let cleaned = log_dirs.checkpoints(&*disk, layout::CLEANER_CHECKPOINT);
-        Some(Broker::new(
-            Found {
-                clean,
-                // Kafka also ignores unreadable recovery points and log start offsets. Log recovery restores them.
-                recovery_points: recovery_points.unwrap_or_default(),
-                log_starts: log_starts.unwrap_or_default(),
-                high_watermarks: high_watermarks?,
-                // Without this checkpoint, logs are cleaned from the beginning.
-                cleaned: cleaned.unwrap_or_default(),
-            },
-            &settings,
-            &mut rng,
-            now,
-        ))
-    } else {
-        None
-    };
-    Ok(Parts { config, settings, disk, log_dirs, quorum, controller, broker, rng, now })
+        // Without a checkpoint, logs are recovered, replicated and cleaned from their first segments.
+        let mut read = |file| log_dirs.checkpoints(&*disk, file, &mut unreadable);
+        let found = Found {
+            clean,
+            recovery_points: read(layout::RECOVERY_POINT_CHECKPOINT),
+            log_starts: read(layout::LOG_START_CHECKPOINT),
+            high_watermarks: read(layout::HIGH_WATERMARK_CHECKPOINT),
+            cleaned: read(layout::CLEANER_CHECKPOINT),
+        };
+        Broker::new(found, &settings, &mut rng, now)
+    });
+    Ok(Parts { config, settings, disk, log_dirs, quorum, controller, broker, rng, now, unreadable })
 }
 
 fn load_quorum(

@@ -1,7 +1,8 @@
 //! Status of a node, for its supervisor.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
+use kr_metadata::Image;
 use kr_wire::ids::{BrokerEpoch, LeaderEpoch, NodeId, Offset};
 
 use crate::config::Roles;
@@ -38,6 +39,47 @@ pub struct BrokerStatus {
     pub under_replicated: usize,
 }
 
+/// Maximum number of names in [`ControllerStatus::offline_examples`].
+const OFFLINE_EXAMPLES: usize = 3;
+
+/// Brokers and partitions in the committed metadata of the active controller.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct ControllerStatus {
+    /// Unfenced brokers with their epochs.
+    pub unfenced: BTreeMap<NodeId, BrokerEpoch>,
+    /// Brokers that lead partitions.
+    pub leaders: BTreeSet<NodeId>,
+    /// Number of partitions that are about to get a leader by an unclean recovery.
+    pub recovering: usize,
+    /// Number of partitions that none of the unfenced brokers can lead.
+    pub offline: usize,
+    /// Names of the first such partitions.
+    pub offline_examples: Vec<String>,
+}
+
+impl ControllerStatus {
+    pub(crate) fn of(image: &Image) -> Self {
+        let unfenced =
+            image.brokers().filter(|broker| !broker.fenced).map(|broker| (broker.id, broker.epoch));
+        let mut status = Self { unfenced: unfenced.collect(), ..Self::default() };
+        for topic in image.topics() {
+            for (index, partition) in &topic.partitions {
+                match partition.leader {
+                    Some(leader) => status.leaders.extend([leader]),
+                    None if image.expects_recovery(partition) => status.recovering += 1,
+                    None => {
+                        status.offline += 1;
+                        if status.offline <= OFFLINE_EXAMPLES {
+                            status.offline_examples.push(format!("{}-{index}", topic.name));
+                        }
+                    }
+                }
+            }
+        }
+        status
+    }
+}
+
 /// Status of a node.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct NodeStatus {
@@ -49,9 +91,8 @@ pub struct NodeStatus {
     pub quorum: QuorumStatus,
     /// True if the node is the active controller and has applied all records of earlier epochs.
     pub active_controller: bool,
-    /// Brokers that lead partitions, as the active controller knows them. Contains `None` if a partition has no leader or a
-    /// fenced one. Empty on all other nodes, and while this broker is fenced.
-    pub leaders: BTreeSet<Option<NodeId>>,
+    /// State of the cluster. `None` unless this node is the active controller, and while its broker is fenced.
+    pub controller: Option<ControllerStatus>,
     /// Status as a broker, if the node is one.
     pub broker: Option<BrokerStatus>,
 }

@@ -219,6 +219,8 @@ mod tests {
             ephemeral: false,
             data_dir: String::new(),
             controller,
+            offline_partitions: None,
+            offline_examples: Vec::new(),
             nodes,
         };
         StatusSummary::of(&status)

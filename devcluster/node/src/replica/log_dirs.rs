@@ -166,13 +166,16 @@ impl LogDirs {
         Ok(clean)
     }
 
-    /// Reads a checkpoint from all directories.
-    pub(crate) fn checkpoints(&self, disk: &dyn Disk, file: &str) -> Result<Offsets, LogError> {
+    /// Reads a checkpoint from all directories. Skips files that cannot be read, and adds their errors to `unreadable`.
+    pub(crate) fn checkpoints(&self, disk: &dyn Disk, file: &str, unreadable: &mut Vec<LogError>) -> Offsets {
         let mut all = Offsets::new();
         for dir in self.online() {
-            all.extend(checkpoint::read_offsets(disk, &dir.join(file))?);
+            match checkpoint::read_offsets(disk, &dir.join(file)) {
+                Ok(offsets) => all.extend(offsets),
+                Err(error) => unreadable.push(error),
+            }
         }
-        Ok(all)
+        all
     }
 
     /// Finds the logs in the online directories, and deletes the leftovers of a stopped node: deleted logs and incomplete
