@@ -10,6 +10,10 @@ mod rehearse;
 mod run;
 #[path = "dev/running.rs"]
 mod running;
+#[path = "dev/selection.rs"]
+mod selection;
+#[path = "dev/waiting.rs"]
+mod waiting;
 
 use std::io::{BufRead, BufReader, Write};
 use std::net::TcpListener;

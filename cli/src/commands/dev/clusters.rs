@@ -5,8 +5,9 @@ use std::time::Duration;
 
 use kr_devcluster::{ClusterDir, RUN_VARIABLE, Remote, RemoteError, State, UpError, is_valid_name};
 
+use super::global_options::{cluster_of_context, clusters_at, selected_cluster};
 use crate::commands::prelude::*;
-use crate::config::{ValueSource, forget_dev_context};
+use crate::config::{Config, ValueSource, forget_dev_context};
 
 /// Default time to wait for readiness, which normally takes a fraction of a second.
 pub const READY_TIMEOUT: Duration = Duration::from_secs(60);
@@ -24,9 +25,11 @@ impl NameArgs {
         self.name.as_deref().unwrap_or(DEFAULT)
     }
 
-    /// Uses the name in the environment unless one was given.
-    pub(super) fn apply_environment(&mut self, context: &Context) {
-        self.name = self.name.take().or_else(|| context.environment.var(NAME_VARIABLE).map(str::to_owned));
+    /// Uses the cluster that the global options select, or the name in the environment, unless a name was given.
+    pub(super) fn resolve(&mut self, context: &Context) -> Result<(), CliError> {
+        let selected = selected_cluster(self.name.as_deref(), context)?;
+        self.name = selected.or_else(|| context.environment.var(NAME_VARIABLE).map(str::to_owned));
+        Ok(())
     }
 }
 
@@ -45,35 +48,23 @@ pub struct WhichArgs {
 }
 
 impl WhichArgs {
-    /// Returns the name of the cluster from the first of these sources: the argument, the context in the arguments, the
-    /// environment, the current context.
+    /// Returns the name of the cluster from the first of these sources: the command line, the name in the environment,
+    /// the brokers in the environment, the current context.
     ///
-    /// Returns a usage error if the context in the arguments is not a development cluster.
+    /// Returns a usage error if the command line selects something else than one development cluster.
     pub(super) fn name(&self, context: &Context) -> Result<String, CliError> {
-        if let Some(name) = &self.name {
+        let of_environment = || context.environment.var(NAME_VARIABLE).map(str::to_owned);
+        if let Some(name) = selected_cluster(self.name.as_deref(), context)?.or_else(of_environment) {
+            return Ok(name);
+        }
+        let Config { bootstrap, context: chosen, .. } = &context.config;
+        if matches!(bootstrap.source, ValueSource::Variable(_))
+            && let [name] = clusters_at(&bootstrap.value, context)?.as_slice()
+        {
             return Ok(name.clone());
         }
-        let is_flag = |source: &ValueSource| matches!(source, ValueSource::Flag(_));
-        let is_given = context.config.context.as_ref().is_some_and(|chosen| is_flag(&chosen.source));
-        if let Some(name) = context.environment.var(NAME_VARIABLE).filter(|_| !is_given) {
-            return Ok(name.to_owned());
-        }
-        match &context.config.context {
-            Some(chosen) if chosen.value.is_dev => {
-                // If the user already has a context with the name of the cluster, the context of the cluster has a
-                // different name.
-                let is_own =
-                    cluster_directory(context, &chosen.value.name).is_ok_and(|place| place.dir().exists());
-                let name = if is_own { &chosen.value.name } else { chosen.value.cluster() };
-                Ok(name.to_owned())
-            }
-            Some(chosen) if is_flag(&chosen.source) => {
-                let message =
-                    format!("context \"{}\" does not belong to a cluster of `kr dev`", chosen.value.name);
-                Err(CliError::usage(message).hint("list local clusters with `kr dev list`"))
-            }
-            _ => Ok(DEFAULT.to_owned()),
-        }
+        let of_context = chosen.as_ref().and_then(|chosen| cluster_of_context(&chosen.value, context));
+        Ok(of_context.unwrap_or_else(|| DEFAULT.to_owned()))
     }
 }
 
@@ -124,7 +115,17 @@ pub(super) fn running(context: &Context, name: &str) -> Result<Remote, CliError>
         let error = CliError::new(Kind::Unreachable, format!("cluster \"{name}\" is not running"));
         return Err(error.hint(format!("start it with `kr dev up{}`", name_option(name))));
     }
-    Ok(Remote::new(place.control_socket()))
+    Ok(remote(&place, context))
+}
+
+/// Returns the supervisor in a directory, with the time limit of `--timeout`.
+pub(super) fn remote(place: &ClusterDir, context: &Context) -> Remote {
+    Remote::new(place.control_socket()).with_timeout(context.global.timeout)
+}
+
+/// Returns the time to wait until a cluster is ready: the shorter of `--wait` and `--timeout`, or the default.
+pub(super) fn ready_timeout(wait: Option<Duration>, context: &Context) -> Duration {
+    wait.into_iter().chain(context.global.timeout).min().unwrap_or(READY_TIMEOUT)
 }
 
 /// Formats the `--name` option for a hint.
@@ -159,7 +160,7 @@ pub(super) fn remote_error(error: RemoteError) -> CliError {
 pub fn up_error(error: UpError) -> CliError {
     let kind = match &error {
         UpError::Plan(_) => Kind::Usage,
-        UpError::NotReady { .. } => Kind::Condition,
+        UpError::NotReady { .. } | UpError::NoQuorum { .. } => Kind::Condition,
         _ => Kind::Failed,
     };
     let hint = error.hint();

@@ -72,9 +72,12 @@ pub(super) async fn start_supervisor(
 }
 
 fn spawn(args: &UpArgs, place: &ClusterDir, log: File, context: &Context) -> io::Result<Child> {
+    let config = context.global.config.as_ref().map(std::path::absolute).transpose()?;
     Command::new(std::env::current_exe()?)
         .args(["dev", "supervise"])
         .args(args.to_args())
+        // The supervisor removes the context of an ephemeral cluster from this file.
+        .args(config.iter().flat_map(|file| ["--config".as_ref(), file.as_os_str()]))
         .env_clear()
         .envs(context.environment.variables())
         // The cluster continues after the `kr dev run` in which it may have been started.

@@ -2,9 +2,9 @@
 
 use std::time::{Duration, Instant};
 
-use kr_devcluster::{ClusterDir, Remote};
+use kr_devcluster::ClusterDir;
 
-use super::clusters::{WhichArgs, existing, remote_error, root};
+use super::clusters::{WhichArgs, existing, remote, remote_error, root};
 use crate::args::ConfirmArgs;
 use crate::commands::prelude::*;
 use crate::config::forget_dev_context;
@@ -21,7 +21,7 @@ pub struct DownArgs {
 
     /// Stop all clusters of this user
     #[arg(long, conflicts_with = "name")]
-    all: bool,
+    pub(super) all: bool,
 
     /// Delete the data as well
     #[arg(long)]
@@ -92,7 +92,7 @@ async fn down(place: &ClusterDir, delete: bool, context: &Context) -> Result<Sto
     let name = place.dir().file_name().map(|name| name.to_string_lossy().into_owned()).unwrap_or_default();
     let was_running = place.is_running();
     if was_running {
-        Remote::new(place.control_socket()).down().await.map_err(remote_error)?;
+        remote(place, context).down().await.map_err(remote_error)?;
         wait_until_gone(place, &name).await?;
     }
     // The files of an ephemeral cluster whose process was killed are no longer needed.

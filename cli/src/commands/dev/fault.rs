@@ -4,7 +4,8 @@ use std::time::Duration;
 
 use kr_devcluster::{Action, NodeReport, Remote, Target};
 
-use super::clusters::{READY_TIMEOUT, WhichArgs, remote_error, running};
+use super::clusters::{WhichArgs, ready_timeout, remote_error, running};
+use super::status::warn_of_offline_partitions;
 use crate::commands::broker::set::BrokerSet;
 use crate::commands::prelude::*;
 use crate::spans::parse_duration;
@@ -33,10 +34,16 @@ pub(super) struct WaitArgs {
 
 impl WaitArgs {
     /// Waits until the cluster is ready, if requested.
-    pub(super) async fn wait_if_requested(&self, remote: &Remote) -> Result<(), CliError> {
-        let Some(ready_timeout) = self.wait else { return Ok(()) };
-        let ready = remote.ready(ready_timeout.unwrap_or(READY_TIMEOUT)).await;
-        ready.map_err(|error| CliError { kind: Kind::Condition, ..remote_error(error) })
+    pub(super) async fn wait_if_requested(
+        &self,
+        remote: &Remote,
+        context: &mut Context,
+    ) -> Result<(), CliError> {
+        let Some(wait) = self.wait else { return Ok(()) };
+        let ready = remote.ready(ready_timeout(wait, context)).await;
+        ready.map_err(|error| CliError { kind: Kind::Condition, ..remote_error(error) })?;
+        warn_of_offline_partitions(&remote.status().await.map_err(remote_error)?, context);
+        Ok(())
     }
 }
 
@@ -66,7 +73,7 @@ pub async fn run(action: Action, args: FaultArgs, context: &mut Context) -> Resu
     let remote = running(context, &args.name.name(context)?)?;
     let reports = remote.act(action, targets).await.map_err(remote_error)?;
     let report = outcomes(reports, |node, state, changed| Outcome { action, node, state, changed });
-    args.wait.wait_if_requested(&remote).await?;
+    args.wait.wait_if_requested(&remote, context).await?;
     context.show(&report)
 }
 

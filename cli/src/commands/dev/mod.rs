@@ -9,8 +9,10 @@ mod down;
 mod env;
 mod fault;
 mod foreground;
+mod global_options;
 mod list;
 mod logs;
+mod other_target;
 mod partition;
 mod run;
 mod status;
@@ -94,9 +96,10 @@ pub async fn up_seeded(seeded: ClusterFromMetadata, context: &mut Context) -> Re
 
 /// Runs a verb of `kr dev`.
 pub async fn run(command: DevCommand, context: &mut Context) -> Result<Exit, CliError> {
+    global_options::refuse_unused(&command, &context.global)?;
     match command {
         DevCommand::Up(mut args) => {
-            args.name.apply_environment(context);
+            args.name.resolve(context)?;
             up::run(args, context).await
         }
         DevCommand::Down(args) => down::run(args, context).await,

@@ -98,6 +98,6 @@ pub async fn heal(args: HealArgs, context: &mut Context) -> Result<Exit, CliErro
     let remote = running(context, &args.name.name(context)?)?;
     let reports = remote.heal().await.map_err(remote_error)?;
     let report = fault::outcomes(reports, |node, state, changed| HealedNodeRow { node, state, changed });
-    args.wait.wait_if_requested(&remote).await?;
+    args.wait.wait_if_requested(&remote, context).await?;
     context.show(&report)
 }

@@ -13,7 +13,7 @@ use kr_devcluster::{Cluster, End, RUN_PREFIX, RUN_VARIABLE, Spec, Up, UpError, u
 use rustix::process::{Pid, Signal, kill_process};
 use tokio::process::{Child, Command};
 
-use super::clusters::{READY_TIMEOUT, remove_leftovers, root, up_error};
+use super::clusters::{ready_timeout, remove_leftovers, root, up_error};
 use super::env::variables;
 use super::foreground::DIRECTORY_DELETED;
 use super::up::{ShapeArgs, wait_until_ready};
@@ -44,6 +44,7 @@ pub async fn run(args: RunArgs, context: &mut Context) -> Result<Exit, CliError>
     let mut signals = CommandSignals::take()
         .map_err(|error| CliError::internal("cannot handle signals").caused_by(error))?;
     let cluster = start_temporary(&args.shape, context).await?;
+    args.shape.note_unused_properties(context);
     args.shape.warn_of_access(context);
     let exit = with_cluster(&cluster, &args, &mut signals, context).await;
     // The data is deleted, so no clean shutdown is needed.
@@ -90,7 +91,7 @@ async fn with_cluster(
     context: &mut Context,
 ) -> Result<Exit, CliError> {
     let topics = args.shape.spec(&cluster.state().name).topics;
-    wait_until_ready(cluster, &topics, READY_TIMEOUT, signals.next()).await?;
+    wait_until_ready(cluster, &topics, ready_timeout(None, context), signals.next()).await?;
     let (program, arguments) =
         args.command.split_first().ok_or_else(|| CliError::usage("specify a command"))?;
     let child = Command::new(program)

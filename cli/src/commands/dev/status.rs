@@ -1,8 +1,8 @@
 //! `kr dev status`: prints the state of a cluster and its nodes, as reported by the supervisor.
 
-use kr_devcluster::{ClusterStatus, NodeView, Remote};
+use kr_devcluster::{ClusterStatus, NodeView};
 
-use super::clusters::{WhichArgs, existing, remote_error};
+use super::clusters::{WhichArgs, existing, remote, remote_error};
 use crate::commands::prelude::*;
 
 /// Arguments of `kr dev status`.
@@ -16,7 +16,7 @@ pub struct StatusArgs {
 pub async fn run(args: StatusArgs, context: &mut Context) -> Result<Exit, CliError> {
     let (place, state) = existing(context, &args.name.name(context)?)?;
     let status = if place.is_running() {
-        Remote::new(place.control_socket()).status().await.map_err(remote_error)?
+        remote(&place, context).status().await.map_err(remote_error)?
     } else {
         ClusterStatus::down(&state, place.dir().display().to_string())
     };
@@ -43,6 +43,7 @@ impl Item for ClusterStatus {
             if let Some(servers) = &status.advertised_servers {
                 fields.insert(3, ("advertised", servers.clone()));
             }
+            fields.extend(offline_partitions(status).map(|partitions| ("offline", partitions)));
             page.fields(fields);
             page.gap();
             page.table(&nodes(&status.nodes));
@@ -64,6 +65,20 @@ impl Item for ClusterStatus {
 }
 
 published!(ClusterStatus, "dev status");
+
+/// Describes the partitions that no running broker can lead, such as `5 partitions (a-0, a-1, a-2, ...)`.
+fn offline_partitions(status: &ClusterStatus) -> Option<String> {
+    let count = status.offline_partitions.filter(|count| *count > 0)?;
+    let more = if count > status.offline_examples.len() { ", ..." } else { "" };
+    Some(format!("{} ({}{more})", counted(count, "partition"), status.offline_examples.join(", ")))
+}
+
+/// Warns of the partitions that a wait has left without a leader.
+pub(super) fn warn_of_offline_partitions(status: &ClusterStatus, context: &mut Context) {
+    if let Some(partitions) = offline_partitions(status) {
+        context.note(&format!("warning: no running broker can lead {partitions}"));
+    }
+}
 
 fn nodes(nodes: &[NodeView]) -> Table {
     Table::of_items(

@@ -11,9 +11,14 @@ use kr_devcluster::{
 };
 use serde::Deserialize;
 
-use super::clusters::{NameArgs, READY_TIMEOUT, remote_error, remove_leftovers, root, up_error};
+use super::clusters::{
+    NameArgs, READY_TIMEOUT, ready_timeout, remote_error, remove_leftovers, root, running, up_error,
+};
 use super::detach;
 use super::foreground::{StatusLine, wait_until_stopped};
+use super::other_target::warn_of_other_target;
+use super::status::warn_of_offline_partitions;
+use crate::commands::config::value::in_kafkas_unit;
 use crate::commands::prelude::*;
 use crate::config::{forget_dev_context, register_dev_context};
 use crate::output::json;
@@ -57,7 +62,7 @@ pub struct ShapeArgs {
     #[arg(long, value_enum, value_name = "PROFILE")]
     pub profile: Option<ProfileArg>,
 
-    /// Set a Kafka property on every node; may be repeated
+    /// Set a Kafka property on every node; times and sizes may have units, such as 7d or 1Gi; may be repeated
     #[arg(long = "set", value_name = "KEY=VALUE")]
     pub set: Vec<Property>,
 
@@ -135,7 +140,7 @@ impl FromStr for Property {
     fn from_str(text: &str) -> Result<Self, String> {
         match text.split_once('=') {
             Some((key, value)) if !key.trim().is_empty() => {
-                Ok(Self { key: key.trim().to_owned(), value: value.trim().to_owned() })
+                Ok(Self { key: key.trim().to_owned(), value: in_kafkas_unit(key.trim(), value.trim()) })
             }
             _ => Err(format!("`{text}` is not KEY=VALUE")),
         }
@@ -218,6 +223,13 @@ impl ShapeArgs {
             option("topic", topic.text.clone());
         }
         args
+    }
+
+    /// Names the properties that the nodes accept but ignore.
+    pub(super) fn note_unused_properties(&self, context: &mut Context) {
+        for name in without_effect(&self.spec("").properties) {
+            context.note(&format!("property {name} has no effect here"));
+        }
     }
 
     /// Warns if other machines can access the cluster.
@@ -321,20 +333,20 @@ impl Item for ReadyCluster {
 published!(ReadyCluster, "dev up");
 
 /// Runs `kr dev up`.
-pub async fn run(args: UpArgs, context: &mut Context) -> Result<Exit, CliError> {
+pub async fn run(mut args: UpArgs, context: &mut Context) -> Result<Exit, CliError> {
     let began = Instant::now();
+    args.wait = Some(Some(ready_timeout(args.wait.flatten(), context)));
     if args.detach {
         let ready = detach::start_supervisor(&args, context, began).await?;
-        return announce(ready, &args, context);
+        return announce(ready, &args, context).await;
     }
     remove_leftovers(context).await?;
     let mut signals = take_signals()?;
     let (ready, cluster) = start(&args, &mut signals, context, began).await?;
-    let exit = announce(ready, &args, context)?;
+    let exit = announce(ready, &args, context).await?;
     let Some(cluster) = cluster else { return Ok(exit) };
     if context.io.stderr_is_terminal {
-        context
-            .note("press Ctrl-C to stop it; use it from another terminal, for example with `kr topic list`");
+        context.note("press Ctrl-C to stop it; use it from another terminal");
     }
     serve(&cluster, &args, &mut signals, StatusLine::of(context), context).await
 }
@@ -445,7 +457,7 @@ async fn describe_running_cluster(
 }
 
 /// Registers a context for the cluster, notifies waiting processes and prints the cluster.
-fn announce(mut ready: ReadyCluster, args: &UpArgs, context: &mut Context) -> Result<Exit, CliError> {
+async fn announce(mut ready: ReadyCluster, args: &UpArgs, context: &mut Context) -> Result<Exit, CliError> {
     let servers: Vec<String> = ready.bootstrap_servers.split(',').map(str::to_owned).collect();
     let flag = context.global.config.as_deref();
     match register_dev_context(&context.environment, flag, &ready.name, &servers) {
@@ -456,13 +468,19 @@ fn announce(mut ready: ReadyCluster, args: &UpArgs, context: &mut Context) -> Re
     if let Some(fd) = args.ready_fd {
         report_ready(fd, &ready)?;
     }
-    for name in without_effect(&args.spec().properties) {
-        context.note(&format!("property {name} has no effect here"));
-    }
+    args.shape.note_unused_properties(context);
     if !ready.already_running {
         args.shape.warn_of_access(context);
     }
-    context.show(&Report::of(vec![ready]))
+    let exit = context.show(&Report::of(vec![ready.clone()]))?;
+    warn_of_other_target(&ready, context);
+    // Another process may stop the cluster as soon as it is announced.
+    if let Ok(remote) = running(context, &ready.name)
+        && let Ok(status) = remote.status().await
+    {
+        warn_of_offline_partitions(&status, context);
+    }
+    Ok(exit)
 }
 
 fn report_ready(fd: u32, ready: &ReadyCluster) -> Result<(), CliError> {
@@ -537,6 +555,13 @@ mod tests {
         assert_eq!(parse(&["--wait", "-d"]).ready_timeout(), READY_TIMEOUT);
         assert_eq!(parse(&[]).ready_timeout(), READY_TIMEOUT);
         assert_eq!(parse(&["--wait", "5"]).ready_timeout(), Duration::from_secs(5));
+    }
+
+    #[test]
+    fn properties_accept_units() {
+        let properties =
+            parse(&["--set", "log.retention.ms=1d", "--set", "log.segment.bytes=1Mi"]).spec().properties;
+        assert_eq!(properties.values().collect::<Vec<_>>(), ["86400000", "1048576"]);
     }
 
     #[test]

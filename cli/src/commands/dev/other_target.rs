@@ -1,0 +1,55 @@
+//! Warning of `kr dev up` if later commands go to another cluster, with the command that changes this.
+//!
+//! `kr dev up` never replaces the current context, because scripts and other terminals may rely on it.
+
+use kr_text::shell::quoted;
+
+use super::global_options::clusters_at;
+use super::up::ReadyCluster;
+use crate::args::GlobalArgs;
+use crate::config::{Config, ValueSource, project, split};
+use crate::context::Context;
+
+/// Warns unless a command without options would use this cluster.
+pub(super) fn warn_of_other_target(ready: &ReadyCluster, context: &mut Context) {
+    let global = GlobalArgs { config: context.global.config.clone(), ..GlobalArgs::default() };
+    let Ok(next) = Config::load(&global, &context.environment) else { return };
+    let target = match (next.check(), &next.bootstrap.source, &next.context) {
+        (Err(error), ..) => error.message,
+        _ if clusters_at(&next.bootstrap.value, context).is_ok_and(|names| names.contains(&ready.name)) => {
+            return;
+        }
+        (_, ValueSource::Context { name, .. }, Some(chosen)) if chosen.source.is_default() => {
+            format!("the current context is \"{name}\"")
+        }
+        (_, ValueSource::Context { name, .. }, _) => format!("$KR_CONTEXT selects the context \"{name}\""),
+        (_, source, _) => format!("{source} selects {}", next.bootstrap.value.join(",")),
+    };
+    context.warn(&format!("warning: other commands do not use cluster \"{}\": {target}", ready.name));
+    let switch = switch_command(ready, &next, context);
+    context.warn(&format!("hint: switch to it with `{switch}`"));
+}
+
+/// Returns the weakest command that overrides the source of the other cluster.
+fn switch_command(ready: &ReadyCluster, next: &Config, context: &Context) -> String {
+    let environment = &context.environment;
+    let is_set = |name: &str| environment.var(name).is_some() || environment.is_empty(name);
+    // A context of the project can hide the one of the cluster.
+    let servers = split(&ready.bootstrap_servers);
+    let is_visible = |name: &&String| {
+        next.store.contexts.get(*name).is_some_and(|entry| entry.bootstrap_servers == servers)
+    };
+    let usable = ready.kr_context.as_ref().filter(is_visible);
+    let Some(name) = usable.filter(|_| !is_set("KR_BOOTSTRAP") && !is_set("KR_BOOTSTRAP_SERVERS")) else {
+        return format!("eval \"$(kr dev env --name {})\"", quoted(&ready.name));
+    };
+    let project =
+        project::find_project_file(environment).ok().flatten().filter(|file| file.is_trusted(environment));
+    let project_selects =
+        project.and_then(|file| file.store().ok()).is_some_and(|store| store.current.is_some());
+    match &context.global.config {
+        _ if is_set("KR_CONTEXT") || project_selects => format!("export KR_CONTEXT={}", quoted(name)),
+        Some(file) => format!("kr context use {} --config {}", quoted(name), quoted(&file.to_string_lossy())),
+        None => format!("kr context use {}", quoted(name)),
+    }
+}

@@ -1,0 +1,75 @@
+//! Tests of the cluster that a command acts on: with global options, and after `kr dev up`.
+
+use super::{User, text};
+
+/// Starts a cluster with one node and returns its address.
+fn up(user: &User, name: &str) -> String {
+    let ready = user.item(&["dev", "up", "-d", "-n", "1", "--port", "0", "--name", name]);
+    ready["bootstrap_servers"].as_str().expect("the value is a string").to_owned()
+}
+
+#[test]
+fn global_options_select_a_local_cluster_or_are_refused() {
+    let user = User::new();
+    up(&user, "dev");
+    let other = up(&user, "other");
+    user.done(&["context", "add", "prod", "-b", &other]);
+    assert_eq!(user.item(&["-b", &other, "dev", "status"])["name"], "other");
+    assert_eq!(user.item(&["-c", "other", "dev", "up", "-d"])["name"], "other");
+    let by_variable = user.command(&["dev", "status", "-o", "name"]).env("KR_BOOTSTRAP", &other).output();
+    assert_eq!(text(&by_variable.expect("kr runs").stdout), "other\n");
+    for (line, reason) in [
+        ("dev pause 1 -b 127.0.0.1:1", "no cluster of `kr dev` has the address"),
+        (&format!("dev pause 1 --name dev -b {other}"), "but -b selects \"other\""),
+        ("dev pause 1 --name dev -c other", "but -c selects \"other\""),
+        ("dev pause 1 --name dev -c prod", "does not belong to a cluster"),
+        ("dev up -d -c prod", "does not belong to a cluster"),
+        ("dev pause 1 -X client.id=x", "-X has no effect"),
+        ("dev down --all -c other", "-c has no effect"),
+        ("dev run -c other -- true", "-c has no effect"),
+        ("dev list -c other", "-c has no effect"),
+        ("dev env --timeout 1s", "--timeout has no effect"),
+        ("dev pause 1 --dry-run", "--dry-run"),
+    ] {
+        let (code, message) = user.fails(&line.split(' ').collect::<Vec<_>>());
+        assert!(code == 2 && message.contains(reason), "{line}: {code} {message}");
+    }
+    user.done(&["-b", &other, "dev", "pause", "1"]);
+    let state = |name| user.item(&["dev", "status", "--name", name])["nodes"][0]["state"].clone();
+    assert_eq!([state("dev"), state("other")], ["running", "paused"]);
+}
+
+#[test]
+fn up_names_the_command_that_switches_if_other_commands_go_elsewhere() {
+    let user = User::new();
+    let first = up(&user, "first");
+    up(&user, "second");
+    let warning = |name: &str, variables: &[(&str, &str)]| {
+        let mut command = user.command(&["dev", "up", "-d", "--name", name]);
+        text(
+            &command
+                .envs(variables.iter().copied())
+                .current_dir(user.home.path())
+                .output()
+                .expect("kr runs")
+                .stderr,
+        )
+    };
+    assert_eq!(warning("first", &[]), "");
+    assert_eq!(
+        warning("second", &[]),
+        "warning: other commands do not use cluster \"second\": the current context is \"first\"\n\
+         hint: switch to it with `kr context use second`\n"
+    );
+    assert_eq!(warning("second", &[("KR_CONTEXT", "second")]), "");
+    assert!(warning("first", &[("KR_CONTEXT", "second")]).contains("`export KR_CONTEXT=first`"));
+    assert!(
+        warning("second", &[("KR_BOOTSTRAP", &first)]).contains("`eval \"$(kr dev env --name second)\"`")
+    );
+
+    std::fs::write(user.home.path().join(".kr.toml"), "current = \"second\"\n")
+        .expect("the file can be written");
+    let trusted = user.command(&["context", "trust", "--yes"]).current_dir(user.home.path()).output();
+    assert!(trusted.expect("kr runs").status.success());
+    assert!(warning("first", &[]).contains("`export KR_CONTEXT=first`"));
+}
