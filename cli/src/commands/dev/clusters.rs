@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use kr_devcluster::{ClusterDir, RUN_VARIABLE, Remote, RemoteError, State, UpError, is_valid_name};
 
-use super::global_options::{cluster_of_context, clusters_at, selected_cluster};
+use super::selection::{cluster_of_context, clusters_at, selected_cluster};
 use crate::commands::prelude::*;
 use crate::config::{Config, ValueSource, forget_dev_context};
 

@@ -15,6 +15,7 @@ mod logs;
 mod other_target;
 mod partition;
 mod run;
+mod selection;
 mod status;
 mod up;
 

@@ -4,7 +4,7 @@
 
 use kr_text::shell::quoted;
 
-use super::global_options::clusters_at;
+use super::selection::clusters_at;
 use super::up::ReadyCluster;
 use crate::args::GlobalArgs;
 use crate::config::{Config, ValueSource, project, split};
