@@ -196,6 +196,13 @@ pub type AclResults = Vec<(Acl, Result<(), Error>)>;
 impl Client {
     /// Returns the ACLs that match a filter, in order. Fails with SECURITY_DISABLED if the cluster has no authorizer.
     pub async fn list_acls(&self, filter: &AclFilter) -> Result<Vec<Acl>, Error> {
+        let acls = self.request_acls(filter).await;
+        self.note_denials("ACLs", [&acls]);
+        acls
+    }
+
+    /// Like [`Client::list_acls`], but a denial is not recorded as missing data.
+    pub(super) async fn request_acls(&self, filter: &AclFilter) -> Result<Vec<Acl>, Error> {
         let what = "list ACLs";
         let name = |name: &Option<String>| name.as_deref().map(wire_text);
         let build = |_| {

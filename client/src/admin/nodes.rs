@@ -104,7 +104,9 @@ impl Client {
     /// Describes all nodes. With `with_features`, asks each of them for its supported features.
     pub async fn describe_nodes(&self, with_features: bool) -> Result<Nodes, Error> {
         let cluster = self.describe_cluster().await?;
-        let quorum = match self.describe_quorum().await {
+        let quorum = self.describe_quorum().await;
+        self.note_denials("controllers", [&quorum]);
+        let quorum = match quorum {
             Ok(quorum) => Some(quorum),
             Err(Error::Unsupported { .. }) => None,
             Err(error) if error.class() == ErrorClass::Denied => None,

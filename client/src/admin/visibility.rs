@@ -214,7 +214,7 @@ impl Client {
         // Groups need no ACLs, only the answer whether they can be read. The cluster has the fewest.
         let wanted = if kind == ResourceType::Group { ResourceType::Cluster } else { kind };
         let filter = AclFilter { resource_type: Some(wanted), ..AclFilter::default() };
-        let acls = match self.list_acls(&filter).await {
+        let acls = match self.request_acls(&filter).await {
             Ok(acls) => Some(acls),
             Err(Error::Unsupported { .. } | Error::Broker { code: ErrorCode::SECURITY_DISABLED, .. }) => {
                 return Ok(None);
