@@ -1,7 +1,7 @@
 //! The `kr` command that prints the content of the current page. It is shown in the `$` line, so that users can copy it
 //! into a script or use it with a screen reader.
 
-use kr_text::shell::quoted;
+use kr_text::shell::{self, operand};
 
 use crate::model::health::Health;
 use crate::model::scope::Scope;
@@ -23,15 +23,15 @@ fn command_of_page(model: &Model) -> String {
         Page::Detail(Entity::Partition(place)) => {
             let ill = model.world().health(place).is_some_and(Health::is_problem);
             let (verb, more) = if ill { ("explain", "") } else { ("describe", " --epochs") };
-            format!("partition {verb} -t {} -p {}{more}", quoted(&place.topic), place.partition)
+            format!("partition {verb} {} -p {}{more}", shell::option("-t", &place.topic), place.partition)
         }
         Page::Detail(Entity::Broker(id)) => format!("broker describe {id}"),
         Page::Detail(Entity::Voter(_)) => "quorum status".to_owned(),
-        Page::Detail(Entity::Group(id)) => format!("group describe {}", quoted(id)),
-        Page::Detail(Entity::Topic(name)) => format!("topic describe {}", quoted(name)),
+        Page::Detail(Entity::Group(id)) => format!("group describe {}", operand(id)),
+        Page::Detail(Entity::Topic(name)) => format!("topic describe {}", operand(name)),
         Page::Detail(Entity::Event(_)) => "watch --since-start --all".to_owned(),
         Page::Detail(Entity::Records(place)) => {
-            format!("consume {} -p {} --tail 100 -J", quoted(&place.topic), place.partition)
+            with_operand("consume", &place.topic, &format!(" -p {} --tail 100 -J", place.partition))
         }
     }
 }
@@ -42,16 +42,13 @@ fn list_command(model: &Model, screen: Screen, scope: Option<&Scope>) -> String 
         Screen::Quorum => "quorum status".to_owned(),
         Screen::Brokers => "broker list -o wide".to_owned(),
         Screen::Topics => "topic list --internal".to_owned(),
-        Screen::Partitions => match scope {
-            Some(Scope::Topic(name)) => format!("partition list --internal {}", quoted(name)),
-            _ => "partition list --internal".to_owned(),
-        },
+        Screen::Partitions => "partition list --internal".to_owned(),
         Screen::Groups => "group list".to_owned(),
         Screen::Events => {
             let narrowed = match scope {
-                Some(Scope::Topic(name)) => format!(" --topic {}", quoted(name)),
+                Some(Scope::Topic(name)) => format!(" {}", shell::option("--topic", name)),
                 Some(Scope::Partition(place)) => {
-                    format!(" --topic {} -p {}", quoted(&place.topic), place.partition)
+                    format!(" {} -p {}", shell::option("--topic", &place.topic), place.partition)
                 }
                 Some(Scope::Broker(id)) => format!(" --broker {id}"),
                 None => String::new(),
@@ -61,16 +58,16 @@ fn list_command(model: &Model, screen: Screen, scope: Option<&Scope>) -> String 
         Screen::Lab => {
             return match model.settings.dev_name.as_str() {
                 "" | "dev" => "dev status".to_owned(),
-                name => format!("dev status --name {}", quoted(name)),
+                name => format!("dev status {}", shell::option("--name", name)),
             };
         }
     };
-    filtered(list, screen, scope, model.list().filter.text())
+    filtered(&list, screen, scope, model.list().filter.text())
 }
 
 /// Adds the options that match a filter. Terms without an option are listed in a comment.
-fn filtered(mut list: String, screen: Screen, scope: Option<&Scope>, filter: &str) -> String {
-    let mut missing = String::new();
+fn filtered(command: &str, screen: Screen, scope: Option<&Scope>, filter: &str) -> String {
+    let (mut options, mut missing) = (String::new(), String::new());
     // The command accepts only one name and one broker.
     let (mut is_named, mut has_broker) = (matches!(scope, Some(Scope::Topic(_))), false);
     for word in filter.split_whitespace().filter(|word| *word != "and") {
@@ -84,12 +81,24 @@ fn filtered(mut list: String, screen: Screen, scope: Option<&Scope>, filter: &st
             _ => false,
         };
         match option.filter(|_| !is_taken) {
-            Some(option) if list.contains(&option) => {}
-            Some(option) => list.extend([" ", &option]),
+            Some(option) if options.contains(&option) => {}
+            Some(option) => options.extend([" ", &option]),
             None => missing.extend([" ", word]),
         }
     }
+    let list = match scope {
+        Some(Scope::Topic(name)) if screen == Screen::Partitions => with_operand(command, name, &options),
+        _ => format!("{command}{options}"),
+    };
     if missing.is_empty() { list } else { format!("{list}  # not:{missing}") }
+}
+
+/// Returns a command with a name and options. The name comes last if it looks like an option.
+fn with_operand(command: &str, name: &str, options: &str) -> String {
+    match name.starts_with('-') {
+        true => format!("{command}{options} {}", operand(name)),
+        false => format!("{command} {}{options}", operand(name)),
+    }
 }
 
 /// Filter terms with an equivalent command line option.
@@ -131,7 +140,7 @@ fn option(term: &str) -> Option<String> {
         format!(".*{}.*", literal(term))
     };
     // Filters ignore case.
-    Some(format!("--regex {}", quoted(&format!("(?i){pattern}"))))
+    Some(shell::option("--regex", &format!("(?i){pattern}")))
 }
 
 /// Returns a regular expression that matches the word literally.

@@ -19,6 +19,8 @@ pub struct DisplayedContent {
     pub sizes: bool,
     /// True if reassignments are displayed.
     pub moves: bool,
+    /// True if alarms are displayed. Requires the searches for hanging transactions and stuck rebalances.
+    pub alarms: bool,
     /// True if the nodes of the development cluster are displayed.
     pub lab: bool,
 }

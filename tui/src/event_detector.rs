@@ -397,6 +397,10 @@ pub fn time_of(seen: &Observation) -> Time {
         Observation::Disks(seen) => seen.as_of,
         Observation::Groups(seen) => seen.as_of,
         Observation::GroupDetails(seen) => seen.as_of,
+        Observation::Transactions(seen) => seen.as_of,
+        Observation::Rebalances(seen) => seen.as_of,
+        Observation::Hidden(seen) => seen.as_of,
+        Observation::UndescribedGroups(seen) => seen.as_of,
     }
 }
 

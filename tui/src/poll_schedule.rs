@@ -15,6 +15,9 @@
 //!  6     Elr, Moves                    5 s, while rows are shown
 //!  6     Configs                       10 s while rows are shown; 5 min while the metadata log is followed
 //!  7     GroupDetails, GroupList       5 s, 10 s
+//!  7     Transactions                  10 s, for the next 5,000 partitions
+//!  7     Rebalances                    10 s (small cluster), 60 s (large)
+//!  7     Hidden                        60 s
 //!  8     Disks                         60 s, while sizes are shown
 //! ```
 
@@ -65,6 +68,12 @@ pub enum PollTask {
     GroupList,
     /// Log directories of a broker.
     Disks(NodeId),
+    /// Search for hanging transactions.
+    Transactions,
+    /// Search for stuck rebalances.
+    Rebalances,
+    /// Check for topics and groups that are hidden from the user.
+    Hidden,
 }
 
 impl PollTask {
@@ -78,7 +87,7 @@ impl PollTask {
             Self::Full => 4,
             Self::FocusTopics | Self::Ends => 5,
             Self::Elr | Self::Moves | Self::Configs => 6,
-            Self::GroupDetails | Self::GroupList => 7,
+            Self::GroupDetails | Self::GroupList | Self::Transactions | Self::Rebalances | Self::Hidden => 7,
             Self::Disks(_) => 8,
         }
     }
@@ -93,8 +102,9 @@ impl PollTask {
             Self::Quorum | Self::FocusTopics | Self::Ends => 1,
             Self::Pulse(_) => 2,
             Self::Shape | Self::Elr | Self::Moves | Self::GroupDetails => 5,
-            Self::GroupList => 10,
-            Self::Disks(_) => 60,
+            Self::GroupList | Self::Transactions => 10,
+            Self::Rebalances if state.partitions <= SMALL => 10,
+            Self::Disks(_) | Self::Rebalances | Self::Hidden => 60,
             Self::Configs if state.is_exact => 300,
             Self::Configs => 10,
             Self::Once(_) => return Duration::MAX,

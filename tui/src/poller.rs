@@ -12,6 +12,7 @@
 //! ```
 
 pub mod convert;
+pub mod diagnosis;
 mod exact;
 pub mod observer;
 mod polls;
@@ -42,6 +43,7 @@ use crate::requests::{CallLine, Failure, Purpose, TrafficSummary};
 use crate::snapshot::{
     Cluster, Known, Mode, Observation, ObservedValue, PartitionEnds, Source, Time, TopicConfig, UnknownReason,
 };
+use diagnosis::TransactionScan;
 use exact::combine;
 use observer::NonTopicState;
 use polls::PollInput;
@@ -81,12 +83,14 @@ pub struct PollOptions {
     pub budget: Budget,
     /// True if the metadata log should be followed, provided that the cluster allows it.
     pub follow_log: bool,
+    /// True if it is a failure that the cluster does not allow to read the metadata log.
+    pub needs_log: bool,
 }
 
 impl PollOptions {
     /// Returns the default options for a cluster.
     pub fn new(client: Options) -> Self {
-        Self { client, budget: Budget::default(), follow_log: true }
+        Self { client, budget: Budget::default(), follow_log: true, needs_log: false }
     }
 }
 
@@ -194,7 +198,9 @@ enum PollResult {
 fn subject(poll_task: PollTask) -> (Purpose, Option<NodeId>) {
     match poll_task {
         PollTask::Quorum => (Purpose::Quorum, None),
-        PollTask::Once(_) => (Purpose::Other, None),
+        PollTask::Once(_) | PollTask::Transactions | PollTask::Rebalances | PollTask::Hidden => {
+            (Purpose::Other, None)
+        }
         PollTask::Pulse(id) => (Purpose::Broker(id), Some(id)),
         PollTask::Shape => (Purpose::Brokers, None),
         PollTask::Full => (Purpose::AllTopics, None),
@@ -235,6 +241,8 @@ struct Poller {
     led: BTreeMap<TopicPartition, BTreeMap<LeaderEpoch, Option<NodeId>>>,
     led_count: usize,
     configs: TopicConfigs,
+    scan: TransactionScan,
+    needs_log: bool,
     is_exact: bool,
     from_log: Option<NonTopicState>,
     /// Partitions that had eligible replicas outside the ISR in the last report of the log.
@@ -279,6 +287,8 @@ impl Poller {
             led: BTreeMap::new(),
             led_count: 0,
             configs: TopicConfigs::default(),
+            scan: TransactionScan::default(),
+            needs_log: options.needs_log,
             is_exact: false,
             from_log: None,
             had_eligible: BTreeSet::new(),
@@ -351,6 +361,12 @@ impl Poller {
             _ => (BTreeMap::new(), None),
         };
         let brokers = self.cluster.as_ref().map(|cluster| cluster.brokers.clone());
+        let searched = match poll_task {
+            PollTask::Transactions => {
+                self.scan.next(&self.infer.known_state().topics, &self.focus.partitions)
+            }
+            _ => Vec::new(),
+        };
         PollInput {
             client: self.client.clone(),
             healthy: self.healthy.iter().copied().collect(),
@@ -359,6 +375,7 @@ impl Poller {
             ends,
             silent: self.silent.clone(),
             with_start,
+            searched,
             job,
             led,
             latest,
@@ -499,6 +516,9 @@ impl Poller {
                     self.note_pulse(pulse.id, pulse.round_trip.is_ok());
                 }
             }
+            Observation::Transactions(seen) => {
+                self.scan.suspects = seen.value.found.iter().map(|found| found.place.topic.clone()).collect();
+            }
             Observation::Ends(seen) => self.fill_starts(&mut seen.value),
             Observation::Configs(seen) => {
                 let now = self.now();
@@ -630,6 +650,9 @@ impl Poller {
         want(PollTask::Moves, focus.moves && !self.is_exact);
         want(PollTask::GroupList, focus.group_list);
         want(PollTask::GroupDetails, !focus.groups.is_empty());
+        want(PollTask::Transactions, focus.alarms && self.infer.known_state().has_all_topics);
+        want(PollTask::Rebalances, focus.alarms && !ids.is_empty());
+        want(PollTask::Hidden, true);
         if focus.sizes {
             wanted.extend(ids.iter().copied().map(PollTask::Disks));
         }

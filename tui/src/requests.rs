@@ -83,7 +83,13 @@ impl Purpose {
                 .value
                 .iter()
                 .any(|disks| self == Self::LogDirs(disks.broker) && disks.directories.is_ok()),
-            Observation::Reach(_) | Observation::Epochs(_) | Observation::LeaderTerm(_) => false,
+            Observation::Reach(_)
+            | Observation::Epochs(_)
+            | Observation::LeaderTerm(_)
+            | Observation::Transactions(_)
+            | Observation::Rebalances(_)
+            | Observation::Hidden(_)
+            | Observation::UndescribedGroups(_) => false,
         }
     }
 }

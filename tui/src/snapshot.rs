@@ -12,6 +12,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use kr_client::admin::{LogRange, TopicPartition};
+use kr_client::health::{BlockingTransaction, StuckRebalance};
 use kr_wire::ids::{BrokerEpoch, LeaderEpoch, NodeId, Offset};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use serde_with::de::DeserializeAsWrap;
@@ -22,9 +23,11 @@ use crate::stored_as::{ErrFirst, ListOf, Micros};
 
 mod columns;
 mod configs;
+mod diagnosis;
 
 pub use columns::{Partition, TopicChange, TopicColumns, TopicList};
 pub use configs::{MIN_ISR, min_isr};
+pub use diagnosis::{HiddenLists, Search};
 
 /// Time of the system clock in milliseconds since 1970-01-01 UTC.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -469,4 +472,12 @@ pub enum Observation {
     GroupDetails(ObservedValue<Vec<GroupDetail>>),
     /// Leader of the quorum in an epoch, since the time of this observation.
     LeaderTerm(ObservedValue<(NodeId, LeaderEpoch)>),
+    /// All known transactions that hang or may hang.
+    Transactions(ObservedValue<Search<BlockingTransaction>>),
+    /// All rebalances that make no progress.
+    Rebalances(ObservedValue<Search<StuckRebalance>>),
+    /// Lists that may be incomplete for this user.
+    Hidden(ObservedValue<HiddenLists>),
+    /// Displayed groups that could not be described, with the reasons.
+    UndescribedGroups(ObservedValue<Vec<(Arc<str>, UnknownReason)>>),
 }

@@ -626,6 +626,7 @@ fn displayed_content(model: &Model) -> DisplayedContent {
     // Reassignments are needed on every page, because the header counts alarms, and replicas being added are no
     // problem.
     focus.moves = true;
+    focus.alarms = true;
     focus.lab = screen == Screen::Lab;
     focus
 }

@@ -76,7 +76,7 @@ impl Scenario {
             State::Leaderless => "offline",
             State::UnderMinIsr => "below min ISR",
             State::UnderReplicated => "under-replicated",
-            State::Unconfirmed | State::Reassigning | State::Healthy => "well",
+            State::Unconfirmed | State::Blocked | State::Reassigning | State::Healthy => "well",
         };
         (state, words(&facts.findings()))
     }
@@ -173,6 +173,8 @@ fn explain_doctor_and_tui_agree() {
     let well = Scenario { leader: Some(1), isr: &REPLICAS, adding: &[], fenced: &[], missing: &[] };
     let fenced = "broker 3 is fenced: it is registered but sends no heartbeats";
     let gone = "broker 4 is not part of the cluster: it is down or cut off";
+    let unavailable =
+        "no replica that can lead is available (3); after a crash, it may lack records that were not flushed";
     for (scenario, state, causes) in [
         (well, "well", vec![]),
         (
@@ -188,15 +190,11 @@ fn explain_doctor_and_tui_agree() {
         ),
         (Scenario { isr: &[1, 2, 3], adding: &[4], ..well }, "well", vec![]),
         (Scenario { isr: &[1, 2, 3], adding: &[4], missing: &[4], ..well }, "well", vec![gone]),
-        (
-            Scenario { leader: None, isr: &[3], fenced: &[3], ..well },
-            "offline",
-            vec!["no replica that can lead is available (3); when one returns, no data is lost", fenced],
-        ),
+        (Scenario { leader: None, isr: &[3], fenced: &[3], ..well }, "offline", vec![unavailable, fenced]),
         (
             Scenario { leader: None, isr: &[], ..well },
             "offline",
-            vec!["no replica can lead without data loss"],
+            vec!["no replica is in sync, and the eligible leader replicas are unknown"],
         ),
     ] {
         let wanted: Verdict = (state, causes.into_iter().map(str::to_owned).collect());

@@ -1,9 +1,11 @@
 //! `kr pulse`: prints the data of the first page of `kr tui`. It polls everything once, and includes the newest events
 //! if the metadata log is readable.
 
+use std::collections::BTreeSet;
+use std::sync::Arc;
 use std::time::Duration;
 
-use kr_client::health::FaultTolerance;
+use kr_client::health::{FaultTolerance, StuckRebalance};
 use kr_tui::displayed::DisplayedContent;
 use kr_tui::model::alarms::alarms;
 use kr_tui::model::health::Health;
@@ -11,13 +13,13 @@ use kr_tui::model::quorum::{is_current, lag};
 use kr_tui::model::world::ClusterState;
 use kr_tui::model::{brokers, partitions};
 use kr_tui::msg::{Msg, PollerCommand};
-use kr_tui::poller::{self, PollOptions};
+use kr_tui::poller::{self, PollOptions, diagnosis};
 use kr_tui::requests::Purpose;
-use kr_tui::snapshot::{Observation, ObservedValue, Source, Time, UnknownReason};
+use kr_tui::snapshot::{Observation, ObservedValue, Search, Source, Time, UnknownReason};
 use kr_tui::{line, why};
 use kr_wire::ids::NodeId;
 use tokio::sync::mpsc;
-use tokio::time::Instant;
+use tokio::time::{Instant, timeout};
 
 use crate::commands::prelude::*;
 use crate::output::page::comma_separated;
@@ -27,7 +29,9 @@ use crate::spans::show_rfc3339;
 pub const EXAMPLES: &str = "Examples:
   kr pulse
   kr pulse -w
-  kr pulse -o json";
+  kr pulse -o json
+
+While a group is rebalancing, the command watches it for up to 8 seconds.";
 
 /// Time to wait for the metadata log and missing configs after everything else has arrived.
 const GRACE: Duration = Duration::from_millis(500);
@@ -40,6 +44,10 @@ struct Pulse {
     cluster_id: Option<String>,
     /// Current problems, worst first.
     alarms: Vec<String>,
+    /// Reasons why alarms may be missing: missing permissions, or nodes that do not answer.
+    unchecked: Vec<String>,
+    /// Transactions that hang or may hang, and stuck rebalances, 20 at most.
+    findings: Vec<PulseFinding>,
     /// Active controller; null if there is none or it is unknown.
     controller: Option<i32>,
     /// Epoch of the controller; null with ZooKeeper, where clients cannot query it.
@@ -69,6 +77,16 @@ struct Pulse {
 }
 
 #[derive(Debug, Serialize, JsonSchema)]
+struct PulseFinding {
+    /// Affected partition or group: `orders-0`, `group billing`.
+    target: String,
+    /// Description of the problem.
+    finding: String,
+    /// Recommended next step.
+    next: String,
+}
+
+#[derive(Debug, Serialize, JsonSchema)]
 struct Voter {
     id: i32,
     leader: bool,
@@ -83,6 +101,9 @@ struct Broker {
     fenced: bool,
     /// True if the broker does not respond to this client, although the controller has not fenced it.
     silent: bool,
+    /// True if the request to the broker has ended, so that `silent` is known.
+    #[serde(skip)]
+    was_asked: bool,
     leads: i64,
     replicas: i64,
     /// Its replicas that are not in the ISR.
@@ -120,8 +141,27 @@ pub async fn run(context: &mut Context) -> Result<Exit, CliError> {
     // This returns an error if the cluster is unavailable. The poller would retry forever.
     let client = context.client().await?;
     let time_limit = client.options().timeout;
-    let world = poll_until_complete(PollOptions::new(context.client_options()?), time_limit).await?;
+    let mut world = poll_until_complete(PollOptions::new(context.client_options()?), time_limit).await?;
+    search(&client, &mut world).await;
     context.show(&Report::of(vec![Pulse::of(&world)]))
+}
+
+/// Adds the results of the searches that the screen repeats, for all partitions at once.
+async fn search(client: &Client, world: &mut ClusterState) {
+    let ids = world.brokers().iter().map(|broker| broker.id);
+    let silent: BTreeSet<NodeId> =
+        ids.filter(|id| !world.pulses.contains_key(id) || world.is_silent(*id)).collect();
+    let topics: Vec<_> = world.topics.iter().map(|topic| Arc::clone(&topic.columns)).collect();
+    let wait = client.patience(StuckRebalance::AFTER * 2);
+    let (hidden, transactions, rebalances) = tokio::join!(
+        diagnosis::hidden(client),
+        timeout(wait, diagnosis::transactions(client, &topics, &silent)),
+        timeout(wait, diagnosis::rebalances(client, world.brokers(), &silent)),
+    );
+    let late = || Some(UnknownReason::Unreachable("the search did not end in time".into()));
+    world.diagnosis.transactions = Search { found: Vec::new(), gap: late() };
+    world.diagnosis.rebalances = Search { found: Vec::new(), gap: late() };
+    [Ok(hidden), transactions, rebalances].into_iter().flatten().for_each(|seen| world.observe(seen));
 }
 
 /// Polls until all data of the first page is available.
@@ -194,6 +234,8 @@ impl Pulse {
         let margin = why::margin(world);
         Self {
             alarms: alarms(world).into_iter().map(|alarm| alarm.text).collect(),
+            unchecked: unchecked(world),
+            findings: findings(world),
             cluster_id: world.cluster.as_ref().and_then(|seen| seen.value.id.as_deref().map(str::to_owned)),
             controller: world.controller().map(|id| id.0),
             controller_epoch: quorum.and_then(|quorum| quorum.epoch).map(|epoch| epoch.0),
@@ -222,6 +264,33 @@ impl Pulse {
     }
 }
 
+fn unchecked(world: &ClusterState) -> Vec<String> {
+    let mut gaps = world.diagnosis.gaps();
+    if let Some(Err(gap @ UnknownReason::Denied(_))) = world.quorum.as_ref().map(|seen| &seen.value) {
+        gaps.push(format!("the quorum is unknown: {gap}"));
+    }
+    if let Some(Err(gap @ UnknownReason::Denied(_))) = world.moving.as_ref().map(|seen| &seen.value) {
+        gaps.push(format!("reassignments are unknown: {gap}"));
+    }
+    let mut minimums = world.configs.values().filter_map(|config| config.value.min_isr.as_ref().err());
+    gaps.extend(minimums.next().map(|gap| format!("min.insync.replicas is unknown: {gap}")));
+    gaps
+}
+
+fn findings(world: &ClusterState) -> Vec<PulseFinding> {
+    let transactions = world.diagnosis.transactions.found.iter().map(|found| PulseFinding {
+        target: found.place.to_string(),
+        finding: format!("{}; {}", found.describe(), found.effect()),
+        next: found.next(),
+    });
+    let rebalances = world.diagnosis.rebalances.found.iter().map(|stuck| PulseFinding {
+        target: format!("group {}", stuck.group),
+        finding: format!("the rebalance is stuck in {}: {}", stuck.state, stuck.describe()),
+        next: stuck.next(),
+    });
+    transactions.chain(rebalances).take(LISTED_MAX).collect()
+}
+
 fn voters(world: &ClusterState) -> Vec<Voter> {
     let Some(quorum) = world.known_quorum() else { return Vec::new() };
     let voter = |voter: &kr_tui::snapshot::QuorumReplica| Voter {
@@ -239,6 +308,7 @@ fn row_of(world: &ClusterState, id: NodeId, fenced: bool) -> Broker {
         id: id.0,
         fenced,
         silent: !fenced && world.is_silent(id),
+        was_asked: world.pulses.contains_key(&id),
         leads: load.leads,
         replicas: load.replicas,
         lagging: load.lagging,
@@ -302,6 +372,16 @@ impl Item for Pulse {
     fn write(items: &[Self], page: &mut Page) {
         for pulse in items {
             pulse.write_facts(page);
+            if !pulse.findings.is_empty() || !pulse.unchecked.is_empty() {
+                page.gap();
+            }
+            for found in &pulse.findings {
+                page.line(&format!("{}: {}", found.target, found.finding));
+                page.line(&format!("  -> {}", found.next));
+            }
+            for gap in &pulse.unchecked {
+                page.line(&format!("not checked: {gap}"));
+            }
             page.gap();
             page.table(&pulse.brokers());
             if !pulse.worst.is_empty() {
@@ -338,7 +418,11 @@ impl Pulse {
         };
         let lost = self.voters.iter().filter(|voter| !voter.current).map(|voter| voter.id);
         let lost = comma_separated(lost);
-        let alarms = if self.alarms.is_empty() { "none".to_owned() } else { self.alarms.join("; ") };
+        let alarms = match (self.alarms.is_empty(), self.unchecked.is_empty()) {
+            (true, true) => "none".to_owned(),
+            (true, false) => "unknown: none found, but not everything could be checked".to_owned(),
+            (false, _) => self.alarms.join("; "),
+        };
         page.fields([
             ("Alarms", alarms),
             ("Active controller", dash(self.controller.map(|id| id.to_string()))),
@@ -364,6 +448,7 @@ impl Pulse {
                 ("STATE", |row| match (row.fenced, row.silent) {
                     (true, _) => Cell::text("fenced").styled(TextStyle::Bad),
                     (false, true) => Cell::text("silent").styled(TextStyle::Bad),
+                    (false, false) if !row.was_asked => Cell::text("unknown").styled(TextStyle::Warning),
                     (false, false) => Cell::text("up").styled(TextStyle::Good),
                 }),
                 ("LEADS", |row| Cell::number(row.leads)),

@@ -4,6 +4,7 @@
 //! It follows the metadata log if that is allowed, and otherwise compares polls. The format of the time shows the
 //! source. If the cluster becomes unreachable, the command continues.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use jiff::Timestamp;
@@ -14,7 +15,8 @@ use kr_tui::line::{self, EventLine};
 use kr_tui::model::scope::Scope;
 use kr_tui::msg::{Msg, PollerCommand};
 use kr_tui::poller::{self, PollOptions};
-use kr_tui::snapshot::Source;
+use kr_tui::requests::Purpose;
+use kr_tui::snapshot::{Observation, Source, UnknownReason};
 use kr_wire::ids::{NodeId, PartitionId};
 use serde_json::{Value, json};
 use tokio::sync::mpsc;
@@ -33,6 +35,9 @@ const HELP: &str = "Examples:
 
 /// Capacity of the message queue.
 const WAITING: usize = 1024;
+
+/// Maximum number of different warnings about missing events.
+const GAPS_MAX: usize = 100;
 
 /// Time after the first event of a batch until the batch is printed, because its end is not marked.
 const DEBOUNCE: Duration = Duration::from_millis(100);
@@ -71,6 +76,12 @@ pub struct WatchArgs {
     /// Output format
     #[arg(short = 'o', long = "output", value_name = "FORMAT", value_enum, default_value_t = Form::Lines)]
     form: Form,
+}
+
+impl WatchArgs {
+    fn wants_groups(&self) -> bool {
+        self.kinds.is_empty() || self.kinds.contains(&KindArg::Group)
+    }
 }
 
 /// Output formats of events.
@@ -166,16 +177,23 @@ struct EventRow {
 pub async fn run(args: &WatchArgs, context: &mut Context) -> Result<Exit, CliError> {
     let mut options = PollOptions::new(context.client_options()?);
     options.follow_log = !args.poll;
+    options.needs_log = args.since_start;
     let (sender, mut messages) = mpsc::channel(WAITING);
     let (wants, intents) = mpsc::unbounded_channel();
     // The list of groups is requested only if events of groups are wanted.
-    let wants_groups = args.kinds.is_empty() || args.kinds.contains(&KindArg::Group);
-    let focus = DisplayedContent { group_list: wants_groups, ..DisplayedContent::default() };
+    let focus = DisplayedContent { group_list: args.wants_groups(), ..DisplayedContent::default() };
     // Sending cannot fail, because the poller runs until this function ends.
     let _ = wants.send(PollerCommand::Focus(focus));
     let poller = tokio::spawn(poller::run(options, intents, sender));
     let began = Timestamp::now().as_millisecond();
-    let mut watch = Watch { args, began, waiting: PendingEvents::default(), printed: 0, last_problem: None };
+    let mut watch = Watch {
+        args,
+        began,
+        waiting: PendingEvents::default(),
+        printed: 0,
+        last_problem: None,
+        gaps: BTreeSet::new(),
+    };
     let ended = watch.listen(&mut messages, context).await;
     poller.abort();
     ended
@@ -206,6 +224,8 @@ struct Watch<'a> {
     printed: u64,
     /// Last failure that was printed.
     last_problem: Option<String>,
+    /// Reasons for missing events that were printed.
+    gaps: BTreeSet<String>,
 }
 
 impl Watch<'_> {
@@ -234,6 +254,11 @@ impl Watch<'_> {
     }
 
     fn handle_message(&mut self, msg: Msg, context: &mut Context) -> Result<(), CliError> {
+        for gap in self.gaps_in(&msg) {
+            if self.gaps.len() < GAPS_MAX && self.gaps.insert(gap.clone()) {
+                context.warn(&format!("warning: {gap}"));
+            }
+        }
         match msg {
             Msg::Events(events) => {
                 let wanted = |event: &Event| self.wants(event);
@@ -251,12 +276,34 @@ impl Watch<'_> {
                     self.last_problem = Some(text);
                 }
             }
+            Msg::Observed(Observation::Hidden(_)) => {}
             Msg::Observed(_) if self.last_problem.take().is_some() => {
                 context.note("the cluster answers again")
             }
             _ => {}
         }
         Ok(())
+    }
+
+    /// Returns the reasons in a message why events may be missing.
+    fn gaps_in(&self, msg: &Msg) -> Vec<String> {
+        match msg {
+            Msg::Observed(Observation::Hidden(seen)) => {
+                let groups = seen.value.groups.iter().filter(|_| self.args.wants_groups());
+                seen.value.topics.iter().chain(groups).map(|hidden| format!("events of {hidden}")).collect()
+            }
+            Msg::Observed(Observation::Groups(seen)) => {
+                seen.value.1.iter().map(|gap| format!("events of groups may be missing: {gap}")).collect()
+            }
+            Msg::Observed(Observation::Quorum(seen)) => match &seen.value {
+                Err(gap @ UnknownReason::Denied(_)) => vec![format!("controller changes are unknown: {gap}")],
+                _ => Vec::new(),
+            },
+            Msg::Failed(failure) if failure.purpose == Purpose::MetadataLog && self.args.since_start => {
+                vec![format!("past events may be missing: {}", failure.error)]
+            }
+            _ => Vec::new(),
+        }
     }
 
     fn wants(&self, event: &Event) -> bool {

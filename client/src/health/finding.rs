@@ -49,6 +49,8 @@ pub struct ReplicaFacts {
     pub broker: BrokerState,
     /// Reason why the broker cannot use the replica, such as a failed log directory.
     pub failure: Option<String>,
+    /// True if the metadata lists it as offline, because its broker or its log directory has failed.
+    pub is_offline: bool,
     /// Number of records that it lacks compared with the leader.
     pub behind: Option<i64>,
     /// Number of records per second by which it catches up with the leader; negative if it falls behind, `None` if
@@ -60,12 +62,65 @@ pub struct ReplicaFacts {
     pub throttle: Option<u64>,
 }
 
+impl ReplicaFacts {
+    /// Returns the reason why a broker that is in service cannot use the replica.
+    fn failure(&self) -> Option<String> {
+        let is_lost = self.is_offline && self.broker == BrokerState::Up;
+        self.failure.clone().or_else(|| is_lost.then(|| "the cluster lists it as offline".to_owned()))
+    }
+}
+
+/// Replicas of a partition without a leader, by their chance to become the leader.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Candidates {
+    /// Replicas that have all committed records; `None` if the eligible leader replicas could not be read.
+    pub can_lead: Option<Vec<NodeId>>,
+    /// Replicas that are usable and whose broker is in service.
+    pub available: Vec<NodeId>,
+    /// Replicas whose broker is out of service or does not answer.
+    pub absent: Vec<NodeId>,
+}
+
+impl Candidates {
+    /// Returns those of the replicas that have all committed records.
+    fn complete(&self, replicas: &[NodeId]) -> Vec<NodeId> {
+        self.can_lead.iter().flatten().copied().filter(|id| replicas.contains(id)).collect()
+    }
+
+    fn describe(&self) -> String {
+        let ready = self.complete(&self.available);
+        match self.can_lead.as_deref() {
+            None => "no replica is in sync, and the eligible leader replicas are unknown".to_owned(),
+            Some([]) => "no replica is known to have all committed records".to_owned(),
+            Some(can_lead) if ready.is_empty() => format!(
+                "no replica that can lead is available ({}); after a crash, it may lack records that were not flushed",
+                names(can_lead)
+            ),
+            Some(_) => format!("broker {} can lead without data loss: an election is due", names(&ready)),
+        }
+    }
+
+    fn next(&self) -> String {
+        let has_complete = self.can_lead.as_ref().is_some_and(|can_lead| !can_lead.is_empty());
+        let wanted = if has_complete { self.complete(&self.absent) } else { self.absent.clone() };
+        match wanted.as_slice() {
+            _ if !self.complete(&self.available).is_empty() => {
+                "see the log of the active controller".to_owned()
+            }
+            [] if has_complete => "its brokers are running: check their log directories".to_owned(),
+            [] => "its brokers are running: see the log of the active controller".to_owned(),
+            [one] => format!("bring broker {one} back"),
+            some if has_complete => format!("bring one of brokers {} back", names(some)),
+            all => format!("bring brokers {} back, first the one that stopped last", names(all)),
+        }
+    }
+}
+
 /// Cause of a problem.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Cause {
-    /// The partition has no leader. `can_lead` are the replicas that can lead without data loss, and `alive` are those
-    /// of them whose broker is running.
-    NoLeader { replicas: Vec<NodeId>, can_lead: Vec<NodeId>, alive: Vec<NodeId> },
+    /// The partition has no leader.
+    NoLeader(Candidates),
     /// The broker of a replica is not running or fenced.
     Broker(BrokerState),
     /// The broker of a replica is running but cannot use the replica.
@@ -94,25 +149,35 @@ pub struct Finding {
 }
 
 /// Determines why a partition has no leader and why replicas are missing from its ISR. `eligible` are the eligible
-/// leader replicas (KIP-966).
+/// leader replicas (KIP-966), if they are known.
 pub fn diagnose(
     replication: Replication<'_>,
-    eligible: &[NodeId],
+    eligible: Option<&[NodeId]>,
     facts: impl Fn(NodeId) -> ReplicaFacts,
 ) -> Vec<Finding> {
     let mut findings = Vec::new();
     if replication.leader.is_none() {
         // Eligible replicas can lead only if the ISR is empty.
-        let can_lead = if replication.isr.is_empty() { eligible } else { replication.isr };
-        let (replicas, can_lead) = (replication.replicas.to_vec(), can_lead.to_vec());
-        let is_alive = |id: &NodeId| facts(*id).broker == BrokerState::Up;
-        let alive = can_lead.iter().copied().filter(is_alive).collect();
-        findings.push(Finding { broker: None, cause: Cause::NoLeader { replicas, can_lead, alive } });
+        let can_lead = if replication.isr.is_empty() { eligible } else { Some(replication.isr) };
+        let select = |is_wanted: fn(&ReplicaFacts) -> bool| {
+            replication.replicas.iter().copied().filter(|id| is_wanted(&facts(*id))).collect()
+        };
+        let candidates = Candidates {
+            can_lead: can_lead.map(<[NodeId]>::to_vec),
+            available: select(|replica| {
+                matches!(replica.broker, BrokerState::Up | BrokerState::Unknown)
+                    && replica.failure().is_none()
+            }),
+            absent: select(|replica| !matches!(replica.broker, BrokerState::Up | BrokerState::Unknown)),
+        };
+        findings.push(Finding { broker: None, cause: Cause::NoLeader(candidates) });
     }
     // Without a leader, no replica can copy records, and a replica that is being added is expected to lack some.
     let may_lag = |id: &NodeId| replication.leader.is_none() || replication.adding.contains(id);
     let is_missing = |id: &NodeId| match facts(*id).broker {
-        BrokerState::Up | BrokerState::Unknown => !replication.isr.contains(id) && !may_lag(id),
+        BrokerState::Up | BrokerState::Unknown if facts(*id).failure().is_none() => {
+            !replication.isr.contains(id) && !may_lag(id)
+        }
         _ => !replication.isr.contains(id) || replication.leader.is_none(),
     };
     for id in replication.replicas.iter().copied().filter(is_missing) {
@@ -128,8 +193,8 @@ impl Cause {
         if !matches!(replica.broker, BrokerState::Up | BrokerState::Unknown) {
             return Self::Broker(replica.broker.clone());
         }
-        if let Some(failure) = &replica.failure {
-            return Self::Failed(failure.clone());
+        if let Some(failure) = replica.failure() {
+            return Self::Failed(failure);
         }
         let (Some(behind), Some(gain)) = (replica.behind, replica.gain) else { return Self::Unknown };
         if behind == 0 {
@@ -151,7 +216,7 @@ impl Finding {
     /// Returns the confidence in the finding.
     pub fn confidence(&self) -> Confidence {
         match &self.cause {
-            Cause::NoLeader { .. }
+            Cause::NoLeader(_)
             | Cause::Broker(_)
             | Cause::Failed(_)
             | Cause::CatchingUp { .. }
@@ -166,16 +231,7 @@ impl Finding {
     pub fn describe(&self) -> String {
         let broker = self.broker.map_or_else(String::new, |id| format!("broker {id}"));
         match &self.cause {
-            Cause::NoLeader { can_lead, .. } if can_lead.is_empty() => {
-                "no replica can lead without data loss".to_owned()
-            }
-            Cause::NoLeader { can_lead, alive, .. } if alive.is_empty() => format!(
-                "no replica that can lead is available ({}); when one returns, no data is lost",
-                names(can_lead)
-            ),
-            Cause::NoLeader { alive, .. } => {
-                format!("broker {} can lead without data loss: an election is due", names(alive))
-            }
+            Cause::NoLeader(candidates) => candidates.describe(),
             Cause::Broker(BrokerState::Up | BrokerState::Unknown) => format!("{broker} is up"),
             Cause::Broker(BrokerState::Fenced) => {
                 format!("{broker} is fenced: it is registered but sends no heartbeats")
@@ -219,16 +275,12 @@ impl Finding {
     pub fn next(&self) -> String {
         let broker = self.broker.map_or_else(String::new, |id| format!("broker {id}"));
         match &self.cause {
-            Cause::NoLeader { replicas, can_lead, .. } if can_lead.is_empty() => {
-                format!("start brokers {}, first the one that stopped last", names(replicas))
-            }
-            Cause::NoLeader { can_lead, alive, .. } if alive.is_empty() => match can_lead.as_slice() {
-                [one] => format!("start broker {one}"),
-                some => format!("start one of brokers {}", names(some)),
-            },
-            Cause::NoLeader { .. } => "see the log of the active controller".to_owned(),
+            Cause::NoLeader(candidates) => candidates.next(),
             Cause::Broker(BrokerState::Silent(_)) => format!("check the process and the network of {broker}"),
-            Cause::Broker(_) => format!("start {broker}"),
+            Cause::Broker(BrokerState::ShutDown) => format!("start {broker}"),
+            Cause::Broker(_) => {
+                format!("check {broker}: start it if it is down, otherwise check its link to the controller")
+            }
             Cause::Failed(_) => format!("check the log directories of {broker}"),
             Cause::CatchingUp { .. } | Cause::CaughtUp => "wait".to_owned(),
             Cause::FallingBehind { .. } => {
@@ -236,10 +288,18 @@ impl Finding {
             }
             Cause::Throttled { .. } => "raise the throttle, or clear it with `kr throttle clear`".to_owned(),
             Cause::NotFetching { .. } => {
-                format!("check {broker} for a failed log directory or a stopped replica fetcher")
+                format!("check {broker} for a failed log directory, a stopped replica fetcher or a throttle")
             }
             Cause::Unknown => format!("check the log directories, the load and the log of {broker}"),
         }
+    }
+
+    /// Returns the advice to elect an unclean leader, if that is possible and no clean election is due.
+    pub fn last_resort(&self) -> Option<&'static str> {
+        let Cause::NoLeader(candidates) = &self.cause else { return None };
+        let is_stuck = candidates.complete(&candidates.available).is_empty();
+        (is_stuck && !candidates.available.is_empty())
+            .then_some("only as a last resort: elect an unclean leader, which can lose records")
     }
 }
 
@@ -278,26 +338,52 @@ mod tests {
         assert_eq!(describe(&facts), "broker 2 is fenced: it is registered but sends no heartbeats");
     }
 
-    #[test]
-    fn offline_partition_lists_the_brokers_that_can_lead_without_loss() {
+    /// Returns the findings of a partition on brokers 1 to 3 without a leader. Brokers that are not `running` are fenced.
+    fn offline(isr: &[i32], eligible: Option<&[i32]>, running: &[i32], failed: &[i32]) -> Vec<Finding> {
         let nodes = |ids: &[i32]| ids.iter().copied().map(NodeId).collect::<Vec<_>>();
-        let replicas = nodes(&[1, 2, 3]);
-        let first = |isr: &[i32], eligible: &[i32], alive: &[i32]| {
-            let isr = nodes(isr);
-            let replication = Replication { leader: None, replicas: &replicas, isr: &isr, adding: &[] };
-            let facts = |id: NodeId| match alive.contains(&id.0) {
-                true => ReplicaFacts::default(),
-                false => ReplicaFacts { broker: BrokerState::Fenced, ..ReplicaFacts::default() },
-            };
-            let finding = diagnose(replication, &nodes(eligible), facts).remove(0);
-            (finding.describe(), finding.next())
+        let (replicas, isr) = (nodes(&[1, 2, 3]), nodes(isr));
+        let replication = Replication { leader: None, replicas: &replicas, isr: &isr, adding: &[] };
+        let facts = |id: NodeId| match running.contains(&id.0) {
+            true => ReplicaFacts { is_offline: failed.contains(&id.0), ..ReplicaFacts::default() },
+            false => {
+                ReplicaFacts { broker: BrokerState::Fenced, is_offline: true, ..ReplicaFacts::default() }
+            }
         };
-        let (text, next) = first(&[1], &[], &[2, 3]);
-        assert_eq!(text, "no replica that can lead is available (1); when one returns, no data is lost");
-        assert_eq!(next, "start broker 1");
-        assert_eq!(first(&[], &[2, 3], &[]).1, "start one of brokers 2,3");
-        assert_eq!(first(&[], &[2], &[2]).0, "broker 2 can lead without data loss: an election is due");
-        assert_eq!(first(&[], &[], &[]).1, "start brokers 1,2,3, first the one that stopped last");
+        diagnose(replication, eligible.map(nodes).as_deref(), facts)
+    }
+
+    #[test]
+    fn offline_partition_names_the_brokers_to_bring_back_and_promises_nothing() {
+        let first = offline(&[1], None, &[2, 3], &[]).remove(0);
+        assert_eq!(
+            first.describe(),
+            "no replica that can lead is available (1); after a crash, it may lack records that were not flushed"
+        );
+        assert_eq!((first.next().as_str(), first.last_resort().is_some()), ("bring broker 1 back", true));
+        let first = offline(&[], Some(&[2, 3]), &[], &[]).remove(0);
+        assert_eq!((first.next().as_str(), first.last_resort()), ("bring one of brokers 2,3 back", None));
+        let first = offline(&[], Some(&[2]), &[2], &[]).remove(0);
+        assert_eq!(first.describe(), "broker 2 can lead without data loss: an election is due");
+        let next = offline(&[], Some(&[]), &[2], &[])[0].next();
+        assert_eq!(next, "bring brokers 1,3 back, first the one that stopped last");
+    }
+
+    #[test]
+    fn running_broker_is_never_to_be_started() {
+        let next = offline(&[], Some(&[]), &[1, 2, 3], &[])[0].next();
+        assert_eq!(next, "its brokers are running: see the log of the active controller");
+        let findings = offline(&[1], None, &[1, 2, 3], &[1]);
+        assert_eq!(findings[0].next(), "its brokers are running: check their log directories");
+        assert_eq!(
+            findings[1].describe(),
+            "broker 1 cannot use this replica: the cluster lists it as offline"
+        );
+    }
+
+    #[test]
+    fn unread_eligible_replicas_are_unknown_and_not_absent() {
+        let text = offline(&[], None, &[], &[])[0].describe();
+        assert_eq!(text, "no replica is in sync, and the eligible leader replicas are unknown");
     }
 
     #[test]
@@ -305,8 +391,8 @@ mod tests {
         let nodes = [1, 2, 3].map(NodeId);
         let replication =
             Replication { leader: Some(NodeId(1)), replicas: &nodes, isr: &nodes[..2], adding: &nodes[2..] };
-        assert_eq!(diagnose(replication, &[], |_| ReplicaFacts::default()), []);
+        assert_eq!(diagnose(replication, None, |_| ReplicaFacts::default()), []);
         let down = |_| ReplicaFacts { broker: BrokerState::Missing, ..ReplicaFacts::default() };
-        assert_eq!(diagnose(replication, &[], down).len(), 1);
+        assert_eq!(diagnose(replication, None, down).len(), 1);
     }
 }

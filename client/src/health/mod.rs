@@ -1,14 +1,23 @@
-//! Health of partitions and of the metadata quorum, and the causes of problems. Does no I/O. All commands and the
-//! screen use this module, so that they report the same results in the same words.
+//! Health of partitions, groups and the metadata quorum, and the causes of problems. All commands and the screen use
+//! this module, so that they report the same results in the same words. Only [`survey`] does I/O.
 //!
 //! - [`partition`]: under-replicated, below min ISR, offline
 //! - [`finding`]: causes of missing leaders and of replicas that are not in sync
 //! - [`quorum`]: healthy voters, and the number of further failures that the quorum tolerates
+//! - [`group`]: stuck rebalances, and groups that fall behind
+//! - [`transaction`]: transactions that hang
+//! - [`survey`]: requests that find stuck rebalances and hanging transactions
 
 mod finding;
+mod group;
 mod partition;
 mod quorum;
+mod survey;
+mod transaction;
 
-pub use finding::{BrokerState, Cause, Confidence, Finding, ReplicaFacts, diagnose};
+pub use finding::{BrokerState, Candidates, Cause, Confidence, Finding, ReplicaFacts, diagnose};
+pub use group::{LagSample, Pace, StuckRebalance, is_rebalancing};
 pub use partition::{AddedReplicas, MinIsr, Replication};
 pub use quorum::{FaultTolerance, ReplicaProgress, ReplicaState};
+pub use survey::Survey;
+pub use transaction::BlockingTransaction;

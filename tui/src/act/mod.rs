@@ -15,7 +15,7 @@ mod warnings;
 use std::sync::Arc;
 
 use kr_client::admin::TopicPartition;
-use kr_text::shell::quoted;
+use kr_text::shell::{quoted, word};
 use kr_wire::ids::NodeId;
 use serde::{Deserialize, Serialize};
 
@@ -237,7 +237,7 @@ impl Command {
     /// Returns the command line to copy; `options` select the cluster.
     pub fn line(&self, options: &str) -> String {
         let line = |words: &[String]| {
-            let words: Vec<String> = words.iter().map(|word| quoted(word)).collect();
+            let words: Vec<String> = words.iter().map(|text| word(text)).collect();
             let options = if options.is_empty() { String::new() } else { format!(" {options}") };
             format!("kr{options} {}", words.join(" "))
         };

@@ -3,6 +3,8 @@
 
 use std::fmt::Write as _;
 
+use kr_text::spreadsheet::as_text;
+
 use crate::model::Model;
 use crate::model::table::Field;
 
@@ -34,6 +36,7 @@ fn line(text: &mut String, fields: impl Iterator<Item = String>) {
         if index > 0 {
             text.push(',');
         }
+        let field = as_text(&field);
         if field.contains([',', '"', '\n', '\r']) {
             text.push('"');
             text.push_str(&field.replace('"', "\"\""));
@@ -102,5 +105,12 @@ mod tests {
         line(&mut text, ["a", "b,c", "say \"x\""].into_iter().map(str::to_owned));
         assert_eq!(text, "a,\"b,c\",\"say \"\"x\"\"\"\r\n");
         assert_eq!(quoted("a\"b\\c\n"), "\"a\\\"b\\\\c\\u000a\"");
+    }
+
+    #[test]
+    fn csv_contains_no_formulas() {
+        let mut text = String::new();
+        line(&mut text, ["=1+1", "@a,b", "-1"].into_iter().map(str::to_owned));
+        assert_eq!(text, "'=1+1,\"'@a,b\",-1\r\n");
     }
 }

@@ -1,5 +1,6 @@
 //! Alarms: current problems of the cluster, most severe first. The header of every page shows their number.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use crate::event::Change;
@@ -8,6 +9,7 @@ use crate::theme::Tone;
 use crate::why;
 
 use super::clock::counted;
+use super::diagnosis::Diagnosis;
 use super::world::ClusterState;
 
 /// Time for which an unclean election remains an alarm.
@@ -53,6 +55,9 @@ pub fn alarms(world: &ClusterState) -> Vec<Alarm> {
     if let Some(text) = unclean(world) {
         add(Tone::Bad, false, text);
     }
+    for (tone, text) in searched(&world.diagnosis) {
+        add(tone, false, text);
+    }
     if counts.under_replicated > 0 {
         add(Tone::Warn, true, partitions(counts.under_replicated, "under-replicated"));
     }
@@ -62,12 +67,37 @@ pub fn alarms(world: &ClusterState) -> Vec<Alarm> {
         if broker.is_fenced && has_replicas {
             add(Tone::Warn, true, format!("broker {} is fenced", broker.id));
         }
+        // The partitions that a silent broker leads already have an alarm.
+        let leads = world.loads.get(&broker.id).is_some_and(|load| load.leads > 0);
+        if !broker.is_fenced && !leads && world.is_silent(broker.id) {
+            add(Tone::Warn, true, format!("broker {} does not answer", broker.id));
+        }
     }
     if let Some(text) = unsteady(world) {
         add(Tone::Warn, false, text);
     }
     alarms.sort_by_key(|alarm| std::cmp::Reverse(alarm.tone));
     alarms
+}
+
+/// Returns the alarms for hanging transactions and stuck rebalances. Each names its first object.
+fn searched(diagnosis: &Diagnosis) -> impl Iterator<Item = (Tone, String)> {
+    let partitions = |is_hanging: bool| -> BTreeSet<String> {
+        let found = diagnosis.transactions.found.iter().filter(|found| found.is_hanging() == is_hanging);
+        found.map(|found| found.place.to_string()).collect()
+    };
+    let groups = diagnosis.rebalances.found.iter().map(|stuck| stuck.group.clone()).collect();
+    let alarm = |(tone, what, names): (Tone, &str, BTreeSet<String>)| {
+        let more = if names.len() > 1 { format!(" and {} more", names.len() - 1) } else { String::new() };
+        Some((tone, format!("{what} {}{more}", names.first()?)))
+    };
+    [
+        (Tone::Bad, "hanging transaction in", partitions(true)),
+        (Tone::Warn, "an open transaction may hang in", partitions(false)),
+        (Tone::Warn, "stuck rebalance of group", groups),
+    ]
+    .into_iter()
+    .filter_map(alarm)
 }
 
 fn of_quorum(world: &ClusterState) -> Option<(Tone, String)> {

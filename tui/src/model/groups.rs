@@ -2,7 +2,9 @@
 
 use std::time::Duration;
 
-use crate::snapshot::Group;
+use kr_client::health::{LagSample, Pace};
+
+use crate::snapshot::{Group, Time};
 use crate::theme::Tone;
 
 use super::measure::Measure;
@@ -145,33 +147,36 @@ pub fn catch_up(track: &GroupTrack) -> CatchUp {
 /// Number of samples from which even a small trend counts, because random changes rarely have the same direction for so
 /// long.
 const TREND_SAMPLES: usize = 6;
-/// Default commit interval of consumers (`auto.commit.interval.ms`). A healthy group may lag by the records written in
-/// this time.
-const COMMIT_SECONDS: f64 = 5.0;
 
 /// Returns the direction of the lag, or `None` with fewer than three samples.
 ///
-/// The lag of a healthy group varies between zero and the number of records written between two commits. The trend is
-/// rising or falling if all newer samples are above or below all older ones. With only a few samples, the difference
-/// must also exceed the normal variation.
+/// The lag of a group that keeps up is steady, although it varies between two commits. Otherwise the lag rises if the
+/// group clearly falls behind, or if many newer samples are above all older ones. It falls if they are all below.
 pub fn trend(track: &GroupTrack) -> Option<Trend> {
-    let lags: Vec<i64> = track.lag.newest().collect();
-    let (older, newer) = lags.split_at(lags.len() / 2);
-    if lags.len() < 3 {
-        return None;
-    }
-    let range = |lags: &[i64]| lags.iter().min().copied().zip(lags.iter().max().copied());
+    let samples = samples(track);
+    let pace = Pace::of(&samples).filter(|_| samples.len() >= 3)?;
+    let (older, newer) = samples.split_at(samples.len() / 2);
+    let range = |samples: &[LagSample]| {
+        let lags = samples.iter().map(|sample| sample.lag);
+        lags.clone().min().zip(lags.max())
+    };
     let ((low, high), (new_low, new_high)) = range(older).zip(range(newer))?;
-    let jump = track.ends.rate().unwrap_or(0.0) * COMMIT_SECONDS;
-    let difference = (lags[lags.len() - 1] - lags[0]).abs() as f64;
-    let is_clear = lags.len() >= TREND_SAMPLES || difference > jump;
-    Some(if is_clear && new_low > high {
-        Trend::Rising
-    } else if is_clear && new_high < low {
-        Trend::Falling
-    } else {
-        Trend::Steady
+    let was_behind = Pace::of(&samples[..=older.len()]) != Some(Pace::KeepsUp);
+    Some(match pace {
+        _ if new_high < low && was_behind => Trend::Falling,
+        Pace::FallsBehind => Trend::Rising,
+        Pace::Behind if new_low > high && samples.len() >= TREND_SAMPLES => Trend::Rising,
+        Pace::Behind | Pace::KeepsUp => Trend::Steady,
     })
+}
+
+/// Returns the newest samples of the lag, each with the log end offsets of its time.
+fn samples(track: &GroupTrack) -> Vec<LagSample> {
+    let sample = |(at, lag): (Time, i64)| {
+        let (_, end) = track.ends.points.iter().rfind(|(time, _)| *time == at)?;
+        Some(LagSample { at_ms: at.0, lag, end: *end })
+    };
+    track.lag.newest().filter_map(sample).collect()
 }
 
 fn all(world: &ClusterState) -> &[Group] {
@@ -183,7 +188,7 @@ fn group_of(world: &ClusterState, row: RowId) -> Option<&Group> {
 }
 
 fn track(world: &ClusterState, row: RowId) -> Option<&GroupTrack> {
-    world.group_details.get(&group_of(world, row)?.id)
+    world.group_track(&group_of(world, row)?.id)
 }
 
 #[cfg(test)]
@@ -193,7 +198,7 @@ mod tests {
 
     use super::*;
     use crate::model::samples::Samples;
-    use crate::snapshot::{GroupDetail, GroupOffset, ObservedValue, Source, Time};
+    use crate::snapshot::{GroupDetail, GroupOffset, ObservedValue, Source};
 
     /// Creates a group whose lag and log end offsets were measured every five seconds.
     fn track(lags: &[i64], written_per_second: i64) -> GroupTrack {
@@ -235,6 +240,28 @@ mod tests {
         }
         assert_eq!(catch_up(&track(&[50; 10], 100)), CatchUp::Steady);
         assert_eq!(trend(&track(&[7, 9], 100)), None);
+    }
+
+    /// Polls and commits have almost the same interval, so the lag drifts in one direction for a long time.
+    #[test]
+    fn drifting_lag_of_a_group_that_keeps_up_is_steady() {
+        let drift: Vec<i64> = (1..=10).map(|look| look * 40).collect();
+        assert_eq!(trend(&track(&drift, 100)), Some(Trend::Steady));
+        assert_eq!(trend(&track(&drift.into_iter().rev().collect::<Vec<_>>(), 100)), Some(Trend::Steady));
+    }
+
+    #[test]
+    fn lag_of_a_group_that_has_just_stopped_is_rising() {
+        assert_eq!(trend(&track(&[30, 5, 38, 12, 39, 2, 20, 60, 100, 140], 8)), Some(Trend::Rising));
+    }
+
+    #[test]
+    fn outdated_lag_is_not_shown() {
+        let mut world = ClusterState::default();
+        world.group_details.insert("billing".into(), track(&[7], 1));
+        assert!(world.group_track("billing").is_some());
+        world.tick(Time(200_000));
+        assert_eq!(world.group_track("billing"), None);
     }
 
     #[test]

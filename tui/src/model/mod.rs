@@ -3,6 +3,7 @@
 pub mod alarms;
 pub mod brokers;
 pub mod clock;
+pub mod diagnosis;
 pub mod event_groups;
 pub mod event_index;
 pub mod events;

@@ -37,9 +37,9 @@ impl Samples {
         (millis > 0).then(|| (newest.1 - oldest.1) as f64 * 1000.0 / millis as f64)
     }
 
-    /// Returns the values that determine the rate, oldest first.
-    pub fn newest(&self) -> impl Iterator<Item = i64> + '_ {
-        self.points.range(self.points.len().saturating_sub(RATE_OVER)..).map(|(_, value)| *value)
+    /// Returns the samples that determine the rate, oldest first.
+    pub fn newest(&self) -> impl Iterator<Item = (Time, i64)> + '_ {
+        self.points.range(self.points.len().saturating_sub(RATE_OVER)..).copied()
     }
 
     /// Returns the newest value.

@@ -23,6 +23,7 @@ use crate::snapshot::{
 use crate::stored_as::ErrFirst;
 
 use super::clock::Zone;
+use super::diagnosis::Diagnosis;
 use super::event_groups::{self, EventGroup};
 use super::event_index::EventIndex;
 use super::health::Counts;
@@ -47,6 +48,9 @@ const TERMS_MAX: usize = 100;
 /// Age of the quorum's last response from which a failure counts as a lost quorum, because a single broker may fail
 /// alone.
 const QUORUM_LATE: Duration = Duration::from_secs(3);
+
+/// Age from which the details of a group are outdated. They are polled every 5 seconds while they are displayed.
+const GROUP_OUTDATED: Duration = Duration::from_secs(20);
 
 /// Log end offsets of a partition's replicas over time.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -161,6 +165,9 @@ pub struct ClusterState {
     /// Records that were read last.
     #[serde(skip)]
     pub records: Option<Records>,
+    /// Problems that the metadata does not show.
+    #[serde(skip)]
+    pub diagnosis: Shared<Diagnosis>,
 }
 
 impl ClusterState {
@@ -220,6 +227,12 @@ impl ClusterState {
                 self.groups = Some(seen);
             }
             Observation::GroupDetails(seen) => self.observe_groups(seen),
+            Observation::Transactions(seen) => self.diagnosis.transactions = seen.value,
+            Observation::Rebalances(seen) => self.diagnosis.rebalances = seen.value,
+            Observation::Hidden(seen) => self.diagnosis.hidden = seen.value,
+            Observation::UndescribedGroups(seen) => {
+                self.diagnosis.undescribed = seen.value.into_iter().collect()
+            }
         }
     }
 
@@ -316,7 +329,8 @@ impl ClusterState {
 
     fn observe_groups(&mut self, seen: ObservedValue<Vec<GroupDetail>>) {
         for detail in seen.value {
-            let before = self.group_details.remove(&detail.id);
+            // Samples from an earlier visit say nothing about the present trend.
+            let before = self.group_details.remove(&detail.id).filter(|track| track.is_current(seen.as_of));
             let (mut lag, mut ends) = before.map(|track| (track.lag, track.ends)).unwrap_or_default();
             if let Some(total) = lag_of(&detail).exact() {
                 lag.push(seen.as_of, total);
@@ -480,6 +494,12 @@ impl ClusterState {
         silent.filter_map(|broker| self.loads.get(&broker.id)).map(|load| load.leads).sum()
     }
 
+    /// Returns the details of a group, unless they are outdated.
+    pub fn group_track(&self, id: &str) -> Option<&GroupTrack> {
+        let track = self.group_details.get(id).filter(|track| track.is_current(self.now));
+        track.filter(|_| !self.diagnosis.undescribed.contains_key(id))
+    }
+
     /// Returns the number of the oldest stored event.
     pub fn first_event(&self) -> u64 {
         self.events_seen - self.events.len() as u64
@@ -596,6 +616,10 @@ impl ClusterState {
 }
 
 impl GroupTrack {
+    fn is_current(&self, now: Time) -> bool {
+        now.since(self.latest.as_of) < GROUP_OUTDATED
+    }
+
     /// Returns the lag in all partitions according to the latest response.
     pub fn total(&self) -> TotalLag {
         lag_of(&self.latest.value)
@@ -610,8 +634,11 @@ pub fn lag_of(detail: &GroupDetail) -> TotalLag {
 /// Removes the partitions of a topic. A map without any of them is not touched, because a change would copy a shared
 /// map.
 fn forget_partitions<V: Clone>(map: &mut Shared<BTreeMap<TopicPartition, V>>, topic: &Arc<str>) {
-    if map.keys().any(|place| place.topic == *topic) {
-        map.retain(|place, _| place.topic != *topic);
+    let [first, last] =
+        [i32::MIN, i32::MAX].map(|id| TopicPartition::new(Arc::clone(topic), PartitionId(id)));
+    let places: Vec<TopicPartition> = map.range(first..=last).map(|(place, _)| place.clone()).collect();
+    for place in places {
+        map.remove(&place);
     }
 }
 

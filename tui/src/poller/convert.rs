@@ -169,7 +169,10 @@ pub fn group_offset((place, position): (TopicPartition, Position)) -> Option<Gro
     if committed.is_none() && position.unread() == Some(0) {
         return None;
     }
-    let end = position.log.end.ok_or_else(|| UnknownReason::Failed("the partition has no leader".into()));
+    let end = position
+        .log
+        .end
+        .ok_or_else(|| UnknownReason::Failed("the partition has no leader that answers".into()));
     // If the committed offset is below the log start offset, the group continues at the log start.
     let committed = committed.map(|at| position.log.start.map_or(at, |start| at.max(start)));
     Some(GroupOffset { place, committed, end })

@@ -54,8 +54,9 @@ impl Poller {
                     error: gap.to_string().into(),
                     is_total: false,
                 };
-                // Without permission, the poller simply continues without the log. That is not worth an error message.
-                let is_worth_it = !matches!(gap, UnknownReason::Denied(_) | UnknownReason::Unsupported(_));
+                // Without permission, the poller simply continues without the log. That is rarely worth a message.
+                let is_worth_it = self.needs_log
+                    || !matches!(gap, UnknownReason::Denied(_) | UnknownReason::Unsupported(_));
                 !is_worth_it || self.tell.send(Msg::Failed(failure)).await.is_ok()
             }
         }

@@ -1,17 +1,18 @@
 //! Request of one poll with the data it needs. It runs in its own task.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 use std::time::Duration;
 
 use kr_client::{Address, Client, Error};
 use kr_wire::ids::{LeaderEpoch, NodeId};
 
 use super::requests::{self, EndOffsetsRequest};
-use super::{PollResult, convert, is_lasting, records, system_time};
+use super::{PollResult, convert, diagnosis, is_lasting, records, system_time};
 use crate::displayed::DisplayedContent;
 use crate::msg::DataRequest;
 use crate::poll_schedule::PollTask;
-use crate::snapshot::{Broker, MIN_ISR, Observation, ObservedValue, Source, TopicList};
+use crate::snapshot::{Broker, MIN_ISR, Observation, ObservedValue, Source, TopicColumns, TopicList};
 
 /// Maximum time for a connection attempt that checks whether a broker can be reached.
 const REACH_WAIT: Duration = Duration::from_secs(3);
@@ -27,6 +28,7 @@ pub(super) struct PollInput {
     pub(super) ends: Vec<EndOffsetsRequest>,
     pub(super) silent: BTreeSet<NodeId>,
     pub(super) with_start: bool,
+    pub(super) searched: Vec<Arc<TopicColumns>>,
     pub(super) job: Option<DataRequest>,
     pub(super) led: BTreeMap<LeaderEpoch, Option<NodeId>>,
     pub(super) latest: Option<LeaderEpoch>,
@@ -83,10 +85,14 @@ impl PollInput {
                 let groups = requests::groups(&self.client).await?;
                 seen(Observation::Groups(ObservedValue::new(groups, system_time(), Source::Groups)))
             }
-            PollTask::GroupDetails => {
-                let details = requests::group_details(&self.client, &self.focus.groups).await;
-                seen(Observation::GroupDetails(ObservedValue::new(details, system_time(), Source::Groups)))
+            PollTask::GroupDetails => Ok(group_details(&self.client, &self.focus.groups).await),
+            PollTask::Transactions => {
+                seen(diagnosis::transactions(&self.client, &self.searched, &self.silent).await)
             }
+            PollTask::Rebalances => {
+                seen(diagnosis::rebalances(&self.client, &self.known, &self.silent).await)
+            }
+            PollTask::Hidden => seen(diagnosis::hidden(&self.client).await),
             PollTask::Disks(id) => {
                 let disks = requests::disks(&self.client, id).await;
                 seen(Observation::Disks(ObservedValue::new(vec![disks], system_time(), Source::LogDirs)))
@@ -97,6 +103,14 @@ impl PollInput {
             },
         }
     }
+}
+
+async fn group_details(client: &Client, ids: &[Arc<str>]) -> PollResult {
+    let (details, undescribed) = requests::group_details(client, ids).await;
+    PollResult::Observations(vec![
+        Observation::GroupDetails(ObservedValue::new(details, system_time(), Source::Groups)),
+        Observation::UndescribedGroups(ObservedValue::new(undescribed, system_time(), Source::Groups)),
+    ])
 }
 
 async fn run_job(

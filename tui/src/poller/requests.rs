@@ -330,12 +330,20 @@ pub async fn groups(client: &Client) -> Result<(Vec<crate::snapshot::Group>, Vec
     Ok((listed.iter().map(convert::group).collect(), gaps))
 }
 
-/// Returns the details of groups, with their positions in all partitions that they consume.
-pub async fn group_details(client: &Client, ids: &[Arc<str>]) -> Vec<crate::snapshot::GroupDetail> {
+/// Returns the details of groups, with their positions in all partitions that they consume. Also returns the groups that
+/// could not be described.
+pub async fn group_details(
+    client: &Client,
+    ids: &[Arc<str>],
+) -> (Vec<crate::snapshot::GroupDetail>, Vec<(Arc<str>, UnknownReason)>) {
     let ids: Vec<String> = ids.iter().map(ToString::to_string).collect();
     let mut described: BTreeMap<String, GroupDescription> = BTreeMap::new();
+    let mut undescribed = Vec::new();
     for (id, group) in client.describe_groups(&ids).await {
-        described.extend(group.ok().map(|group| (id, group)));
+        match group {
+            Ok(group) => drop(described.insert(id, group)),
+            Err(error) => undescribed.push((id.into(), convert::gap(&error))),
+        }
     }
     let subscriptions = described.iter().map(|(id, group)| (id.clone(), Subscription::from(group))).collect();
     let (mut consumed, mut gaps) = (BTreeMap::new(), BTreeMap::new());
@@ -360,7 +368,7 @@ pub async fn group_details(client: &Client, ids: &[Arc<str>]) -> Vec<crate::snap
         };
         details.push(convert::group_detail(group, offsets));
     }
-    details
+    (details, undescribed)
 }
 
 /// Returns the leader epochs of a partition, newest first, with the time of the first batch if it may be read.

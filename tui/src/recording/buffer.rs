@@ -14,6 +14,7 @@ use zstd::stream::write::Encoder;
 use super::reader::RecordingReader;
 use super::stored;
 use super::{RecordedEntry, RecordingError, ScreenState};
+use crate::model::diagnosis::Diagnosis;
 use crate::model::lab::Lab;
 use crate::model::playback::PlaybackPosition;
 use crate::msg::{Msg, PlaybackState};
@@ -237,6 +238,10 @@ impl RecordingBuffer {
         if self.screen_state.world.lab != Lab::default() {
             let lab = RecordedEntry::Lab(Box::new(self.screen_state.world.lab.clone()));
             stored::write(&(0_i64, lab), &mut self.scratch);
+        }
+        if *self.screen_state.world.diagnosis != Diagnosis::default() {
+            let diagnosis = RecordedEntry::Diagnosis(Box::new((*self.screen_state.world.diagnosis).clone()));
+            stored::write(&(0_i64, diagnosis), &mut self.scratch);
         }
         self.write();
         self.flush();

@@ -28,6 +28,7 @@ use std::sync::Arc;
 use crate::act::{ChangeRequest, Fault};
 use crate::event::Event;
 use crate::model::Settings;
+use crate::model::diagnosis::Diagnosis;
 use crate::model::lab::{Lab, Node};
 use crate::model::topic_summary::TopicEntry;
 use crate::model::world::ClusterState;
@@ -110,6 +111,8 @@ enum RecordedEntry {
     FaultInjected(Time, Fault, Option<NodeId>),
     Nodes(Time, #[serde(with = "As::<ErrFirst>")] Result<Vec<Node>, Arc<str>>),
     Probe(Box<Report>),
+    /// Results of the searches; follows a base frame if it is not empty.
+    Diagnosis(Box<Diagnosis>),
 }
 
 impl RecordedEntry {
@@ -146,7 +149,7 @@ impl RecordedEntry {
     /// not messages.
     fn into_msg(self, world: &ClusterState) -> Option<Msg> {
         Some(match self {
-            Self::Base(_) | Self::Lab(_) => return None,
+            Self::Base(_) | Self::Lab(_) | Self::Diagnosis(_) => return None,
             Self::AllTopics(seen) => {
                 let topics = all_topics(&world.topics, seen.value);
                 Msg::Observed(Observation::Topics(ObservedValue::new(topics, seen.as_of, seen.source)))

@@ -109,6 +109,9 @@ impl RecordingReader {
                 }
                 // This equals the state after the previous messages.
                 Some((_, RecordedEntry::Lab(lab))) => self.screen_state.world.lab = *lab,
+                Some((_, RecordedEntry::Diagnosis(found))) => {
+                    self.screen_state.world.diagnosis = (*found).into()
+                }
                 Some(entry) => {
                     let at = entry.0;
                     self.ahead.push_front(entry);

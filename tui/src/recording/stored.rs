@@ -112,8 +112,14 @@ impl<'de> Deserialize<'de> for TopicColumns {
 
 #[cfg(test)]
 mod tests {
+    use kr_client::admin::TopicPartition;
+    use kr_client::health::{BlockingTransaction, StuckRebalance};
+    use kr_wire::ids::PartitionId;
+
     use super::*;
+    use crate::model::diagnosis::Diagnosis;
     use crate::recording::RecordedEntry;
+    use crate::snapshot::{HiddenLists, Search, UnknownReason};
 
     /// Entries with random values in the format of release 0.1. Together they contain every field and every variant.
     const ENTRIES: &[u8] = include_bytes!("testdata/entries-0.1.bin");
@@ -128,6 +134,30 @@ mod tests {
         }
         assert!(written == ENTRIES, "the entries are written differently");
         insta::assert_snapshot!(lines.join("\n"));
+    }
+
+    #[test]
+    fn entries_with_a_diagnosis_keep_their_bytes() {
+        let transaction = BlockingTransaction {
+            place: TopicPartition::new("t", PartitionId(1)),
+            producer_id: 2,
+            last_stable_offset: 3,
+            held_back: 4,
+            doubt: Some("d".to_owned()),
+        };
+        let stuck =
+            StuckRebalance { group: "g".to_owned(), state: "s".to_owned(), waits_for: vec!["m".to_owned()] };
+        let diagnosis = Diagnosis {
+            transactions: Search { found: vec![transaction], gap: None },
+            rebalances: Search { found: vec![stuck], gap: Some(UnknownReason::NotAsked) },
+            hidden: HiddenLists { topics: Some("h".into()), groups: None },
+            undescribed: [("u".into(), UnknownReason::NotAsked)].into(),
+        };
+        let mut written = Vec::new();
+        write(&RecordedEntry::Diagnosis(Box::new(diagnosis)), &mut written);
+        let bytes =
+            b"\x10\x01\x01t\x02\x04\x06\x08\x01\x01d\0\x01\x01g\x01s\x01\x01m\x01\0\x01\x01h\0\x01\x01u\0";
+        assert_eq!(written, bytes);
     }
 
     #[test]

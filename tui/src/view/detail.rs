@@ -111,7 +111,18 @@ fn findings(model: &Model, place: &TopicPartition, width: u16, lines: &mut Vec<L
     let all = why::explain(world, place);
     if all.is_empty() && world.partition(place).is_some() {
         lines.push(section(model, "Why?", width));
-        lines.push(Line::plain(" no problems: it has a leader and all replicas are in sync"));
+        let isr = world.partition(place).map_or(&[][..], |partition| partition.isr);
+        let silent = isr.iter().find(|id| world.is_silent(**id));
+        let doubt = match (silent, &world.diagnosis.transactions.gap) {
+            (Some(id), _) => Some(format!("broker {id} does not answer")),
+            _ if world.is_quorum_lost() => Some("no controller answers, so this may be outdated".to_owned()),
+            (None, gap) => gap.as_ref().map(|gap| format!("hanging transactions are unknown: {gap}")),
+        };
+        let text = match doubt {
+            Some(doubt) => format!(" it has a leader and all replicas are in the ISR, but {doubt}"),
+            None => " no problems: it has a leader and all replicas are in sync".to_owned(),
+        };
+        add(lines, Line::plain(text), width, 1);
     }
     for finding in all {
         let title = format!("Why? ({})", finding.confidence.name());
@@ -338,8 +349,10 @@ fn topic(model: &Model, name: &str, width: u16) -> Vec<Line> {
             let value = value.as_deref().unwrap_or("(hidden)");
             add(&mut lines, Line::plain(format!(" {key} = {value}")), width, 3);
         }
-        if config.value.overrides.is_empty() {
-            lines.push(Line::dim(" none"));
+        match &config.value.min_isr {
+            _ if !config.value.overrides.is_empty() => {}
+            Ok(_) => lines.push(Line::dim(" none")),
+            Err(gap) => add(&mut lines, Line::dim(format!(" unknown: {gap}")), width, 1),
         }
     }
     lines.push(section(model, "Events of this topic", width));

@@ -1,6 +1,7 @@
 //! Details of a group as lines: members with their epochs, partitions with their lag.
 
 use kr_client::admin::TopicPartition;
+use kr_text::shell::operand;
 
 use crate::model::clock;
 use crate::model::groups::{CatchUp, catch_up};
@@ -15,11 +16,16 @@ const SHOWN_MAX: usize = 500;
 
 /// Returns the lines of a group.
 pub fn lines(world: &ClusterState, id: &str, width: u16) -> Vec<Line> {
-    let Some(track) = world.group_details.get(id) else {
-        return vec![Line::dim(" loading")];
+    let Some(track) = world.group_track(id) else {
+        let why = world.diagnosis.undescribed.get(id);
+        return Line::dim(why.map_or(" loading".to_owned(), |why| format!(" unknown: {why}")))
+            .wrapped(width, 1);
     };
     let detail = &track.latest.value;
     let mut lines = head(track).wrapped(width, 1);
+    lines.extend(
+        warnings(world, detail).flat_map(|text| Line::default().and(text, Tone::Warn).wrapped(width, 1)),
+    );
     lines.push(Line::default());
     lines.push(
         Line::default()
@@ -37,7 +43,8 @@ pub fn lines(world: &ClusterState, id: &str, width: u16) -> Vec<Line> {
             lines.push(Line::default().part(head, Part::Head));
             lines.extend(offsets.iter().take(SHOWN_MAX).map(|offset| self::offset(offset, is_narrow)));
             // Assigned partitions without a committed offset are being read as well.
-            let is_new = |place: &&TopicPartition| offsets.iter().all(|offset| offset.place != **place);
+            let is_new =
+                |place: &&TopicPartition| offsets.binary_search_by(|offset| offset.place.cmp(place)).is_err();
             let assigned = detail.members.iter().flat_map(|member| &member.assigned).filter(is_new);
             let new =
                 |place: &TopicPartition| Line::plain(row(&place.to_string(), ["none", "-", "-"], is_narrow));
@@ -45,14 +52,24 @@ pub fn lines(world: &ClusterState, id: &str, width: u16) -> Vec<Line> {
             if offsets.len() > SHOWN_MAX {
                 let more = offsets.len() - SHOWN_MAX;
                 lines.push(Line::dim(format!(
-                    " {} more: kr group lag {id} --partitions",
-                    clock::count(more as i64)
+                    " {} more: kr group lag --partitions {}",
+                    clock::count(more as i64),
+                    operand(id)
                 )));
             }
         }
         Err(gap) => lines.push(Line::dim(format!(" offsets unknown: {gap}"))),
     }
     lines
+}
+
+/// Returns a line if the rebalance of the group is stuck, and one if its lag may be incomplete.
+fn warnings(world: &ClusterState, detail: &GroupDetail) -> impl Iterator<Item = String> {
+    let mut rebalances = world.diagnosis.rebalances.found.iter();
+    let stuck = rebalances.find(|stuck| *stuck.group == *detail.id && *stuck.state == *detail.state);
+    let stuck = stuck.map(|stuck| format!(" the rebalance is stuck: {} !", stuck.describe()));
+    let hidden = world.diagnosis.hidden.topics.as_ref();
+    stuck.into_iter().chain(hidden.map(|hidden| format!(" the lag covers only visible topics; {hidden}")))
 }
 
 fn head(track: &GroupTrack) -> Line {

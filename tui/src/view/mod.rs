@@ -19,6 +19,7 @@ use ratatui::layout::Rect;
 
 use crate::layout::{self, Layout, MIN_COLUMNS, MIN_ROWS};
 use crate::model::{Model, Page, Screen, alarms, clock, events};
+use crate::snapshot::HiddenLists;
 use crate::theme::Tone;
 
 use painter::{Line, Painter};
@@ -109,8 +110,13 @@ fn empty(painter: &mut Painter<'_>, model: &Model, area: Rect) {
             _ => "loading the quorum".to_owned(),
         },
         Screen::Events => "no events since kr started".to_owned(),
-        Screen::Groups if world.groups.is_some() => "no groups".to_owned(),
-        Screen::Topics | Screen::Partitions if world.topics_as_of.is_some() => "no topics".to_owned(),
+        Screen::Groups if world.groups.is_some() => match world.diagnosis.hidden.groups {
+            Some(_) => "no visible groups".to_owned(),
+            None => "no groups".to_owned(),
+        },
+        Screen::Topics | Screen::Partitions if world.topics_as_of.is_some() => {
+            if world.diagnosis.hidden.topics.is_some() { "no visible topics" } else { "no topics" }.to_owned()
+        }
         _ => "loading".to_owned(),
     };
     let below = layout::below(area, 1);
@@ -140,6 +146,17 @@ fn list_title(model: &Model) -> String {
             let brokers = clock::counted(missing as i64, "broker");
             title.push_str(&format!("   {brokers} did not answer; groups may be missing"));
         }
+    }
+    let HiddenLists { topics, groups } = &model.world().diagnosis.hidden;
+    match (screen, topics, groups) {
+        (Screen::Topics | Screen::Partitions, Some(hidden), _) | (Screen::Groups, None, Some(hidden)) => {
+            title.push_str(&format!("   {hidden}"));
+        }
+        (Screen::Groups, Some(_), groups) => {
+            title.push_str("   lag of visible topics only");
+            title.extend(groups.iter().map(|hidden| format!("; {hidden}")));
+        }
+        _ => {}
     }
     let height = Layout::of(model).map_or(0, |layout| layout.list(model).height);
     let hidden = list.out_of_sight(usize::from(height));

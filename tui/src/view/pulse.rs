@@ -6,7 +6,7 @@ use crate::layout;
 use crate::model::alarms::alarms;
 use crate::model::world::{ClusterState, GroupTrack};
 use crate::model::{Model, Screen, brokers, clock, groups, quorum};
-use crate::snapshot::Broker;
+use crate::snapshot::{Broker, HiddenLists};
 use crate::theme::{Part, Tone};
 
 use super::painter::{Line, Painter, TIED};
@@ -21,7 +21,8 @@ pub fn draw(painter: &mut Painter<'_>, model: &Model, area: Rect) {
     let lost = lost.or_else(|| world.quorum_lost_since().map(|since| (since, "the quorum does not answer")));
     let age = lost
         .map_or(String::new(), |(since, why)| format!(" {} ago: {why}", clock::span(world.now.since(since))));
-    painter.title(panes.health, &format!("Health{age}"));
+    let extent = if world.diagnosis.gaps().is_empty() { "" } else { " (incomplete)" };
+    painter.title(panes.health, &format!("Health{extent}{age}"));
     let below = layout::below(panes.health, 1);
     for (row, line) in health(world, below).iter().enumerate() {
         painter.line(below, row as u16, line);
@@ -32,7 +33,9 @@ pub fn draw(painter: &mut Painter<'_>, model: &Model, area: Rect) {
     quorum_lines(painter, world, panes.quorum);
     painter.wall(panes.quorum);
     if let Some(area) = panes.groups {
-        painter.title(area, "Groups");
+        let is_complete = world.diagnosis.hidden == HiddenLists::default()
+            && world.groups.as_ref().is_none_or(|seen| seen.value.1.is_empty());
+        painter.title(area, if is_complete { "Groups" } else { "Groups (incomplete)" });
         group_lines(painter, world, area);
         painter.wall(area);
     }
@@ -206,7 +209,7 @@ fn group_lines(painter: &mut Painter<'_>, world: &ClusterState, area: Rect) {
     let all = &seen.value.0;
     let shown = if all.len() > room { room.saturating_sub(1) } else { room };
     for (row, group) in all.iter().take(shown).enumerate() {
-        let track = world.group_details.get(&group.id);
+        let track = world.group_track(&group.id);
         let total = track.map(GroupTrack::total).unwrap_or_default();
         let lag = total.exact().map_or_else(|| total.to_string(), clock::count);
         let trend = track.and_then(groups::trend).map_or("-", groups::Trend::word);
@@ -238,13 +241,23 @@ fn draw_worst_partitions(painter: &mut Painter<'_>, model: &Model, area: Rect) {
     painter.title(area, &format!("Worst partitions: {count}{hidden} (enter opens, e explains)"));
     if list.rows.is_empty() {
         let world = model.world();
+        let is_silent = |broker: &Broker| !broker.is_fenced && world.is_silent(broker.id);
         let (text, tone) = match world.topics_as_of {
             // Without a controller, no replica is removed from an ISR.
             Some(_) if world.is_quorum_lost() => (" none when the quorum last answered", Tone::Warn),
+            Some(_) if world.brokers().iter().any(is_silent) => {
+                (" none reported, but a broker does not answer", Tone::Warn)
+            }
+            Some(_) if world.diagnosis.hidden.topics.is_some() => (" none in the visible topics", Tone::Warn),
             Some(_) => (" none: all partitions are online and in sync", Tone::Good),
             None => (" loading topics", Tone::Dim),
         };
-        painter.text(body, 0, text, painter.theme.tone(tone));
+        let mut lines = vec![Line::default().and(text, tone)];
+        let gaps = world.diagnosis.gaps();
+        lines.extend(gaps.iter().flat_map(|gap| Line::dim(format!(" {gap}")).wrapped(body.width, 3)));
+        for (row, line) in lines.iter().take(usize::from(body.height)).enumerate() {
+            painter.line(body, row as u16, line);
+        }
         return;
     }
     list::draw(painter, model, list, Screen::Pulse.table(), body);

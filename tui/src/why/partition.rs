@@ -1,8 +1,9 @@
 //! Explains the state of a partition, and the effect of a further failure.
 
 use kr_client::admin::TopicPartition;
-use kr_client::health::{self, BrokerState, Cause, Finding, ReplicaFacts, Replication};
+use kr_client::health::{self, BlockingTransaction, BrokerState, Cause, Finding, ReplicaFacts, Replication};
 use kr_text::count::counted;
+use kr_text::shell::operand;
 use kr_wire::ids::NodeId;
 
 use crate::event::{Change, Event, EventKind};
@@ -11,7 +12,7 @@ use crate::model::health::Health;
 use crate::model::scope::Scope;
 use crate::model::words::ids;
 use crate::model::world::ClusterState;
-use crate::snapshot::{Partition, Source};
+use crate::snapshot::{Partition, Reachability, Source};
 
 use super::{Confidence, Evidence, Explanation, fence_of, reach_of, shutdown_before};
 
@@ -25,6 +26,8 @@ pub fn explain(world: &ClusterState, place: &TopicPartition) -> Vec<Explanation>
     explanations.extend(impossible_min(world, place, &partition));
     explanations
         .extend(findings(world, place).iter().map(|finding| cause(world, place, &partition, finding)));
+    let blocking = world.diagnosis.transactions.found.iter().filter(|found| found.place == *place);
+    explanations.extend(blocking.map(transaction));
     if health == Health::NotPreferred {
         explanations.push(not_preferred(world, place, &partition));
     }
@@ -40,7 +43,7 @@ pub fn findings(world: &ClusterState, place: &TopicPartition) -> Vec<Finding> {
     let (leader, replicas, isr) = (partition.leader, partition.replicas, partition.isr);
     let replication = Replication { leader, replicas, isr, adding };
     let elr = world.elr.get(place).and_then(|seen| seen.value.eligible.as_ref().ok());
-    health::diagnose(replication, elr.map_or(&[], |elr| &elr[..]), |id| facts(world, place, &partition, id))
+    health::diagnose(replication, elr.map(Vec::as_slice), |id| facts(world, place, &partition, id))
 }
 
 /// Returns the facts about the replica on a broker.
@@ -55,6 +58,7 @@ fn facts(
     let own = rate(id);
     ReplicaFacts {
         broker: broker_state(world, id),
+        is_offline: partition.offline.contains(&id),
         behind: world.behind(place, id),
         gain: own.map(|own| own - of_leader),
         is_copying: own.is_some_and(|own| own > 0.01),
@@ -84,7 +88,9 @@ fn cause(
 ) -> Explanation {
     let scope = Scope::Partition(place.clone());
     let (rule, evidence) = match (&finding.cause, finding.broker) {
-        (Cause::NoLeader { can_lead, .. }, _) => ("R1", offline(world, partition, can_lead)),
+        (Cause::NoLeader(candidates), _) => {
+            ("R1", offline(world, partition, candidates.can_lead.as_deref().unwrap_or_default()))
+        }
         (Cause::Broker(_), Some(id)) => ("R2", fenced(world, id, shrink_of(world, &scope, id))),
         (Cause::FallingBehind { .. } | Cause::Throttled { .. }, _) => ("R3", Vec::new()),
         (Cause::CatchingUp { .. } | Cause::CaughtUp, _) => ("R4", Vec::new()),
@@ -99,19 +105,44 @@ fn cause(
         next: vec![finding.next()],
     };
     match (rule, finding.broker) {
-        ("R1", _) => explanation.next.push(
-            "only if none of them can return: elect an unclean leader, which can lose records".to_owned(),
-        ),
+        ("R1", _) => explanation.next.extend(finding.last_resort().map(str::to_owned)),
         ("R2", Some(id)) => {
             if let Some((_, follows)) = reach_of(world, id) {
                 explanation.conclusion = format!("{}; {follows}", explanation.conclusion);
             }
-            explanation.next.push(format!("or move its replicas: kr reassign plan drain {id}"));
+            if let Some(next) = next_for_process(world, id) {
+                explanation.next = vec![next];
+            }
+            // Only a leader can copy the replica to another broker.
+            if is_down(world, id) && partition.leader.is_some() {
+                explanation.next.push(format!("or move its replicas: kr reassign plan drain {id}"));
+            }
         }
         (_, Some(id)) => explanation.evidence = lagging(world, place, partition, id),
         _ => {}
     }
     explanation
+}
+
+/// Returns the next step for a broker that is out of service, if a connection attempt has shown the state of its process.
+fn next_for_process(world: &ClusterState, id: NodeId) -> Option<String> {
+    match world.reach.get(&id).filter(|_| is_down(world, id))?.value {
+        Reachability::Refused => Some(format!("start broker {id}")),
+        Reachability::Answers(_) => Some(format!("check the link from broker {id} to the controller")),
+        Reachability::Stuck(_) => Some(format!("check the process and the disks of broker {id}")),
+        Reachability::Silent(_) | Reachability::Failed(_) => None,
+    }
+}
+
+/// Explains R9: a transaction hangs or may hang.
+fn transaction(found: &BlockingTransaction) -> Explanation {
+    Explanation {
+        rule: "R9",
+        confidence: found.confidence(),
+        evidence: vec![Evidence::now(found.effect())],
+        conclusion: found.describe(),
+        next: vec![found.next()],
+    }
 }
 
 /// Returns the evidence for R1: the partition has no leader.
@@ -215,7 +246,11 @@ fn fenced(world: &ClusterState, id: NodeId, shrink: Option<&Event>) -> Vec<Evide
                 evidence.push(Evidence::at(shrink.when, text));
             }
         }
-        None => evidence.push(Evidence::now(format!("broker {id} was fenced before kr started"))),
+        None => evidence.push(Evidence::now(match world.broker(id) {
+            Some(broker) if broker.is_fenced => format!("broker {id} was fenced before kr started"),
+            Some(_) => format!("broker {id} is not fenced, but does not answer this machine"),
+            None => format!("the cluster does not list broker {id}"),
+        })),
     }
     evidence.extend(reach_of(world, id).map(|(evidence, _)| evidence));
     evidence.extend(common_cause(world, id));
@@ -268,7 +303,7 @@ fn reassignment(
     };
     let next = match down.is_empty() {
         true => "watch it: kr reassign status",
-        false => "start the broker, or cancel: kr reassign cancel",
+        false => "bring the broker back, or cancel: kr reassign cancel",
     };
     let next = vec![next.to_owned()];
     Some(Explanation { rule: "R6", confidence: Confidence::Certain, evidence, conclusion, next })
@@ -290,7 +325,7 @@ fn impossible_min(
             counted(replicas, "replica")
         ))],
         conclusion: "writes with acks=all are always refused".to_owned(),
-        next: vec![format!("kr topic config set {} min.insync.replicas={replicas}", place.topic)],
+        next: vec![format!("kr topic config set {} min.insync.replicas={replicas}", operand(&place.topic))],
     })
 }
 
@@ -317,7 +352,7 @@ fn not_preferred(world: &ClusterState, place: &TopicPartition, partition: &Parti
         confidence: Confidence::Certain,
         evidence,
         conclusion:
-            "harmless: with auto.leader.rebalance.enable the controller elects the preferred leader soon"
+            "harmless: with auto.leader.rebalance.enable, the controller returns the leadership later"
                 .to_owned(),
         next: vec!["press p to elect it now".to_owned()],
     }

@@ -2,12 +2,15 @@
 
 use std::collections::BTreeSet;
 
+use kr_client::health::{BlockingTransaction, StuckRebalance};
 use kr_tui::act::CommandResult;
 use kr_tui::commands::COMMANDS;
 use kr_tui::event::{Change, Event, EventTime};
 use kr_tui::model::table::Entity;
 use kr_tui::msg::{Cmd, DataRequest, Mouse, MouseAction, Msg, PollerCommand, RunningCommand};
-use kr_tui::snapshot::{BrokerPulse, Observation, ObservedValue, Source, Time, Topics, UnknownReason};
+use kr_tui::snapshot::{
+    BrokerPulse, HiddenLists, Observation, ObservedValue, Search, Source, Time, Topics, UnknownReason,
+};
 use kr_tui::theme::Palette;
 use kr_wire::ids::NodeId;
 
@@ -92,10 +95,46 @@ fn every_command_can_be_reached_by_its_keys() {
 #[test]
 fn every_command_can_be_run_from_the_palette() {
     for command in COMMANDS {
-        let mut robot = Robot::new(120, 40, Palette::Mono);
-        robot.press(":").write(command.name);
-        robot.press("enter");
+        // The keys of its road up to its own key lead to a page on which it is available.
+        let (_, road, _) = ROADS.iter().find(|(name, ..)| *name == command.name).unwrap();
+        let keys: Vec<&str> = road.split(' ').collect();
+        let own = keys.iter().rposition(|key| command.keys.contains(key)).unwrap();
+        let [mut by_key, mut by_name] = [(); 2].map(|()| Robot::new(120, 40, Palette::Mono));
+        by_key.press(&keys[..=own].join(" "));
+        by_name.press(&keys[..own].join(" ")).press(":").write(command.name).press("enter");
+        assert_eq!(by_name.text(), by_key.text(), "{}", command.name);
     }
+}
+
+#[test]
+fn hanging_transaction_and_stuck_rebalance_are_alarms_with_explanations() {
+    let mut robot = Robot::new(160, 48, Palette::Mono);
+    let transaction = BlockingTransaction {
+        place: place("audit", 0),
+        producer_id: 7,
+        last_stable_offset: 4,
+        held_back: 6,
+        doubt: None,
+    };
+    let found = Search { found: vec![transaction], gap: None };
+    robot.tell(Msg::Observed(Observation::Transactions(ObservedValue::new(found, NOW, Source::ListOffsets))));
+    let state = robot.model.world().group_details["billing"].latest.value.state.to_string();
+    let stuck =
+        StuckRebalance { group: "billing".to_owned(), state, waits_for: vec!["frozen-pod".to_owned()] };
+    let found = Search { found: vec![stuck], gap: None };
+    robot.tell(Msg::Observed(Observation::Rebalances(ObservedValue::new(found, NOW, Source::Groups))));
+    robot.expect("hanging transaction in audit-0").expect("stuck rebalance of group billing");
+    robot.press(":").write("group billing").press("enter").expect("it waits for frozen-pod");
+    robot.press(":").write("partition audit-0").press("enter").expect("kr txn hung --topic audit --abort");
+}
+
+#[test]
+fn lists_name_the_right_that_they_lack() {
+    let mut robot = Robot::new(160, 48, Palette::Mono);
+    let hidden = HiddenLists { topics: Some("no topic right".into()), groups: Some("no group right".into()) };
+    robot.tell(Msg::Observed(Observation::Hidden(ObservedValue::new(hidden, NOW, Source::Metadata))));
+    robot.expect("Health (incomplete)").press("4").expect("no topic right");
+    robot.press("6").expect("lag of visible topics only; no group right");
 }
 
 #[test]

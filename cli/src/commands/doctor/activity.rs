@@ -1,17 +1,20 @@
-//! Checks of reassignments, throttles and groups.
+//! Checks of reassignments, throttles, groups and transactions.
 
 use std::collections::BTreeSet;
 
+use kr_client::health::{BlockingTransaction, StuckRebalance, is_rebalancing};
 use kr_text::count::counted;
 
 use super::evidence::Evidence;
 use super::finding::{Check, Severity, Symptom};
+use super::gaps::Data;
 use crate::commands::reassign::throttle::{RATES, REPLICAS};
 
 /// Checks of this category.
 pub const CHECKS: &[Check] = &[
     Check {
         id: "A01",
+        needs: &[Data::Reassignments],
         severity: Severity::Info,
         title: "partitions are being reassigned",
         fix: "show the progress with `kr reassign status`",
@@ -22,6 +25,7 @@ pub const CHECKS: &[Check] = &[
     },
     Check {
         id: "A02",
+        needs: &[Data::Topics, Data::TopicConfigs, Data::BrokerConfigs, Data::Reassignments],
         severity: Severity::Warning,
         title: "throttle without a reassignment",
         fix: "replicas that fall behind cannot catch up; remove it with `kr throttle clear --stale`",
@@ -29,9 +33,10 @@ pub const CHECKS: &[Check] = &[
     },
     Check {
         id: "A03",
+        needs: &[Data::Reassignments],
         severity: Severity::Error,
         title: "reassignment waits for a broker that is down or fenced",
-        fix: "start the broker, or cancel the reassignment with `kr reassign cancel`",
+        fix: "bring the broker back, or cancel the reassignment with `kr reassign cancel`",
         judge: |evidence| {
             let alive: BTreeSet<_> = evidence.in_service().map(|broker| broker.id).collect();
             let moving = evidence.under_way.iter().flatten();
@@ -44,21 +49,60 @@ pub const CHECKS: &[Check] = &[
     },
     Check {
         id: "A04",
+        needs: &[Data::Groups],
         severity: Severity::Info,
         title: "group is rebalancing",
         fix: "if this continues, run `kr group explain GROUP`",
         judge: |evidence| {
-            let is_moving = |state: &str| {
-                matches!(state, "PreparingRebalance" | "CompletingRebalance" | "Assigning" | "Reconciling")
-            };
-            let groups = evidence.groups.iter().filter_map(|group| {
-                let state = group.state.as_deref().filter(|state| is_moving(state))?;
+            let stuck: BTreeSet<&str> =
+                evidence.rebalances.iter().map(|stuck| stuck.group.as_str()).collect();
+            let groups = evidence.groups.iter().filter(|group| !stuck.contains(group.id.as_str()));
+            let groups = groups.filter_map(|group| {
+                let state = group.state.as_deref().filter(|state| is_rebalancing(state))?;
                 Some(Symptom::of(format!("group {}", group.id), state))
             });
             groups.collect()
         },
     },
+    Check {
+        id: "A05",
+        needs: &[Data::Groups, Data::Rebalances],
+        severity: Severity::Warning,
+        title: "rebalance is stuck",
+        fix: "a member that does not poll delays it until max.poll.interval.ms; see `kr group describe GROUP`",
+        judge: |evidence| {
+            let symptom = |stuck: &StuckRebalance| {
+                let seconds = StuckRebalance::AFTER.as_secs();
+                let seen = format!("{} for at least {seconds} s: {}", stuck.state, stuck.describe());
+                Symptom::of(format!("group {}", stuck.group), seen)
+            };
+            evidence.rebalances.iter().map(symptom).collect()
+        },
+    },
+    Check {
+        id: "A06",
+        needs: &[Data::Topics, Data::Transactions],
+        severity: Severity::Error,
+        title: "hanging transaction",
+        fix: "list the blocked groups with `kr txn hung`, and end the transaction with `kr txn hung --abort`",
+        judge: |evidence| transactions(evidence, true),
+    },
+    Check {
+        id: "A07",
+        needs: &[Data::Topics, Data::Transactions],
+        severity: Severity::Warning,
+        title: "open transaction without recent writes",
+        fix: "it is unknown whether it hangs; remove the cause that is named, then run `kr txn hung`",
+        judge: |evidence| transactions(evidence, false),
+    },
 ];
+
+fn transactions(evidence: &Evidence, is_hanging: bool) -> Vec<Symptom> {
+    let symptom = |found: &BlockingTransaction| {
+        Symptom::of(found.place.to_string(), format!("{}; {}", found.describe(), found.effect()))
+    };
+    evidence.transactions.iter().filter(|found| found.is_hanging() == is_hanging).map(symptom).collect()
+}
 
 fn stale_throttles(evidence: &Evidence) -> Vec<Symptom> {
     let Some(under_way) = &evidence.under_way else { return Vec::new() };

@@ -7,12 +7,14 @@ use kr_wire::ids::NodeId;
 
 use super::evidence::Evidence;
 use super::finding::{Check, Severity, Symptom};
+use super::gaps::Data;
 use crate::sizes::human_bytes;
 
 /// Checks of this category.
 pub const CHECKS: &[Check] = &[
     Check {
         id: "B01",
+        needs: &[],
         severity: Severity::Error,
         title: "broker is fenced",
         fix: "the broker is registered but not active: check its log, start it, or remove it with `kr broker unregister ID`",
@@ -25,6 +27,7 @@ pub const CHECKS: &[Check] = &[
     },
     Check {
         id: "B02",
+        needs: &[],
         severity: Severity::Error,
         title: "broker cannot be reached from this machine",
         fix: "start it if it is down; clients connect to every broker, so check its advertised.listeners, DNS and firewalls",
@@ -44,6 +47,7 @@ pub const CHECKS: &[Check] = &[
     },
     Check {
         id: "B03",
+        needs: &[Data::LogDirs],
         severity: Severity::Error,
         title: "log directory is offline",
         fix: "check the disk and the log of the broker; the replicas in this directory are offline",
@@ -51,6 +55,7 @@ pub const CHECKS: &[Check] = &[
     },
     Check {
         id: "B04",
+        needs: &[Data::LogDirs],
         severity: Severity::Error,
         title: "log directory is nearly full",
         fix: "a full disk stops the broker: reduce retention, add disks, or move replicas with `kr reassign plan`",
@@ -58,6 +63,7 @@ pub const CHECKS: &[Check] = &[
     },
     Check {
         id: "B05",
+        needs: &[Data::LogDirs],
         severity: Severity::Warning,
         title: "log directory is filling up",
         fix: "reduce retention, add disks, or move replicas with `kr reassign plan rebalance --by bytes`",
@@ -65,6 +71,7 @@ pub const CHECKS: &[Check] = &[
     },
     Check {
         id: "B06",
+        needs: &[Data::Versions],
         severity: Severity::Warning,
         title: "brokers support different features",
         fix: "finish the rolling upgrade before you upgrade features",
@@ -72,6 +79,7 @@ pub const CHECKS: &[Check] = &[
     },
     Check {
         id: "B07",
+        needs: &[],
         severity: Severity::Warning,
         title: "only some brokers have a rack",
         fix: "set broker.rack on every broker; until then, replicas are placed without regard to racks",
@@ -90,6 +98,7 @@ pub const CHECKS: &[Check] = &[
     },
     Check {
         id: "B08",
+        needs: &[Data::Versions],
         severity: Severity::Info,
         title: "feature can be upgraded",
         fix: "all nodes support a higher level: see `kr feature list`",
@@ -126,6 +135,10 @@ fn mixed_versions(evidence: &Evidence) -> Vec<Symptom> {
 }
 
 fn outdated_feature_levels(evidence: &Evidence) -> Vec<Symptom> {
+    // A broker that did not report its features may support less.
+    if evidence.features.len() < evidence.brokers.len() {
+        return Vec::new();
+    }
     let mut common: BTreeMap<&str, (i16, Option<i16>)> = BTreeMap::new();
     for feature in evidence.features.values().flatten() {
         let Some((_, max)) = feature.supported else { continue };

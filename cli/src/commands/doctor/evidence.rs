@@ -1,26 +1,34 @@
 //! Data of the cluster that the checks use. It is read only once.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use jiff::Timestamp;
 use kr_client::admin::{
-    ClusterNode, ConfigDetail, ConfigSource, ConfigTarget, GroupListing, LogDir, QuorumStatus, Reassignment,
-    TopicPartition,
+    ClusterNode, ConfigDetail, ConfigSource, ConfigTarget, GroupListing, Listing, LogDir, QuorumStatus,
+    Reassignment, TopicPartition,
 };
 use kr_client::cluster_view::{Partition, Topic};
-use kr_client::health::{self, BrokerState, Finding, MinIsr, ReplicaFacts, Replication};
+use kr_client::health::{
+    self, BlockingTransaction, BrokerState, Finding, MinIsr, ReplicaFacts, Replication, StuckRebalance,
+};
 use kr_client::versions::Feature;
 use kr_client::{Client, Error, ErrorClass, Route};
 use kr_wire::ids::NodeId;
 use tokio::time::timeout;
 
+use super::gaps::{Data, Gaps};
+use crate::commands::topic::health::{hidden_failure, led_by_answering};
 use crate::commands::unconfirmed::{self, no_answer_within};
 use crate::error::{CliError, Kind};
 use crate::output::Failure;
 
 /// Maximum time to wait for nodes that may be down.
 const NODE_TIMEOUT: Duration = Duration::from_secs(3);
+
+/// Data that each broker reports only for itself.
+const OF_EACH_BROKER: &[Data] =
+    &[Data::BrokerConfigs, Data::LogDirs, Data::Versions, Data::Groups, Data::Transactions];
 
 /// Value of a config and its origin.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -65,74 +73,144 @@ pub struct Evidence {
     pub eligible: BTreeMap<TopicPartition, Vec<NodeId>>,
     /// Consumer groups.
     pub groups: Vec<GroupListing>,
+    /// Rebalances that make no progress.
+    pub rebalances: Vec<StuckRebalance>,
+    /// Transactions that hang or may hang.
+    pub transactions: Vec<BlockingTransaction>,
     /// Local time of the quorum's response, in milliseconds since 1970.
     pub now_ms: i64,
     /// Data that could not be read.
-    pub unseen: Vec<Failure>,
+    pub gaps: Gaps,
 }
 
 impl Evidence {
-    /// Reads the data. It fails only if the list of brokers or topics is unavailable.
-    pub async fn gather(client: &Client) -> Result<Self, CliError> {
+    /// Reads the data that the checks need. It fails only if the list of brokers or topics is unavailable.
+    pub async fn gather(client: &Client, needs: &BTreeSet<Data>) -> Result<Self, CliError> {
         let mut evidence = Self { brokers: client.describe_cluster().await?.brokers, ..Self::default() };
         evidence.topics = client.list_topics().await?;
+        evidence.note_hidden(client, Listing::Topics, Data::Topics).await;
         evidence.caps_min_isr = client.node_versions(Route::Any).await?.caps_min_isr();
-        // Send all requests at once, so that unavailable nodes cause only one delay.
-        let wait = client.patience(NODE_TIMEOUT);
-        let in_service: Vec<NodeId> = evidence.in_service().map(|broker| broker.id).collect();
-        let (quorum, versions, groups) = tokio::join!(
-            timeout(wait, client.describe_quorum()),
-            unconfirmed::versions(client, in_service, wait),
-            timeout(wait, client.list_groups()),
-        );
-        match quorum {
-            Ok(Ok(quorum)) => evidence.quorum = Some(quorum),
-            Ok(Err(Error::Unsupported { .. })) => evidence.is_zookeeper = true,
-            Ok(Err(error)) if error.class() == ErrorClass::Denied => {
-                evidence.unseen.push(Failure::of("quorum", &error));
-            }
-            Ok(Err(error)) => evidence.silent_quorum = Some(crate::error::with_causes(&error)),
-            Err(_) => evidence.silent_quorum = Some(no_answer_within(wait)),
-        }
-        evidence.now_ms = Timestamp::now().as_millisecond();
-        for (broker, answer) in versions {
-            match answer {
-                Ok(versions) => drop(evidence.features.insert(broker, versions.features)),
-                Err(why) => drop(evidence.unreachable.insert(broker, why)),
-            }
-        }
-        match groups {
-            Ok(Ok((groups, _))) => evidence.groups = groups,
-            Ok(Err(error)) => evidence.unseen.push(Failure::of("groups", &error)),
-            Err(_) => {
-                let message = format!("cannot list all groups: {}", no_answer_within(wait));
-                let failure = Failure::new("TIMED_OUT", "groups", message);
-                evidence.unseen.push(Failure { kind: Kind::Unreachable, ..failure });
-            }
-        }
-        evidence.read_log_dirs(client).await;
+        evidence.read_nodes(client).await;
+        evidence.read_reassignments(client).await;
         evidence.read_eligible_replicas(client).await;
-        evidence.read_configs(client).await?;
-        // Only the controller knows the reassignments.
-        if evidence.silent_quorum.is_none() {
-            match client.list_reassignments(None).await {
-                Ok(under_way) => evidence.under_way = Some(under_way),
-                Err(Error::Unsupported { .. }) => {}
-                Err(error) => evidence.unseen.push(Failure::of("reassignments", &error)),
-            }
+        if needs.contains(&Data::LogDirs) {
+            evidence.read_log_dirs(client).await;
+        }
+        if needs.contains(&Data::BrokerConfigs) {
+            let brokers: Vec<_> = evidence.answering().into_iter().map(ConfigTarget::Broker).collect();
+            evidence.read_configs(client, Data::BrokerConfigs, &brokers).await;
+        }
+        let topics: Vec<_> =
+            evidence.topics.iter().map(|topic| ConfigTarget::Topic(topic.name.clone())).collect();
+        evidence.read_configs(client, Data::TopicConfigs, &topics).await;
+        if needs.contains(&Data::Transactions) {
+            evidence.read_transactions(client).await;
+        }
+        if needs.contains(&Data::Groups) {
+            evidence.read_groups(client).await;
+        }
+        if needs.contains(&Data::Rebalances) {
+            evidence.read_rebalances(client).await;
         }
         Ok(evidence)
     }
 
+    async fn note_hidden(&mut self, client: &Client, listing: Listing, data: Data) {
+        if let Some(hidden) = client.hidden(listing).await {
+            self.gaps.add(&[data], hidden_failure(&hidden));
+        }
+    }
+
+    /// Asks the quorum and all brokers at once, so that unavailable nodes cause only one delay.
+    async fn read_nodes(&mut self, client: &Client) {
+        let wait = client.patience(NODE_TIMEOUT);
+        let in_service: Vec<NodeId> = self.in_service().map(|broker| broker.id).collect();
+        let quorum = async { (timeout(wait, client.describe_quorum()).await, Timestamp::now()) };
+        let ((quorum, now), versions) = tokio::join!(quorum, unconfirmed::versions(client, in_service, wait));
+        self.now_ms = now.as_millisecond();
+        match quorum {
+            Ok(Ok(quorum)) => self.quorum = Some(quorum),
+            Ok(Err(Error::Unsupported { .. })) => self.is_zookeeper = true,
+            Ok(Err(error)) if error.class() == ErrorClass::Denied => {
+                self.gaps.add(&[Data::Quorum], Failure::of("quorum", &error));
+            }
+            Ok(Err(error)) => self.silent_quorum = Some(crate::error::with_causes(&error)),
+            Err(_) => self.silent_quorum = Some(no_answer_within(wait)),
+        }
+        if self.silent_quorum.is_some() {
+            self.gaps.add(&[Data::Quorum, Data::Reassignments], silent("quorum", "no controller answers"));
+        }
+        for (broker, answer) in versions {
+            match answer {
+                Ok(versions) => drop(self.features.insert(broker, versions.features)),
+                Err(why) => {
+                    let target = format!("broker {broker}");
+                    self.gaps.add(OF_EACH_BROKER, silent(&target, &format!("{target} does not answer")));
+                    self.unreachable.insert(broker, why);
+                }
+            }
+        }
+    }
+
+    /// Returns the brokers that answer.
+    fn answering(&self) -> Vec<NodeId> {
+        self.features.keys().copied().collect()
+    }
+
+    /// Requests the reassignments, which only the controller knows.
+    async fn read_reassignments(&mut self, client: &Client) {
+        if self.silent_quorum.is_some() {
+            return;
+        }
+        match client.list_reassignments(None).await {
+            Ok(under_way) => self.under_way = Some(under_way),
+            Err(Error::Unsupported { .. }) => {}
+            Err(error) => self.gaps.add(&[Data::Reassignments], Failure::of("reassignments", &error)),
+        }
+    }
+
+    async fn read_groups(&mut self, client: &Client) {
+        self.note_hidden(client, Listing::Groups, Data::Groups).await;
+        let (groups, failed) = client.list_groups_on(self.answering()).await;
+        self.groups = groups;
+        for (_, error) in failed {
+            self.gaps.add(&[Data::Groups], Failure::of("groups", &error));
+        }
+    }
+
+    async fn read_rebalances(&mut self, client: &Client) {
+        let wait = client.patience(StuckRebalance::AFTER * 2);
+        let Ok(survey) = timeout(wait, client.stuck_rebalances(&self.groups, StuckRebalance::AFTER)).await
+        else {
+            let failure = silent("groups", "the time was too short to watch the groups that are rebalancing");
+            return self.gaps.add(&[Data::Rebalances], failure.hint("allow more time with --timeout"));
+        };
+        self.rebalances = survey.found;
+        for (group, error) in survey.unread {
+            self.gaps.add(&[Data::Rebalances], Failure::of(format!("group {group}"), &error));
+        }
+    }
+
+    async fn read_transactions(&mut self, client: &Client) {
+        let places = led_by_answering(&self.topics, |leader| self.features.contains_key(&leader));
+        let survey = client.blocking_transactions(places).await;
+        self.transactions = survey.found;
+        for (target, error) in &survey.unread {
+            self.gaps.add(&[Data::Transactions], Failure::of(target, error));
+        }
+    }
+
     async fn read_log_dirs(&mut self, client: &Client) {
-        let answering: Vec<NodeId> = self.features.keys().copied().collect();
-        for (broker, dirs) in client.describe_log_dirs(&answering, None).await {
+        for (broker, dirs) in client.describe_log_dirs(&self.answering(), None).await {
             match dirs {
                 Ok(dirs) => {
                     self.log_dirs.insert(broker, dirs);
                 }
                 Err(error) => {
-                    self.unseen.push(Failure::of(format!("directories of broker {broker}"), &error))
+                    self.gaps.add(
+                        &[Data::LogDirs],
+                        Failure::of(format!("directories of broker {broker}"), &error),
+                    );
                 }
             }
         }
@@ -149,15 +227,16 @@ impl Evidence {
         self.eligible = eligible.into_iter().filter_map(|(place, e)| Some((place, e.eligible?))).collect();
     }
 
-    async fn read_configs(&mut self, client: &Client) -> Result<(), CliError> {
-        let brokers = self.features.keys().copied().map(ConfigTarget::Broker);
-        let topics = self.topics.iter().map(|topic| ConfigTarget::Topic(topic.name.clone()));
-        let targets: Vec<ConfigTarget> = brokers.chain(topics).collect();
-        for (target, described) in client.describe_all_configs(&targets, ConfigDetail::default()).await? {
+    async fn read_configs(&mut self, client: &Client, data: Data, targets: &[ConfigTarget]) {
+        let described = match client.describe_all_configs(targets, ConfigDetail::default()).await {
+            Ok(described) => described,
+            Err(error) => return self.gaps.add(&[data], Failure::of("configs", &error)),
+        };
+        for (target, described) in described {
             let entries = match described {
                 Ok(entries) => entries,
                 Err(error) => {
-                    self.unseen.push(Failure::of(format!("configs of {target}"), &error));
+                    self.gaps.add(&[data], Failure::of(format!("configs of {target}"), &error));
                     continue;
                 }
             };
@@ -173,7 +252,6 @@ impl Evidence {
                 _ => {}
             }
         }
-        Ok(())
     }
 
     /// Returns a topic config as a number.
@@ -197,9 +275,10 @@ impl Evidence {
     /// Returns why a partition has no leader, and why replicas are not in sync.
     pub fn findings(&self, topic: &Topic, partition: &Partition) -> Vec<Finding> {
         let place = TopicPartition::new(topic.name.as_str(), partition.id);
-        let eligible = self.eligible.get(&place).map_or(&[][..], Vec::as_slice);
+        let eligible = self.eligible.get(&place).map(Vec::as_slice);
         health::diagnose(self.replication(topic, partition), eligible, |id| ReplicaFacts {
             broker: self.broker_state(id),
+            is_offline: partition.offline.contains(&id),
             ..ReplicaFacts::default()
         })
     }
@@ -221,4 +300,9 @@ impl Evidence {
     pub fn partitions(&self) -> impl Iterator<Item = (&Topic, &Partition)> {
         self.topics.iter().flat_map(|topic| topic.partitions.iter().map(move |partition| (topic, partition)))
     }
+}
+
+/// Returns the failure for a node that did not answer in time.
+fn silent(target: &str, message: &str) -> Failure {
+    Failure { kind: Kind::Unreachable, ..Failure::new(ErrorClass::TimedOut.name(), target, message) }
 }

@@ -1,6 +1,7 @@
 //! Checks and their findings.
 
 use super::evidence::Evidence;
+use super::gaps::Data;
 use crate::commands::prelude::*;
 
 /// Severity of a finding.
@@ -20,6 +21,8 @@ pub enum Severity {
 pub struct Check {
     /// Id: a letter for the category and two digits.
     pub id: &'static str,
+    /// Data without which it cannot rule the problem out.
+    pub needs: &'static [Data],
     /// Severity of its findings.
     pub severity: Severity,
     /// Title of its findings.

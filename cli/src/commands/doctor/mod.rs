@@ -1,10 +1,12 @@
 //! `kr doctor`: checks a cluster for problems. The data is read once, and each check is a pure function of
-//! [`evidence::Evidence`] that returns its observations with a suggested fix. Data that could not be read is reported.
+//! [`evidence::Evidence`] that returns its observations with a suggested fix. A check whose data could not be
+//! read counts as skipped, not as passed.
 
 mod activity;
 mod brokers;
 pub(super) mod evidence;
 mod finding;
+mod gaps;
 mod partitions;
 mod quorum;
 mod settings;
@@ -18,7 +20,10 @@ const EXAMPLES: &str = "Examples:
   kr doctor
   kr doctor --fail-on warning -o json
   kr doctor --only P01,P02,Q01
-  kr doctor --list";
+  kr doctor --list
+
+Checks whose data cannot be read are listed as skipped, with the missing permission, and the command fails.
+While a group is rebalancing, the command watches it for up to 8 seconds.";
 
 /// Arguments of `kr doctor`.
 #[derive(Debug, Args)]
@@ -57,26 +62,30 @@ pub async fn run(args: &DoctorArgs, context: &mut Context) -> Result<Exit, CliEr
         return context.show(&Report::of(rows));
     }
     let client = context.client().await?;
-    let evidence = Evidence::gather(&client).await?;
-    let mut found: Vec<Finding> = checks()
-        .filter(is_wanted)
+    let wanted: Vec<&Check> = checks().filter(is_wanted).collect();
+    let needs = wanted.iter().flat_map(|check| check.needs).copied().collect();
+    let evidence = Evidence::gather(&client, &needs).await?;
+    let mut found: Vec<Finding> = wanted
+        .iter()
         .flat_map(|check| (check.judge)(&evidence).into_iter().map(|symptom| Finding::of(check, symptom)))
         .collect();
     found.sort_by_key(|finding| std::cmp::Reverse(finding.severity));
     let worst = found.iter().map(|finding| finding.severity).max();
-    let count = checks().filter(is_wanted).count();
-    let mut report = Report::of(found);
-    report.failures = evidence.unseen;
+    let (skipped, failures) = evidence.gaps.skipped(&wanted);
+    let report = Report { failures, ..Report::of(found) };
     let exit = context.show(&report)?;
+    let result = match (report.items.len(), skipped.len()) {
+        (0, 0) => "no problems found".to_owned(),
+        (found, 0) => counted(found, "finding"),
+        (found, skipped) => {
+            format!("{}, {} skipped or incomplete", counted(found, "finding"), counted(skipped, "check"))
+        }
+    };
     context.note(&format!(
-        "{} over {} and {}: {}",
-        counted(count, "check"),
+        "{} over {} and {}: {result}",
+        counted(wanted.len(), "check"),
         counted(evidence.brokers.len(), "broker"),
         counted(evidence.topics.len(), "topic"),
-        match report.items.len() {
-            0 => "no problems found".to_owned(),
-            found => counted(found, "finding"),
-        }
     ));
     Ok(if worst.is_some_and(|worst| worst >= args.fail_on) { Exit::CONDITION } else { exit })
 }

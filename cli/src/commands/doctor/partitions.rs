@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use kr_client::admin::TopicPartition;
 use kr_client::cluster_view::{Partition, Topic};
 use kr_client::health::Cause;
 use kr_text::count::counted;
@@ -9,22 +10,25 @@ use kr_wire::ids::NodeId;
 
 use super::evidence::Evidence;
 use super::finding::{Check, Severity, Symptom};
+use super::gaps::Data;
 use crate::output::page::comma_separated;
 
 /// Checks of this category.
 pub const CHECKS: &[Check] = &[
     Check {
         id: "P01",
+        needs: &[Data::Topics],
         severity: Severity::Error,
         title: "partition without a leader",
-        fix: "restart a broker with one of its replicas; see `kr partition explain TOPIC-PARTITION`",
+        fix: "find the replica that can lead with `kr partition explain TOPIC-PARTITION`",
         judge: |evidence| of_partitions(evidence, |_, _, p| p.leader.is_none(), "replicas"),
     },
     Check {
         id: "P02",
+        needs: &[Data::Topics, Data::TopicConfigs],
         severity: Severity::Error,
         title: "fewer replicas in sync than min.insync.replicas",
-        fix: "producers with acks=all are rejected; restart the missing brokers, see `kr partition explain`",
+        fix: "producers with acks=all are rejected; find the cause with `kr partition explain`",
         judge: |evidence| {
             let is_so = |e: &Evidence, t: &Topic, p: &Partition| {
                 p.leader.is_some() && e.replication(t, p).is_under_min(e.min_isr(t)) == Some(true)
@@ -34,19 +38,23 @@ pub const CHECKS: &[Check] = &[
     },
     Check {
         id: "P03",
+        needs: &[Data::Topics, Data::TopicConfigs],
         severity: Severity::Warning,
         title: "in-sync replicas are at min.insync.replicas",
-        fix: "one more failure stops producers with acks=all; restart the missing brokers",
+        fix: "one more failure stops producers with acks=all; find the cause with `kr partition explain`",
         judge: |evidence| {
             let is_so = |e: &Evidence, t: &Topic, p: &Partition| {
                 let replication = e.replication(t, p);
-                replication.is_under_replicated() && replication.is_at_min(e.min_isr(t)) == Some(true)
+                p.leader.is_some()
+                    && replication.is_under_replicated()
+                    && replication.is_at_min(e.min_isr(t)) == Some(true)
             };
             of_partitions(evidence, is_so, "in sync")
         },
     },
     Check {
         id: "P04",
+        needs: &[Data::Topics],
         severity: Severity::Warning,
         title: "under-replicated partition",
         fix: "find the cause with `kr partition explain TOPIC-PARTITION`",
@@ -59,6 +67,7 @@ pub const CHECKS: &[Check] = &[
     },
     Check {
         id: "P05",
+        needs: &[Data::Topics],
         severity: Severity::Warning,
         title: "topic with one replica",
         fix: "losing one disk loses its records; run `kr topic set-rf TOPIC 3`",
@@ -66,6 +75,7 @@ pub const CHECKS: &[Check] = &[
     },
     Check {
         id: "P06",
+        needs: &[Data::Topics, Data::TopicConfigs],
         severity: Severity::Warning,
         title: "fewer replicas than min.insync.replicas",
         fix: "acks=all gives fewer copies than intended, and is rejected before Kafka 3.7; increase the replication factor",
@@ -73,6 +83,7 @@ pub const CHECKS: &[Check] = &[
     },
     Check {
         id: "P07",
+        needs: &[Data::Topics, Data::TopicConfigs],
         severity: Severity::Warning,
         title: "replication factor equals min.insync.replicas",
         fix: "restarting any broker stops producers with acks=all; increase the replication factor",
@@ -80,6 +91,7 @@ pub const CHECKS: &[Check] = &[
     },
     Check {
         id: "P08",
+        needs: &[Data::Topics, Data::TopicConfigs],
         severity: Severity::Info,
         title: "min.insync.replicas=1 with several replicas",
         fix: "acks=all then guarantees a single copy; run `kr topic config set TOPIC min.insync.replicas=2`",
@@ -87,6 +99,7 @@ pub const CHECKS: &[Check] = &[
     },
     Check {
         id: "P09",
+        needs: &[Data::Topics],
         severity: Severity::Warning,
         title: "all replicas in one rack",
         fix: "spread them over racks with `kr reassign plan racks`",
@@ -94,6 +107,7 @@ pub const CHECKS: &[Check] = &[
     },
     Check {
         id: "P10",
+        needs: &[Data::Topics],
         severity: Severity::Info,
         title: "partitions not led by their preferred leader",
         fix: "run `kr partition leaders elect --preferred --all`",
@@ -101,6 +115,7 @@ pub const CHECKS: &[Check] = &[
     },
     Check {
         id: "P11",
+        needs: &[Data::Topics],
         severity: Severity::Info,
         title: "broker leads many more partitions than others",
         fix: "balance the leaders with `kr reassign plan leaders`",
@@ -108,6 +123,7 @@ pub const CHECKS: &[Check] = &[
     },
     Check {
         id: "P12",
+        needs: &[Data::Topics],
         severity: Severity::Info,
         title: "broker has many more replicas than others",
         fix: "balance the replicas with `kr reassign plan rebalance`",
@@ -115,10 +131,19 @@ pub const CHECKS: &[Check] = &[
     },
     Check {
         id: "P13",
+        needs: &[Data::Topics],
         severity: Severity::Error,
-        title: "replicas on a broker that does not exist",
-        fix: "start that broker, or move its replicas with `kr reassign plan drain ID`",
+        title: "replicas on a broker that is not part of the cluster",
+        fix: "bring that broker back, or move its replicas with `kr reassign plan drain ID`",
         judge: replicas_on_unknown_brokers,
+    },
+    Check {
+        id: "P14",
+        needs: &[Data::Topics],
+        severity: Severity::Warning,
+        title: "partitions of a topic have different numbers of replicas",
+        fix: "some tolerate fewer failures than others; give all the same number with `kr topic set-rf TOPIC N`",
+        judge: uneven_replicas,
     },
 ];
 
@@ -185,7 +210,7 @@ fn one_rack(evidence: &Evidence) -> Vec<Symptom> {
         let crowded = topic.partitions.iter().filter(|partition| {
             let used: BTreeSet<Option<&&str>> =
                 partition.replicas.iter().map(|node| racks.get(node)).collect();
-            partition.replicas.len() > 1 && used.len() == 1
+            partition.replicas.len() > 1 && used.len() == 1 && !used.contains(&None)
         });
         let count = crowded.count();
         if count > 0 {
@@ -196,11 +221,12 @@ fn one_rack(evidence: &Evidence) -> Vec<Symptom> {
     symptoms
 }
 
-/// Reports leaders that are not the preferred ones, if they are at least a tenth of all partitions.
+/// Reports leaders that are not the preferred ones although those are in sync, if they are at least a tenth of all partitions.
 fn leaders_not_preferred(evidence: &Evidence) -> Vec<Symptom> {
     let all = evidence.partitions().count();
     let is_off = |partition: &Partition| {
-        partition.leader.is_some() && partition.leader != partition.replicas.first().copied()
+        let electable = partition.replicas.first().filter(|preferred| partition.isr.contains(preferred));
+        partition.leader.zip(electable).is_some_and(|(leader, preferred)| leader != *preferred)
     };
     let off = evidence.partitions().filter(|(_, partition)| is_off(partition)).count();
     if off * 10 <= all || off == 0 {
@@ -238,4 +264,25 @@ fn replicas_on_unknown_brokers(evidence: &Evidence) -> Vec<Symptom> {
     }
     let symptom = |(id, count)| Symptom::of(format!("broker {id}"), counted(count, "replica"));
     missing.into_iter().map(symptom).collect()
+}
+
+/// Reports topics whose partitions differ in their number of replicas. A reassignment adds replicas before it removes
+/// others, so its partitions do not count.
+fn uneven_replicas(evidence: &Evidence) -> Vec<Symptom> {
+    let symptom = |topic: &Topic| {
+        let is_moving = |partition: &Partition| {
+            let place = TopicPartition::new(topic.name.as_str(), partition.id);
+            evidence.under_way.as_ref().is_some_and(|under_way| under_way.contains_key(&place))
+        };
+        let mut counts: BTreeMap<usize, usize> = BTreeMap::new();
+        for partition in topic.partitions.iter().filter(|partition| !is_moving(partition)) {
+            *counts.entry(partition.replicas.len()).or_default() += 1;
+        }
+        let part = |(replicas, count): (&usize, &usize)| {
+            format!("{} with {}", counted(*count, "partition"), counted(*replicas, "replica"))
+        };
+        let seen = || counts.iter().map(part).collect::<Vec<_>>().join(", ");
+        (counts.len() > 1).then(|| Symptom::of(format!("topic {}", topic.name), seen()))
+    };
+    evidence.topics.iter().filter_map(symptom).collect()
 }

@@ -6,6 +6,7 @@ use kr_text::count::counted;
 
 use super::evidence::Evidence;
 use super::finding::{Check, Severity, Symptom};
+use super::gaps::Data;
 
 /// Maximum difference between clocks in milliseconds. A larger one affects leases and timestamps.
 const SKEW_MS: i64 = 5_000;
@@ -14,9 +15,10 @@ const SKEW_MS: i64 = 5_000;
 pub const CHECKS: &[Check] = &[
     Check {
         id: "Q01",
+        needs: &[Data::Quorum],
         severity: Severity::Error,
-        title: "the quorum has no leader",
-        fix: "metadata cannot be changed; start controllers until a majority of the voters is running",
+        title: "the quorum has no leader, or does not answer",
+        fix: "metadata cannot be changed; a majority of the voters must run and reach each other",
         judge: |evidence| {
             let silent = evidence.silent_quorum.iter().map(|why| Symptom::of("quorum", why));
             let leaderless =
@@ -26,9 +28,10 @@ pub const CHECKS: &[Check] = &[
     },
     Check {
         id: "Q02",
+        needs: &[Data::Quorum],
         severity: Severity::Warning,
         title: "voter is behind",
-        fix: "start it, or check its network and disk; see `kr quorum replication`",
+        fix: "check its process, network and disk; see `kr quorum replication`",
         judge: |evidence| {
             let margin = evidence.quorum.as_ref().map(|quorum| quorum.margin(None).describe());
             let mut symptoms = behind(evidence, |quorum| &quorum.voters, "voter");
@@ -38,13 +41,15 @@ pub const CHECKS: &[Check] = &[
     },
     Check {
         id: "Q03",
+        needs: &[Data::Quorum],
         severity: Severity::Warning,
         title: "observer is behind",
-        fix: "this broker uses outdated metadata; see `kr quorum replication` and its log",
+        fix: "a broker that is behind uses outdated metadata; see `kr quorum replication` and its log",
         judge: |evidence| behind(evidence, |quorum| &quorum.observers, "observer"),
     },
     Check {
         id: "Q04",
+        needs: &[Data::Quorum],
         severity: Severity::Info,
         title: "even number of voters",
         fix: "the last voter does not increase the number of tolerated failures; use an odd number",
@@ -57,6 +62,7 @@ pub const CHECKS: &[Check] = &[
     },
     Check {
         id: "Q05",
+        needs: &[Data::Quorum],
         severity: Severity::Warning,
         title: "single voter for several brokers",
         fix: "if it fails, metadata cannot be changed; run 3 controllers",
@@ -69,6 +75,7 @@ pub const CHECKS: &[Check] = &[
     },
     Check {
         id: "Q06",
+        needs: &[Data::Quorum],
         severity: Severity::Warning,
         title: "clocks differ",
         fix: "synchronize them with NTP; otherwise timestamps, retention and time lags are wrong",
@@ -78,13 +85,15 @@ pub const CHECKS: &[Check] = &[
                 let replicas = q.voters.iter().chain(&q.observers);
                 let leader = replicas.clone().find(|replica| Some(replica.id) == q.leader)?;
                 let skew = leader.last_fetch_ms.filter(|ms| *ms > 0)? - now;
+                let side = if skew > 0 { "ahead of" } else { "behind" };
                 (skew.abs() > SKEW_MS)
-                    .then(|| format!("the leader's clock is {skew} ms ahead of this machine's"))
+                    .then(|| format!("the leader's clock is {} ms {side} this machine's", skew.abs()))
             })
         },
     },
     Check {
         id: "Q07",
+        needs: &[],
         severity: Severity::Info,
         title: "metadata is stored in ZooKeeper",
         fix: "Apache Kafka 4.0 and newer require KRaft; see `kr migrate`",

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use super::evidence::Evidence;
 use super::finding::{Check, Severity, Symptom};
+use super::gaps::Data;
 
 /// Configs that should be equal on all brokers, because clients depend on the broker that responds.
 const SHARED: [&str; 9] = [
@@ -22,6 +23,7 @@ const SHARED: [&str; 9] = [
 pub const CHECKS: &[Check] = &[
     Check {
         id: "S01",
+        needs: &[Data::Topics, Data::TopicConfigs, Data::BrokerConfigs],
         severity: Severity::Warning,
         title: "unclean leader election is enabled",
         fix: "acknowledged records may be lost; set unclean.leader.election.enable=false unless you accept that",
@@ -29,6 +31,7 @@ pub const CHECKS: &[Check] = &[
     },
     Check {
         id: "S02",
+        needs: &[Data::BrokerConfigs],
         severity: Severity::Info,
         title: "topics are created automatically",
         fix: "a misspelled name creates a topic; set auto.create.topics.enable=false",
@@ -36,6 +39,7 @@ pub const CHECKS: &[Check] = &[
     },
     Check {
         id: "S03",
+        needs: &[Data::BrokerConfigs],
         severity: Severity::Warning,
         title: "new topics get one replica",
         fix: "set default.replication.factor=3",
@@ -48,6 +52,7 @@ pub const CHECKS: &[Check] = &[
     },
     Check {
         id: "S04",
+        needs: &[Data::BrokerConfigs],
         severity: Severity::Warning,
         title: "brokers have different settings",
         fix: "the effective value depends on the broker that answers; set the same value on all brokers",
@@ -55,6 +60,7 @@ pub const CHECKS: &[Check] = &[
     },
     Check {
         id: "S05",
+        needs: &[Data::Topics],
         severity: Severity::Error,
         title: "internal topic has one replica",
         fix: "losing its broker stops groups or transactions; run `kr topic set-rf TOPIC 3`",
@@ -71,6 +77,7 @@ pub const CHECKS: &[Check] = &[
     },
     Check {
         id: "S06",
+        needs: &[Data::Topics, Data::TopicConfigs],
         severity: Severity::Warning,
         title: "__consumer_offsets is not compacted",
         fix: "it grows without limit or loses offsets; set cleanup.policy=compact on it",

@@ -6,6 +6,7 @@ use kr_client::admin::{
     ClusterNode, GroupListing, LogDir, QuorumReplica, QuorumStatus, Reassignment, TopicPartition,
 };
 use kr_client::cluster_view::{Partition, Topic};
+use kr_client::health::{BlockingTransaction, StuckRebalance};
 use kr_client::options::Address;
 use kr_client::versions::Feature;
 use kr_wire::ids::{LeaderEpoch, NodeId, Offset, PartitionId};
@@ -162,6 +163,7 @@ const CASES: &[Case] = &[
     ("P11", |e| many(e, &[1, 2, 3])),
     ("P12", |e| many(e, &[1])),
     ("P13", |e| orders(e).partitions[0] = partition(0, &[1, 2, 9])),
+    ("P14", |e| orders(e).partitions[0] = partition(0, &[1, 2])),
     ("B01", |e| e.brokers[2].is_fenced = Some(true)),
     ("B02", |e| {
         e.unreachable.insert(NodeId(3), "connection refused".to_owned());
@@ -222,7 +224,18 @@ const CASES: &[Case] = &[
             coordinator: NodeId(1),
         });
     }),
+    ("A05", |e| {
+        let (group, state) = ("billing".to_owned(), "PreparingRebalance".to_owned());
+        e.rebalances.push(StuckRebalance { group, state, waits_for: Vec::new() });
+    }),
+    ("A06", |e| e.transactions.push(transaction(None))),
+    ("A07", |e| e.transactions.push(transaction(Some("transactional ids may be missing")))),
 ];
+
+fn transaction(doubt: Option<&str>) -> BlockingTransaction {
+    let (place, doubt) = (TopicPartition::new("orders", PartitionId(0)), doubt.map(str::to_owned));
+    BlockingTransaction { place, producer_id: 7, last_stable_offset: 4, held_back: 6, doubt }
+}
 
 fn set_everywhere(evidence: &mut Evidence, key: &str, value: &str) {
     for settings in evidence.broker_configs.values_mut() {
@@ -251,4 +264,14 @@ fn every_check_finds_its_problem() {
     let tried: BTreeSet<&str> = CASES.iter().map(|(id, _)| *id).collect();
     let all: BTreeSet<&str> = checks().map(|check| check.id).collect();
     assert_eq!(tried, all);
+}
+
+#[test]
+fn missing_brokers_cause_no_findings_about_racks_or_preferred_leaders() {
+    let mut evidence = healthy();
+    orders(&mut evidence).partitions = (0..3).map(|id| partition(id, &[7, 8, 9])).collect();
+    for partition in &mut orders(&mut evidence).partitions {
+        (partition.leader, partition.isr) = (Some(NodeId(8)), nodes(&[8, 9]));
+    }
+    assert_eq!(found(&evidence), ["P03", "P04", "P13"]);
 }

@@ -64,6 +64,7 @@ pub async fn run(args: &ListArgs, context: &mut Context) -> Result<Exit, CliErro
     let client = context.client().await?;
     let all: Vec<&Topic> = topics.iter().collect();
     let facts = HealthFacts::look_up(&client, &all, args.health).await;
+    report.failures.extend(facts.unjudged.clone());
     let mut wanted = Vec::new();
     for topic in &topics {
         let is_wanted = |partition: &&Partition| args.health.wants(facts.judge(topic, partition));

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use kr_client::ErrorCode;
 use kr_client::admin::{LogDirs, OffsetSpec, TopicPartition};
 use kr_client::cluster_view::{Partition, Topic};
 use kr_wire::ids::NodeId;
@@ -32,6 +33,12 @@ pub struct ReplicaRow {
     pub directory: Option<String>,
     /// Problem of the broker: a failed directory or no answer.
     pub trouble: Option<String>,
+    /// True if the broker itself reported the problem with the replica.
+    #[serde(skip)]
+    pub has_failed: bool,
+    /// True if the metadata lists the replica as offline.
+    #[serde(skip)]
+    pub is_offline: bool,
 }
 
 /// Replicas of partitions, in the order of the replica list.
@@ -83,7 +90,7 @@ pub async fn replicas(
     places.iter().filter_map(seen).collect()
 }
 
-type ReplicaEnds = BTreeMap<(NodeId, TopicPartition), Result<i64, String>>;
+type ReplicaEnds = BTreeMap<(NodeId, TopicPartition), Result<i64, kr_client::Error>>;
 type ReplicaDirs = BTreeMap<(NodeId, TopicPartition), (String, u64)>;
 
 /// Directories by replica, and errors by broker.
@@ -106,6 +113,7 @@ fn replica_row(
     let dir = dirs.replicas.get(&key);
     let is_fenced = fenced.get(&node).copied().flatten();
     let failed_dir = dirs.trouble.get(&node).filter(|_| dir.is_none()).cloned();
+    let error = end.and_then(|end| end.as_ref().err());
     ReplicaRow {
         broker: node.0,
         leader: partition.leader == Some(node),
@@ -116,7 +124,10 @@ fn replica_row(
         behind: None,
         bytes: dir.map(|(_, bytes)| *bytes),
         directory: dir.map(|(path, _)| path.clone()),
-        trouble: failed_dir.or_else(|| end.and_then(|end| end.as_ref().err()).cloned()),
+        has_failed: failed_dir.is_some()
+            || error.is_some_and(|error| error.code() == Some(ErrorCode::KAFKA_STORAGE_ERROR)),
+        is_offline: partition.offline.contains(&node),
+        trouble: failed_dir.or_else(|| error.map(|error| crate::error::with_causes(error))),
     }
 }
 
@@ -131,13 +142,11 @@ async fn ends(client: &Client, by_broker: BTreeMap<NodeId, Vec<TopicPartition>>)
     while let Some(answered) = asked.join_next().await {
         let Ok((broker, found)) = answered else { continue };
         for (place, found) in found {
-            let end = match found {
-                Ok(found) => found
-                    .offset
-                    .map(|offset| offset.0)
-                    .ok_or_else(|| "the log end offset is missing".to_owned()),
-                Err(error) => Err(crate::error::with_causes(&error)),
+            let missing = || kr_client::Error::Records {
+                what: format!("look up the log end offset of {place}"),
+                reason: "the response does not contain it".to_owned(),
             };
+            let end = found.and_then(|found| found.offset.map(|offset| offset.0).ok_or_else(missing));
             seen.insert((broker, place), end);
         }
     }

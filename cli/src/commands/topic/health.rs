@@ -2,15 +2,17 @@
 //! health.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::time::Duration;
 
-use clap::Args;
-use kr_client::Client;
+use kr_client::admin::{ConfigDetail, ConfigTarget, Hidden, TopicPartition};
 use kr_client::cluster_view::{Partition, Topic};
 use kr_client::health::{AddedReplicas, MinIsr, Replication};
+use kr_wire::ids::NodeId;
 use tokio::time::timeout;
 
 use super::measure;
+use crate::commands::prelude::*;
 
 /// Maximum time for the controller to list reassignments.
 const REASSIGNMENTS_WAIT: Duration = Duration::from_secs(3);
@@ -72,6 +74,8 @@ pub struct HealthFacts {
     /// `min.insync.replicas` by topic, if requested and known.
     pub min_isr: BTreeMap<String, MinIsr>,
     added: AddedReplicas,
+    /// Failure for the topics to which the filter cannot be applied, because their `min.insync.replicas` is unknown.
+    pub unjudged: Option<Failure>,
 }
 
 impl HealthFacts {
@@ -79,7 +83,10 @@ impl HealthFacts {
     pub async fn look_up(client: &Client, topics: &[&Topic], wanted: HealthArgs) -> Self {
         let needs_min_isr = wanted.needs_min_isr() && !topics.is_empty();
         let min_isr = if needs_min_isr { measure::min_isr(client, topics).await } else { BTreeMap::new() };
-        Self { min_isr, added: added_replicas(client, topics.iter().copied()).await }
+        let is_unknown = |topic: &&&Topic| needs_min_isr && !min_isr.contains_key(&topic.name);
+        let unknown: Vec<&str> = topics.iter().filter(is_unknown).map(|topic| topic.name.as_str()).collect();
+        let unjudged = unknown_min_isr(client, &unknown).await;
+        Self { min_isr, added: added_replicas(client, topics.iter().copied()).await, unjudged }
     }
 
     /// Returns the health of a partition.
@@ -93,6 +100,42 @@ impl HealthFacts {
             is_offline: partition.leader.is_none(),
         }
     }
+}
+
+/// Returns the failure for topics whose `min.insync.replicas` is unknown, with the cause for the first of them.
+async fn unknown_min_isr(client: &Client, topics: &[&str]) -> Option<Failure> {
+    let first = *topics.first()?;
+    let targets = [ConfigTarget::Topic(first.to_owned())];
+    let cause = match client.describe_all_configs(&targets, ConfigDetail::default()).await {
+        Ok(described) => described.into_iter().find_map(|(_, configs)| configs.err()),
+        Err(error) => Some(error),
+    };
+    let failure = match cause {
+        Some(error) => Failure::of(first, &error),
+        None => Failure::new("INCOMPLETE", first, format!("no value was reported for topic \"{first}\"")),
+    };
+    let count = counted(topics.len(), "topic");
+    Some(Failure {
+        message: format!("min.insync.replicas of {count} is unknown: {}", failure.message),
+        ..failure
+    })
+}
+
+/// Returns the failure of a command whose verdict is about all objects, although some may be hidden.
+pub fn hidden_failure(hidden: &Hidden) -> Failure {
+    let kind = if hidden.needs.is_some() { Kind::Denied } else { Kind::Failed };
+    Failure { kind, ..Failure::new("INCOMPLETE", hidden.subject, hidden.to_string()) }
+}
+
+/// Returns the partitions that have a leader which answers.
+pub fn led_by_answering(topics: &[Topic], answers: impl Fn(NodeId) -> bool) -> Vec<TopicPartition> {
+    let mut places = Vec::new();
+    for topic in topics {
+        let name: Arc<str> = topic.name.as_str().into();
+        let led = topic.partitions.iter().filter(|partition| partition.leader.is_some_and(&answers));
+        places.extend(led.map(|partition| TopicPartition::new(Arc::clone(&name), partition.id)));
+    }
+    places
 }
 
 /// Returns the replicas that reassignments are adding. The controller is asked only if replicas are out of sync. If it
@@ -111,7 +154,7 @@ pub async fn added_replicas<'a>(
 
 #[cfg(test)]
 mod tests {
-    use kr_wire::ids::{NodeId, PartitionId};
+    use kr_wire::ids::PartitionId;
 
     use super::*;
 

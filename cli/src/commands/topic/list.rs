@@ -227,6 +227,7 @@ pub async fn run(args: &ListArgs, context: &mut Context) -> Result<Exit, CliErro
     } else {
         found.is_doubtful = unconfirmed::warn_without_controller(&client, context).await;
     }
+    failures.extend(found.health.unjudged.take());
     let rows = topics.iter().map(|topic| TopicRow::of(topic, &found, args));
     let report = Report { failures, ..Report::of(rows.collect()) };
     context.show(&report)

@@ -12,7 +12,7 @@ use crate::model::playback::PlaybackPosition;
 use crate::msg::{Key, KeyCode};
 use crate::requests::TrafficSummary;
 use crate::snapshot::{
-    Broker, BrokerPulse, Cluster, Observation, ObservedValue, Partition, PartitionEnds, Quorum,
+    Broker, BrokerPulse, Cluster, HiddenLists, Observation, ObservedValue, Partition, PartitionEnds, Quorum,
     QuorumReplica, Source, TopicColumns, Topics, UnknownReason,
 };
 
@@ -87,6 +87,11 @@ fn event(at: i64, batch: u64) -> Msg {
     Msg::Events(vec![Event { when, source: Source::Metadata, offset: None, batch, change }])
 }
 
+fn hidden(at: i64, value: i32) -> Msg {
+    let hidden = HiddenLists { topics: Some(value.to_string().into()), groups: None };
+    Msg::Observed(Observation::Hidden(ObservedValue::new(hidden, Time(at), Source::Metadata)))
+}
+
 fn new() -> RecordingBuffer {
     RecordingBuffer::new(usize::MAX, ScreenState::default())
 }
@@ -116,6 +121,16 @@ fn recorded_messages_are_restored() {
     let expected: Vec<_> = (1000..).map(Time).zip(told).collect();
     assert_eq!(messages(&buffer), expected);
     assert_eq!(buffer.span(), Some((Time(1000), Time(1007))));
+}
+
+#[test]
+fn diagnosis_is_restored_from_a_later_base() {
+    let mut screen_state = ScreenState::default();
+    screen_state.fold(hidden(1, 7));
+    let mut buffer = RecordingBuffer::new(usize::MAX, screen_state);
+    buffer.record(Time(5), &Msg::Tick(Time(5)));
+    let shown = buffer.state_at(PlaybackPosition::at(Time(5))).unwrap();
+    assert_eq!(shown.world.diagnosis.hidden.topics.as_deref(), Some("7"));
 }
 
 #[test]
@@ -221,7 +236,7 @@ proptest! {
     /// Showing a moment gives the same state as processing all messages up to it.
     #[test]
     fn state_at_a_moment_equals_replay(
-        steps in proptest::collection::vec((0u8..5, 0i32..4, 1i64..900_000), 1..60),
+        steps in proptest::collection::vec((0u8..6, 0i32..4, 1i64..900_000), 1..60),
         moment in 0.0f64..1.0,
     ) {
         let mut buffer = new();
@@ -237,6 +252,7 @@ proptest! {
                 1 => cluster(at, value > 1),
                 2 => ends(at, i64::from(index)),
                 3 => quorum(at),
+                4 => hidden(at, value),
                 _ => event(at, 0),
             };
             buffer.record(Time(at), &msg);

@@ -7,8 +7,8 @@ use kr_wire::ids::{BrokerEpoch, PartitionId};
 use super::*;
 use crate::event::{BrokerChange, EventTime};
 use crate::snapshot::{
-    Observation, ObservedValue, OngoingReassignment, PartitionElr, PartitionEnds, Time, TopicColumns,
-    TopicConfig, Topics,
+    Broker, Cluster, Observation, ObservedValue, OngoingReassignment, PartitionElr, PartitionEnds, Time,
+    TopicColumns, TopicConfig, Topics,
 };
 
 #[test]
@@ -73,11 +73,28 @@ fn with_an_empty_isr_eligible_replicas_should_be_started() {
     world.observe(Observation::Topics(ObservedValue::new(topics, Time(1), Source::Metadata)));
     let place = TopicPartition::new("orders", PartitionId(0));
     let next = |world: &ClusterState| explain(world, &place).remove(0).next.remove(0);
-    assert_eq!(next(&world), "start brokers 1,2,3, first the one that stopped last");
+    let broker = |id| Broker { id, address: "h:1".into(), rack: None, is_fenced: true, epoch: None };
+    let cluster = Cluster {
+        id: None,
+        mode: None,
+        release: None,
+        metadata_version: None,
+        zookeeper_controller: None,
+        brokers: replicas.map(broker).into(),
+    };
+    world.observe(Observation::Cluster(ObservedValue::new(cluster, Time(1), Source::Cluster)));
+    assert_eq!(next(&world), "bring brokers 1,2,3 back, first the one that stopped last");
     let eligible = Ok(vec![NodeId(2), NodeId(3)]);
     let elr = PartitionElr { place: place.clone(), eligible, last_known: Ok(Vec::new()) };
     world.observe(Observation::Elr(ObservedValue::new(vec![elr], Time(1), Source::MetadataLog)));
-    assert_eq!(next(&world), "start one of brokers 2,3");
+    assert_eq!(next(&world), "bring one of brokers 2,3 back");
+    let mut next_for_1 = |reach| {
+        world.observe(Observation::Reach(ObservedValue::new((NodeId(1), reach), Time(1), Source::Probe)));
+        explain(&world, &place).remove(1).next
+    };
+    assert_eq!(next_for_1(Reachability::Refused), ["start broker 1"]);
+    let answers = Reachability::Answers(std::time::Duration::ZERO);
+    assert_eq!(next_for_1(answers), ["check the link from broker 1 to the controller"]);
 }
 
 fn nodes(ids: &[i32]) -> Vec<NodeId> {

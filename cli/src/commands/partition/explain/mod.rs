@@ -8,10 +8,10 @@ pub(in crate::commands) mod reasons;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
-use kr_client::admin::{ConfigTarget, TopicPartition};
+use kr_client::admin::{ConfigTarget, Listing, TopicPartition};
 use kr_client::cluster_view::Topic;
-use kr_client::health::{AddedReplicas, MinIsr, Replication};
-use kr_client::{ErrorClass, Route};
+use kr_client::health::{AddedReplicas, BlockingTransaction, MinIsr, Replication};
+use kr_client::{Error, ErrorClass, Route};
 use kr_wire::ids::NodeId;
 use tokio::time::timeout;
 
@@ -19,9 +19,10 @@ use super::describe::table as replica_table;
 use super::observe::{self, ReplicaRow, Replicas};
 use super::places::{PartitionSelection, SelectedPartitions};
 use crate::commands::prelude::*;
-use crate::commands::topic::health::added_replicas;
+use crate::commands::topic::health::{added_replicas, hidden_failure, led_by_answering};
 use crate::commands::topic::measure::config_values;
 use crate::commands::unconfirmed;
+use crate::error::with_causes;
 use crate::spans::parse_duration;
 use reasons::{Evidence, Facts, ReplicaObservations, State};
 
@@ -99,18 +100,25 @@ pub async fn run(args: &ExplainArgs, context: &mut Context) -> Result<Exit, CliE
         true => unhealthy_partitions(&all, &added, &silence.brokers, context),
         false => args.places.find(&client, &mut report.failures).await?,
     };
+    if args.places.is_empty() && named.places.is_empty() {
+        // An empty list would claim that all partitions are healthy.
+        report.failures.extend(client.hidden(Listing::Topics).await.as_ref().map(hidden_failure));
+        report.failures.extend(silence.doubts);
+        return context.show(&report);
+    }
     unconfirmed::warn_of(&silence.doubts, context);
     if !named.places.is_empty() {
         let silent = &silence.brokers;
-        let cluster = Cluster::of(&client, &named, common_brokers(&all, &added), silent).await;
+        let mut cluster = Cluster::of(&client, &named, common_brokers(&all, &added), silent).await;
+        cluster.transactions = blocking_transactions(&client, &named, silent, context).await;
         let began = Instant::now();
         let before = observe::replicas(&client, &named.topics, &named.places, silent).await;
         tokio::time::sleep(args.interval).await;
         client.options().deadline.extend(args.interval);
         // Leaders and ISRs may have changed between the two requests, so use the newer state.
         let names: Vec<&str> = named.topics.iter().map(|topic| topic.name.as_str()).collect();
-        let again = client.describe_topics(&names).await?;
-        let topics: Vec<Topic> = again.into_iter().filter_map(|(_, topic)| topic.ok()).collect();
+        let again = successes(client.describe_topics(&names).await?, &mut report.failures);
+        let topics: Vec<Topic> = again.into_iter().map(|(_, topic)| topic).collect();
         let now = observe::replicas(&client, &topics, &named.places, silent).await;
         let between = began.elapsed();
         for place in &named.places {
@@ -118,6 +126,27 @@ pub async fn run(args: &ExplainArgs, context: &mut Context) -> Result<Exit, CliE
         }
     }
     context.show(&report)
+}
+
+/// Returns the transactions that hang or may hang in the selected partitions.
+async fn blocking_transactions(
+    client: &Client,
+    named: &SelectedPartitions,
+    silent: &BTreeSet<NodeId>,
+    context: &mut Context,
+) -> BTreeMap<TopicPartition, Vec<BlockingTransaction>> {
+    let selected: BTreeSet<&TopicPartition> = named.places.iter().collect();
+    let mut places = led_by_answering(&named.topics, |leader| !silent.contains(&leader));
+    places.retain(|place| selected.contains(place));
+    let survey = client.blocking_transactions(places).await;
+    if let Some((_, error)) = survey.unread.first() {
+        context.warn(&format!("warning: hanging transactions are unknown: {}", with_causes(error)));
+    }
+    let mut found: BTreeMap<TopicPartition, Vec<BlockingTransaction>> = BTreeMap::new();
+    for transaction in survey.found {
+        found.entry(transaction.place.clone()).or_default().push(transaction);
+    }
+    found
 }
 
 /// Returns the unhealthy partitions up to a limit: those without a leader, with missing in-sync replicas, or with
@@ -177,12 +206,13 @@ fn row(
         min_isr: settings
             .and_then(|settings| settings.min_isr)
             .map(|configured| MinIsr { configured, is_capped: cluster.caps_min_isr }),
-        unclean_allowed: settings.and_then(|settings| settings.unclean_allowed),
-        eligible: cluster.eligible.get(place).cloned().unwrap_or_default(),
+        eligible: cluster.eligible.get(place).cloned(),
         adding: cluster.adding.get(place).cloned().unwrap_or_default(),
         sick: cluster.sick,
         common: cluster.common.clone(),
-        has_controller: cluster.has_controller,
+        is_controller_silent: cluster.is_controller_silent,
+        is_adding_unknown: cluster.is_adding_unknown,
+        transactions: cluster.transactions.get(place).cloned().unwrap_or_default(),
     };
     Some(PartitionExplanation {
         topic: place.topic.to_string(),
@@ -204,15 +234,15 @@ struct Cluster {
     sick: usize,
     common: Vec<i32>,
     caps_min_isr: bool,
-    /// True if the controller responds; `None` if it was not asked because all brokers respond.
-    has_controller: Option<bool>,
+    is_controller_silent: bool,
+    is_adding_unknown: bool,
+    transactions: BTreeMap<TopicPartition, Vec<BlockingTransaction>>,
 }
 
 /// Configs of a topic that affect its replicas.
 #[derive(Default)]
 struct Settings {
     min_isr: Option<i32>,
-    unclean_allowed: Option<bool>,
     /// Value of `follower.replication.throttled.replicas`: `*`, or a comma-separated list of `PARTITION:BROKER`.
     throttled: String,
 }
@@ -233,20 +263,23 @@ impl Cluster {
             timeout(client.patience(CONTROLLER_WAIT), client.list_reassignments(Some(&named.places))),
         );
         let eligible = eligible.ok().flatten().unwrap_or_default().into_iter();
-        // Only the controller knows the reassignments. Older clusters do not support the request, which does not count
-        // as unresponsive.
-        let has_controller = adding.as_ref().is_ok_and(|adding| {
-            adding.as_ref().map_or_else(|error| error.class() == ErrorClass::Peer, |_| true)
-        });
+        // Only the controller knows the reassignments. A denial or a missing API is an answer as well.
+        let (is_controller_silent, is_adding_unknown) = match &adding {
+            Ok(Ok(_) | Err(Error::Unsupported { .. })) => (false, false),
+            Ok(Err(error)) => (!matches!(error.class(), ErrorClass::Denied | ErrorClass::Peer), true),
+            Err(_) => (true, true),
+        };
         let adding = adding.map(Result::unwrap_or_default).unwrap_or_default().into_iter();
         Self {
             settings,
             rates,
-            eligible: eligible.map(|(place, e)| (place, e.eligible.unwrap_or_default())).collect(),
+            eligible: eligible.filter_map(|(place, e)| Some((place, e.eligible?))).collect(),
             adding: adding.map(|(place, reassignment)| (place, reassignment.adding)).collect(),
             sick,
             common,
-            has_controller: (!silent.is_empty()).then_some(has_controller),
+            is_controller_silent: is_controller_silent && !silent.is_empty(),
+            is_adding_unknown,
+            transactions: BTreeMap::new(),
             caps_min_isr: client
                 .node_versions(Route::Any)
                 .await
@@ -264,14 +297,12 @@ impl Cluster {
 }
 
 async fn settings(client: &Client, topics: &[&str]) -> BTreeMap<String, Settings> {
-    const KEYS: &[&str] =
-        &["min.insync.replicas", "unclean.leader.election.enable", "follower.replication.throttled.replicas"];
+    const KEYS: &[&str] = &["min.insync.replicas", "follower.replication.throttled.replicas"];
     let targets = topics.iter().map(|name| ConfigTarget::Topic((*name).to_owned()));
     let settings = |(name, mut values): (String, BTreeMap<String, String>)| {
         let settings = Settings {
             min_isr: values.get(KEYS[0]).and_then(|value| value.parse().ok()),
-            unclean_allowed: values.get(KEYS[1]).and_then(|value| value.parse().ok()),
-            throttled: values.remove(KEYS[2]).unwrap_or_default(),
+            throttled: values.remove(KEYS[1]).unwrap_or_default(),
         };
         (name, settings)
     };

@@ -5,7 +5,9 @@
 
 use std::time::Duration;
 
-use kr_client::health::{self, BrokerState, Cause, Finding, MinIsr, ReplicaFacts, Replication};
+use kr_client::health::{
+    self, BlockingTransaction, BrokerState, Cause, Finding, MinIsr, ReplicaFacts, Replication,
+};
 use kr_wire::ids::NodeId;
 
 use crate::commands::partition::observe::ReplicaRow;
@@ -71,6 +73,8 @@ pub enum State {
     UnderMinIsr,
     /// There is no leader.
     Leaderless,
+    /// The replicas are in sync, but a transaction that hangs or may hang blocks `read_committed` consumers.
+    Blocked,
 }
 
 impl State {
@@ -83,6 +87,7 @@ impl State {
             Self::UnderReplicated => "under-replicated",
             Self::UnderMinIsr => "under min ISR",
             Self::Leaderless => "leaderless",
+            Self::Blocked => "blocked",
         }
     }
 
@@ -91,7 +96,7 @@ impl State {
         match self {
             Self::Healthy | Self::Reassigning => TextStyle::Good,
             Self::Unconfirmed | Self::UnderReplicated => TextStyle::Warning,
-            Self::UnderMinIsr | Self::Leaderless => TextStyle::Bad,
+            Self::UnderMinIsr | Self::Leaderless | Self::Blocked => TextStyle::Bad,
         }
     }
 }
@@ -131,18 +136,20 @@ pub struct Facts {
     pub between: Duration,
     /// `min.insync.replicas`.
     pub min_isr: Option<MinIsr>,
-    /// `unclean.leader.election.enable`.
-    pub unclean_allowed: Option<bool>,
-    /// Eligible leader replicas (KIP-966).
-    pub eligible: Vec<NodeId>,
+    /// Eligible leader replicas (KIP-966), if they are known.
+    pub eligible: Option<Vec<NodeId>>,
     /// Replicas that a reassignment is adding.
     pub adding: Vec<NodeId>,
     /// Number of under-replicated partitions in the cluster.
     pub sick: usize,
     /// Brokers that are missing from the ISR of all these partitions.
     pub common: Vec<i32>,
-    /// True if the controller responds; `None` if it was not asked.
-    pub has_controller: Option<bool>,
+    /// True if no controller answers.
+    pub is_controller_silent: bool,
+    /// Transactions that hang or may hang in the partition.
+    pub transactions: Vec<BlockingTransaction>,
+    /// True if the reassignments could not be read.
+    pub is_adding_unknown: bool,
 }
 
 impl Facts {
@@ -165,8 +172,10 @@ impl Facts {
             State::UnderMinIsr
         } else if replication.is_under_replicated() {
             State::UnderReplicated
-        } else if self.replicas.iter().any(|replica| replica.now.in_sync && is_stalled(replica)) {
+        } else if self.replicas.iter().any(|replica| replica.now.in_sync && self.is_stalled(replica)) {
             State::Unconfirmed
+        } else if !self.transactions.is_empty() {
+            State::Blocked
         } else if isr.len() < replicas.len() {
             State::Reassigning
         } else {
@@ -188,7 +197,8 @@ impl Facts {
         let of_leader = self.leader().and_then(ReplicaObservations::gained).unwrap_or(0);
         ReplicaFacts {
             broker: replica.broker(),
-            failure: replica.now.trouble.clone(),
+            failure: replica.now.trouble.clone().filter(|_| replica.now.has_failed),
+            is_offline: replica.now.is_offline,
             behind: replica.now.behind,
             gain: replica.gained().map(|gained| (gained - of_leader) as f64 / seconds),
             is_copying: replica.gained() > Some(0),
@@ -196,16 +206,28 @@ impl Facts {
         }
     }
 
+    /// Returns true if a replica does not respond, or still lacks records that the leader had in the first observation
+    /// and has copied none since.
+    fn is_stalled(&self, replica: &ReplicaObservations) -> bool {
+        let of_leader = self.leader().and_then(|leader| leader.end_before);
+        let is_silent = !replica.now.alive || replica.now.end_offset.is_none() && of_leader.is_some();
+        is_silent || replica.gained() == Some(0) && replica.now.end_offset < of_leader
+    }
+
     /// Returns the causes of the state, including those of replicas in the ISR that do not fetch.
     pub fn findings(&self) -> Vec<Finding> {
         let (replicas, isr) = (self.ids(|_| true), self.ids(|replica| replica.now.in_sync));
         let replication = self.replication(&replicas, &isr);
-        let mut findings = health::diagnose(replication, &self.eligible, |id| self.replica(id));
-        for id in self.ids(|replica| replica.now.in_sync && is_stalled(replica)) {
+        let mut findings = health::diagnose(replication, self.eligible.as_deref(), |id| self.replica(id));
+        for id in self.ids(|replica| replica.now.in_sync && self.is_stalled(replica)) {
             if findings.iter().any(|finding| finding.broker == Some(id)) {
                 continue;
             }
-            findings.push(Finding { broker: Some(id), cause: Cause::of(&self.replica(id)) });
+            let cause = match Cause::of(&self.replica(id)) {
+                Cause::Unknown => Cause::Broker(BrokerState::Silent(String::new())),
+                cause => cause,
+            };
+            findings.push(Finding { broker: Some(id), cause });
         }
         findings
     }
@@ -213,6 +235,11 @@ impl Facts {
     /// Returns the causes and other relevant facts, most certain first.
     pub fn evidence(&self) -> Vec<Evidence> {
         let mut lines: Vec<Evidence> = self.findings().iter().map(Evidence::of).collect();
+        lines.extend(self.transactions.iter().map(|transaction| Evidence {
+            confidence: transaction.confidence().into(),
+            broker: None,
+            finding: format!("{}; {}; {}", transaction.describe(), transaction.effect(), transaction.next()),
+        }));
         let mut add = |confidence, broker: Option<NodeId>, finding: String| {
             lines.push(Evidence { confidence, broker: broker.map(|id| id.0), finding });
         };
@@ -227,14 +254,22 @@ impl Facts {
             State::Leaderless => {
                 for finding in self.findings().iter().filter(|finding| finding.broker.is_none()) {
                     add(Confidence::Likely, None, finding.next());
-                }
-                if self.unclean_allowed == Some(false) {
-                    let finding = "only if none of them can return: elect an unclean leader, which can lose \
-                                   records (unclean.leader.election.enable is false)";
-                    add(Confidence::Likely, None, finding.to_owned());
+                    if let Some(advice) = finding.last_resort() {
+                        add(Confidence::Likely, None, advice.to_owned());
+                    }
                 }
             }
-            State::Reassigning | State::UnderReplicated | State::UnderMinIsr => {}
+            State::UnderReplicated => {
+                if self.min_isr.is_none() {
+                    let finding = "min.insync.replicas is unknown: writes with acks=all may be refused";
+                    add(Confidence::Possible, None, finding.to_owned());
+                }
+                if self.is_adding_unknown {
+                    let finding = "reassignments are unknown: one may be adding the missing replicas";
+                    add(Confidence::Possible, None, finding.to_owned());
+                }
+            }
+            State::Reassigning | State::UnderMinIsr | State::Blocked => {}
         }
         for id in self.ids(|replica| !replica.now.in_sync) {
             if self.adding.contains(&id) {
@@ -242,7 +277,7 @@ impl Facts {
                 add(Confidence::Certain, Some(id), finding);
             }
         }
-        if self.has_controller == Some(false) {
+        if self.is_controller_silent {
             let finding = "no controller answers: ISR and leaders stay as they are; see `kr quorum status`";
             add(Confidence::Certain, None, finding.to_owned());
         }
@@ -258,11 +293,6 @@ impl Facts {
         lines.sort_by_key(|line| line.confidence);
         lines
     }
-}
-
-/// Returns true if a replica does not respond, or lacks records and has copied none between the two observations.
-fn is_stalled(replica: &ReplicaObservations) -> bool {
-    !replica.now.alive || replica.now.behind > Some(0) && replica.gained() == Some(0)
 }
 
 impl Evidence {
@@ -297,6 +327,7 @@ mod tests {
         Facts {
             replicas: vec![replica(1, leader, true), replica(2, follower, false)],
             between: Duration::from_secs(2),
+            min_isr: Some(MinIsr { configured: 1, is_capped: true }),
             ..Facts::default()
         }
     }
@@ -349,15 +380,13 @@ mod tests {
     fn offline_partition_lists_the_required_replicas() {
         let mut facts = facts((0, 0), (0, 0));
         facts.replicas[0].now = ReplicaRow { broker: 1, in_sync: true, ..ReplicaRow::default() };
-        facts.unclean_allowed = Some(false);
         assert_eq!(facts.state(), State::Leaderless);
         let lines = findings(&facts);
-        let down = "certain: no replica that can lead is available (1); when one returns, no data is lost";
-        assert_eq!(lines[0], down);
-        assert!(lines.iter().any(|line| line == "likely: start broker 1"), "{lines:?}");
+        assert!(lines[0].starts_with("certain: no replica that can lead is available (1)"), "{lines:?}");
+        assert!(lines.iter().any(|line| line == "likely: bring broker 1 back"), "{lines:?}");
         assert!(lines.iter().any(|line| line.contains("elect an unclean leader")), "{lines:?}");
         facts.replicas[0].now.in_sync = false;
-        facts.eligible = vec![NodeId(2)];
+        facts.eligible = Some(vec![NodeId(2)]);
         assert!(findings(&facts)[0].contains("broker 2 can lead without data loss"));
     }
 
@@ -381,13 +410,43 @@ mod tests {
         assert_eq!(facts.state(), State::UnderMinIsr);
     }
 
+    #[test]
+    fn follower_that_lacks_only_the_newest_record_is_healthy() {
+        let mut facts = facts((10, 11), (10, 10));
+        facts.replicas[1].now.in_sync = true;
+        assert_eq!(facts.state(), State::Healthy);
+    }
+
+    #[test]
+    fn request_that_failed_does_not_blame_the_replica() {
+        let mut facts = facts((10, 10), (5, 5));
+        let follower = &mut facts.replicas[1].now;
+        (follower.end_offset, follower.behind, follower.trouble) = (None, None, Some("timed out".to_owned()));
+        assert_eq!(
+            findings(&facts),
+            ["possible: broker 2 is up but not in sync; the cause is not known yet"]
+        );
+        facts.replicas[1].now.in_sync = true;
+        assert_eq!(facts.state(), State::Unconfirmed);
+    }
+
+    #[test]
+    fn facts_that_could_not_be_read_are_named() {
+        let facts = Facts { min_isr: None, is_adding_unknown: true, ..facts((10, 10), (10, 10)) };
+        let lines = findings(&facts).join("\n");
+        assert!(
+            lines.contains("min.insync.replicas is unknown") && lines.contains("reassignments are unknown")
+        );
+        assert!(!lines.contains("controller"), "{lines}");
+    }
+
     /// Without a controller, the ISR does not change when a broker fails.
     #[test]
     fn complete_isr_does_not_prove_health() {
         let mut dead = facts((10, 10), (10, 10));
         dead.replicas[1].now.in_sync = true;
         dead.replicas[1].now.alive = false;
-        dead.has_controller = Some(false);
+        dead.is_controller_silent = true;
         assert_eq!(dead.state(), State::Unconfirmed);
         assert!(findings(&dead).iter().any(|line| line.contains("no controller answers")));
         let mut stuck = facts((60, 60), (10, 10));
