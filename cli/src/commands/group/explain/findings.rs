@@ -1,27 +1,31 @@
-//! Finds the problems of a group by comparing two observations of it. Each finding has its evidence. Pure.
+//! Finds the problems of a group by comparing observations of it. Each finding has its evidence. Pure.
 //!
 //! | finding | condition |
 //! |---|---|
-//! | no-members | the group has no members, but unread records |
+//! | no-members | the group has no members and commits nothing, but has unread records |
+//! | not-ready | a Kafka Streams group waits for its topics |
 //! | rebalancing | the group is in this state, or its epoch changed between the observations |
 //! | members-changed | members joined or left between the observations |
 //! | reconciling | a member is behind the group's epoch in both observations |
-//! | no-leader | the end offset of a partition is unavailable |
+//! | no-leader | a partition has no leader, or does not exist |
+//! | unreadable | the end offset of a partition is unavailable for another reason |
+//! | hidden-topics | the user may not see all topics |
 //! | out-of-range | the committed offset is before the start of the log, or after its end |
 //! | unassigned | a partition of a subscribed topic is assigned to no member |
 //! | blocked | everything up to the last stable offset was read, and an open transaction blocks the rest |
 //! | stuck | an assigned partition had unread records, and its committed offset did not change since |
-//! | slow | the committed offset increased, but the lag as well |
+//! | slow | the committed offset increased, but the lag grew by more than the time between commits explains |
+//! | behind | the same with less growth, in a partition with older unread records |
 //! | never-committed | a partition has records, but no committed offset |
 //! | idle-members | there are more members than partitions |
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use kr_client::admin::{
-    ActiveProducer, GroupDescription, GroupMember, LogRange, Position, Positions, TopicPartition, TotalLag,
-};
-use kr_wire::ids::Offset;
+use kr_client::admin::{GroupMember, TopicPartition};
+use kr_client::health::{StuckRebalance, is_rebalancing};
 
+use super::observation::{GroupEvidence, GroupObservation};
+use super::progress::{behind, blocked, slow_partitions, stuck_members};
 use crate::commands::prelude::*;
 
 /// Maximum number of partitions in the evidence of a finding.
@@ -51,90 +55,23 @@ pub struct Finding {
     pub advice: Option<&'static str>,
 }
 
-/// Observation of a group.
-#[derive(Clone, Debug)]
-pub struct GroupObservation {
-    /// Time in milliseconds since 1970.
-    pub at_ms: i64,
-    /// State and members.
-    pub group: GroupDescription,
-    /// Committed offsets and log bounds of all consumed partitions.
-    pub positions: Positions,
-}
-
-impl GroupObservation {
-    fn lag(&self, place: &TopicPartition) -> Option<i64> {
-        self.positions.get(place).and_then(Position::lag)
-    }
-
-    /// Returns the total lag of the group.
-    pub fn total(&self) -> TotalLag {
-        self.positions.values().collect()
-    }
-
-    fn committed(&self, place: &TopicPartition) -> Option<Offset> {
-        self.positions.get(place).and_then(Position::offset)
-    }
-
-    fn log(&self, place: &TopicPartition) -> LogRange {
-        self.positions.get(place).map(|position| position.log).unwrap_or_default()
-    }
-
-    fn owners(&self) -> BTreeMap<&TopicPartition, &str> {
-        let members = self.group.members.iter();
-        let places = members.flat_map(|member| {
-            member.assignment.iter().flatten().map(move |place| (place, member.client_id.as_str()))
-        });
-        places.collect()
-    }
-
-    fn member_ids(&self) -> BTreeSet<&str> {
-        self.group.members.iter().map(|member| member.id.as_str()).collect()
-    }
-
-    fn is_settled(&self) -> bool {
-        self.group.state == "Stable"
-    }
-}
-
-/// Data about a group from which the findings are derived.
-#[derive(Clone, Debug)]
-pub struct GroupEvidence {
-    /// Observation before the first one, if two were not enough ([`needs_third_observation`]).
-    pub earlier: Option<GroupObservation>,
-    /// First observation.
-    pub first: GroupObservation,
-    /// Second observation; equal to the first one if waiting was unnecessary.
-    pub second: GroupObservation,
-    /// All partitions of the subscribed topics.
-    pub subscribed: BTreeMap<String, Vec<TopicPartition>>,
-    /// Producers with open transactions, by partition.
-    pub open: BTreeMap<TopicPartition, Vec<ActiveProducer>>,
-}
-
-/// Returns true if a member received records between two observations, but committed nothing. It may have received them
-/// just now, or it may be stuck: only a third observation shows the difference.
-pub fn needs_third_observation(first: &GroupObservation, second: &GroupObservation) -> bool {
-    second.owners().into_keys().any(|place| {
-        let has_new_records = first.log(place).end < second.log(place).end;
-        let was_caught_up = first.lag(place).is_none_or(|lag| lag == 0);
-        has_new_records && was_caught_up && first.committed(place) == second.committed(place)
-    })
-}
-
 /// Derives all findings, problems first.
 pub fn findings(case: &GroupEvidence) -> Vec<Finding> {
     let mut found: Vec<Finding> = [
         no_members(case),
+        not_ready(case),
         rebalancing(case),
         members_changed(case),
         reconciling(case),
         no_leader(case),
+        unreadable(case),
+        hidden_topics(case),
         out_of_range(case),
         unassigned(case),
         blocked(case),
         stuck_members(case),
         slow_partitions(case),
+        behind(case),
         never_committed(case),
         idle_members(case),
     ]
@@ -153,15 +90,17 @@ pub fn verdict(case: &GroupEvidence, findings: &[Finding]) -> &'static str {
         () if has("rebalancing") || has("members-changed") || has("reconciling") => "rebalancing",
         () if has("blocked") => "blocked",
         () if has("stuck") || has("no-leader") || has("out-of-range") || has("unassigned") => "stuck",
+        () if has("not-ready") => "stuck",
         () if has("slow") => "slow",
-        () if case.second.group.members.is_empty() => "empty",
+        () if !case.unreadable.is_empty() || case.hidden.is_some() => "unknown",
+        () if case.second.group.members.is_empty() && !commits(case) => "empty",
         () if case.second.total().exact() == Some(0) => "caught up",
         () => "working",
     }
 }
 
 /// Returns a problem, or `None` without evidence for it. Long evidence is shortened.
-fn problem(
+pub fn problem(
     id: &'static str,
     what: impl Into<String>,
     evidence: Vec<String>,
@@ -177,7 +116,7 @@ fn problem(
 }
 
 /// Like [`problem`], for a finding that is only worth knowing.
-fn note(
+pub fn note(
     id: &'static str,
     what: impl Into<String>,
     evidence: Vec<String>,
@@ -195,6 +134,11 @@ fn truncate_evidence(mut evidence: Vec<String>) -> Vec<String> {
     evidence
 }
 
+/// Returns true if a committed offset changed between the observations.
+fn commits(case: &GroupEvidence) -> bool {
+    case.second.positions.keys().any(|place| case.has_moved(place))
+}
+
 fn no_members(case: &GroupEvidence) -> Option<Finding> {
     let observation = &case.second;
     if !observation.group.members.is_empty() {
@@ -203,30 +147,48 @@ fn no_members(case: &GroupEvidence) -> Option<Finding> {
     let lag = observation.total();
     let evidence = vec![format!("state {}, no members, lag {lag}", observation.group.state)];
     let start_or_delete = "start a consumer, or delete the group if it is no longer needed";
-    match (lag.at_least()?, lag.exact()) {
-        (0, Some(_)) => note("no-members", "no members", evidence, "no unread records: nothing to do"),
-        (0, None) => {
+    if commits(case) {
+        let advice = "its consumers assign partitions themselves, or its offsets were reset";
+        return note("no-members", "no members, but its committed offsets change", evidence, advice);
+    }
+    let has_records = |place| observation.lag(place) > Some(0) && !case.only_markers.contains(place);
+    lag.at_least()?;
+    match (observation.positions.keys().any(has_records), lag.exact().is_some() && case.hidden.is_none()) {
+        (false, true) => note("no-members", "no members", evidence, "no unread records: nothing to do"),
+        (false, false) => {
             note("no-members", "no members, and there may be unread records", evidence, start_or_delete)
         }
         _ => problem("no-members", "no members, but unread records", evidence, start_or_delete),
     }
 }
 
+fn not_ready(case: &GroupEvidence) -> Option<Finding> {
+    let is_waiting = case.observations().all(|observation| observation.group.state == "NotReady");
+    problem(
+        "not-ready",
+        "the group is not ready to assign its tasks",
+        is_waiting.then(|| "state NotReady".to_owned()).into_iter().collect(),
+        "a source topic or an internal topic is missing or has the wrong number of partitions",
+    )
+}
+
 fn rebalancing(case: &GroupEvidence) -> Option<Finding> {
     let (first, second) = (&case.first.group, &case.second.group);
     let mut evidence = Vec::new();
-    let is_moving = |state: &str| !matches!(state, "Stable" | "Empty" | "Dead");
-    if is_moving(&first.state) && is_moving(&second.state) {
-        evidence.push(format!("state {} at first, {} then", first.state, second.state));
+    let seconds = (case.second.at_ms - case.first.at_ms) / 1000;
+    if let Some(stuck) = StuckRebalance::between(first, second) {
+        evidence.push(format!("state {} for at least {seconds} s: {}", stuck.state, stuck.describe()));
+    } else if is_rebalancing(&second.state) {
+        evidence.push(format!("state {} at first, {} after {seconds} s", first.state, second.state));
     }
     if let (Some(before), Some(after)) = (first.epoch, second.epoch)
         && before != after
     {
-        evidence.push(format!("group epoch {before} at first, {after} then"));
+        evidence.push(format!("group epoch {before} at first, {after} after {seconds} s"));
     }
     problem(
         "rebalancing",
-        "rebalance in progress",
+        if is_rebalancing(&second.state) { "rebalance in progress" } else { "the group has just rebalanced" },
         evidence,
         "look for members that restart or exceed max.poll.interval.ms; static membership reduces rebalances",
     )
@@ -238,9 +200,9 @@ fn members_changed(case: &GroupEvidence) -> Option<Finding> {
     evidence.extend(second.difference(&first).map(|id| format!("joined: {id}")));
     problem(
         "members-changed",
-        "members join and leave repeatedly",
+        "members joined or left",
         evidence,
-        "check the logs of these clients for restarts, lost sessions or slow polls",
+        "if this repeats, check the logs of these clients for restarts, lost sessions or slow polls",
     )
 }
 
@@ -294,12 +256,31 @@ fn waits_for(member: &GroupMember, observation: &GroupObservation) -> Vec<String
 fn no_leader(case: &GroupEvidence) -> Option<Finding> {
     let observation = &case.second;
     let lost = observation.positions.iter().filter(|(_, position)| position.log.end.is_none());
+    let lost = lost.filter(|(place, _)| !case.unreadable.contains_key(place));
     let evidence: Vec<String> = lost.map(|(place, _)| format!("{place}: log end offset unknown")).collect();
     problem(
         "no-leader",
         format!("{} cannot be read", counted(evidence.len(), "partition")),
         evidence,
-        "the partition has no leader, its leader does not respond, or the topic was deleted; see `kr topic describe`",
+        "the partition has no leader, or the topic was deleted; see `kr partition explain`",
+    )
+}
+
+fn unreadable(case: &GroupEvidence) -> Option<Finding> {
+    note(
+        "unreadable",
+        format!("the lag in {} is unknown", counted(case.unreadable.len(), "partition")),
+        case.unreadable.iter().map(|(place, why)| format!("{place}: {why}")).collect(),
+        "the members may still be able to read them",
+    )
+}
+
+fn hidden_topics(case: &GroupEvidence) -> Option<Finding> {
+    note(
+        "hidden-topics",
+        "the group may read topics that this user cannot see",
+        case.hidden.iter().cloned().collect(),
+        "the findings cover only the visible topics",
     )
 }
 
@@ -349,118 +330,6 @@ fn unassigned(case: &GroupEvidence) -> Option<Finding> {
         format!("{} of the subscribed topics have no member", counted(evidence.len(), "partition")),
         evidence,
         "members rebalance after they discover new partitions (metadata.max.age.ms); otherwise check the assignor",
-    )
-}
-
-/// Returns true if the group has read everything up to an open transaction.
-fn is_blocked(observation: &GroupObservation, place: &TopicPartition) -> bool {
-    let (log, committed) = (observation.log(place), observation.committed(place));
-    let (Some(stable), Some(end), Some(committed)) = (log.stable_end, log.end, committed) else {
-        return false;
-    };
-    stable < end && committed >= stable
-}
-
-fn blocked(case: &GroupEvidence) -> Option<Finding> {
-    let places: Vec<&TopicPartition> = case
-        .second
-        .positions
-        .keys()
-        .filter(|place| is_blocked(&case.first, place) && is_blocked(&case.second, place))
-        .filter(|place| case.first.log(place).stable_end == case.second.log(place).stable_end)
-        .collect();
-    let mut evidence = Vec::new();
-    for place in &places {
-        let log = case.second.log(place);
-        let (stable, end) = (log.stable_end.unwrap_or_default(), log.end.unwrap_or_default());
-        let who = case.open.get(*place).into_iter().flatten().map(|producer| {
-            let since =
-                producer.transaction_start.map_or_else(|| "?".to_owned(), |start| start.0.to_string());
-            format!("producer {} epoch {} from offset {since}", producer.id, producer.epoch)
-        });
-        let who: Vec<String> = who.collect();
-        let who = if who.is_empty() { String::new() } else { format!(": {}", who.join(", ")) };
-        evidence.push(format!("{place}: last stable offset {stable}, end {end}{who}"));
-    }
-    problem(
-        "blocked",
-        format!("an open transaction blocks {}", counted(places.len(), "partition")),
-        evidence,
-        "it ends when the producer commits or aborts, or after transaction.timeout.ms; find hanging ones with `kr txn hung`",
-    )
-}
-
-/// Returns the assigned partitions that had unread records in both observations.
-fn waiting(case: &GroupEvidence) -> impl Iterator<Item = (&TopicPartition, i64, i64)> {
-    let owners = case.second.owners();
-    let places: Vec<&TopicPartition> =
-        case.second.positions.keys().filter(|place| owners.contains_key(place)).collect();
-    places.into_iter().filter_map(|place| {
-        let (before, after) = (case.first.lag(place)?, case.second.lag(place)?);
-        (before > 0 && after > 0).then_some((place, before, after))
-    })
-}
-
-fn seconds_between(case: &GroupEvidence) -> i64 {
-    ((case.second.at_ms - case.first.at_ms) / 1000).max(0)
-}
-
-/// Returns true if a partition had unread records in the first observation. Without a committed offset, these are the
-/// records that were written before it.
-fn had_unread_records(case: &GroupEvidence, place: &TopicPartition) -> bool {
-    match case.first.lag(place) {
-        Some(lag) => lag > 0,
-        None => {
-            case.earlier.as_ref().is_some_and(|earlier| earlier.log(place).end < case.first.log(place).end)
-        }
-    }
-}
-
-fn stuck_members(case: &GroupEvidence) -> Option<Finding> {
-    if seconds_between(case) == 0 {
-        return None;
-    }
-    let owners = case.second.owners();
-    let mut evidence = Vec::new();
-    for (place, member) in &owners {
-        let committed = case.second.committed(place);
-        let has_moved = case.first.committed(place) != committed;
-        if has_moved || !had_unread_records(case, place) || is_blocked(&case.second, place) {
-            continue;
-        }
-        evidence.push(match (committed, case.second.lag(place)) {
-            (Some(offset), Some(lag)) => format!("{place}: stays at {offset}, lag {lag}, read by {member}"),
-            _ => format!("{place}: new records, but no committed offset, read by {member}"),
-        });
-    }
-    problem(
-        "stuck",
-        format!("{}: no progress in {} s", counted(evidence.len(), "partition"), seconds_between(case)),
-        evidence,
-        "the member does not commit: it is stuck, fails on the same record again and again, or commits rarely",
-    )
-}
-
-fn slow_partitions(case: &GroupEvidence) -> Option<Finding> {
-    let seconds = seconds_between(case);
-    if seconds == 0 {
-        return None;
-    }
-    let mut evidence = Vec::new();
-    for (place, before, after) in waiting(case) {
-        let moved = case.second.committed(place)? - case.first.committed(place)?;
-        if moved > 0 && after > before {
-            let written = case.second.log(place).end? - case.first.log(place).end?;
-            let (read, wrote) = (moved / seconds, written / seconds);
-            evidence
-                .push(format!("{place}: reads {read}/s, producers write {wrote}/s, lag {before} -> {after}"));
-        }
-    }
-    problem(
-        "slow",
-        format!("{}: growing lag", counted(evidence.len(), "partition")),
-        evidence,
-        "add members, up to the number of partitions, or process each record faster",
     )
 }
 

@@ -2,6 +2,8 @@
 //! or three times, with enough time in between for members to commit.
 
 mod findings;
+mod observation;
+mod progress;
 #[cfg(test)]
 mod tests;
 
@@ -10,25 +12,31 @@ use std::time::Duration;
 
 use clap::Args;
 use jiff::Timestamp;
-use kr_client::admin::{ActiveProducer, GroupDescription, TopicPartition};
+use kr_client::admin::{ActiveProducer, Listing, Subscription, TopicPartition};
+use kr_client::cluster_view::Topic;
 use kr_client::{Client, Error};
+use kr_wire::fetch::IsolationLevel;
 use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::positions::LagFields;
 use super::select::GroupSelection;
 use crate::context::Context;
-use crate::error::{CliError, Exit};
-use crate::output::{Failure, Item, Page, Report};
+use crate::error::{CliError, Exit, with_causes};
+use crate::output::{Failure, Item, Page, Report, successes};
 use crate::schemas::published;
 use crate::spans::parse_duration;
 
-use findings::{Finding, GroupEvidence, GroupObservation, Severity, needs_third_observation};
+use findings::{Finding, Severity};
+use observation::{GroupEvidence, GroupObservation, needs_third_observation};
 
 const EXAMPLES: &str = "\
 Examples:
   kr group explain billing
   kr group explain billing --between 30s -o json";
+
+/// Highest lag that is checked for consisting only of transaction markers.
+const MARKERS_MAX: i64 = 100;
 
 /// Arguments of `kr group explain`.
 #[derive(Debug, Args)]
@@ -36,7 +44,7 @@ Examples:
 pub struct ExplainArgs {
     #[command(flatten)]
     pick: GroupSelection,
-    /// Time between the two measurements; should exceed the members' auto.commit.interval.ms
+    /// Time between two measurements; should exceed the members' auto.commit.interval.ms
     #[arg(long, value_name = "DURATION", default_value = "6s", value_parser = parse_duration)]
     between: Duration,
 }
@@ -51,7 +59,8 @@ struct Explanation {
     members: usize,
     #[serde(flatten)]
     total: LagFields,
-    /// dead, rebalancing, blocked, stuck, slow, empty, caught up, working
+    /// dead, rebalancing, blocked, stuck, slow, empty, caught up, working; unknown if no problem was found, but
+    /// some partitions may be hidden or could not be read
     verdict: &'static str,
     /// Findings, problems first.
     findings: Vec<Finding>,
@@ -105,40 +114,13 @@ pub async fn run(args: &ExplainArgs, context: &mut Context) -> Result<Exit, CliE
     let names = args.pick.read(context).await?;
     let client = context.client().await?;
     let mut report = Report::default();
-    let mut observations: Vec<GroupObservation> = Vec::new();
-    for name in names {
-        match observe(&client, &name).await {
-            Ok(observation) => observations.push(observation),
-            Err(error) => report.failures.push(Failure::of(name, &error)),
-        }
-    }
-    // In groups without members, nothing changes.
-    if observations.iter().any(|observation| !observation.group.members.is_empty()) {
-        tokio::time::sleep(args.between).await;
-    }
-    let mut pairs: Vec<(GroupObservation, GroupObservation)> = Vec::new();
-    for first in observations {
-        let second = match first.group.members.is_empty() {
-            true => Ok(first.clone()),
-            false => observe(&client, &first.group.id).await,
-        };
-        match second {
-            Ok(second) => pairs.push((first, second)),
-            Err(error) => report.failures.push(Failure::of(first.group.id, &error)),
-        }
-    }
-    if pairs.iter().any(|(first, second)| needs_third_observation(first, second)) {
-        tokio::time::sleep(args.between).await;
-    }
-    for (first, second) in pairs {
-        if !needs_third_observation(&first, &second) {
-            report.items.push(explanation(complete(&client, None, first, second).await));
-            continue;
-        }
-        match observe(&client, &second.group.id).await {
-            Ok(third) => report.items.push(explanation(complete(&client, Some(first), second, third).await)),
-            Err(error) => report.failures.push(Failure::of(second.group.id, &error)),
-        }
+    let mut cases = watch(&client, &names, args.between, &mut report.failures).await?;
+    let hidden = client.hidden(Listing::CommittedOffsets).await.map(|hidden| hidden.to_string());
+    let topics = describe_topics(&client, cases.values()).await?;
+    for mut case in names.iter().filter_map(|name| cases.remove(name)) {
+        add_topics(&mut case, &topics);
+        add_transactions(&mut case, &client).await;
+        report.items.push(explanation(GroupEvidence { hidden: hidden.clone(), ..case }));
     }
     let has_problem =
         report.items.iter().flat_map(|item| &item.findings).any(|f| f.severity == Severity::Problem);
@@ -149,7 +131,8 @@ pub async fn run(args: &ExplainArgs, context: &mut Context) -> Result<Exit, CliE
 fn explanation(case: GroupEvidence) -> Explanation {
     let findings = findings::findings(&case);
     let verdict = findings::verdict(&case, &findings);
-    let GroupEvidence { earlier, first, second, .. } = case;
+    let looked_for_ms = case.second.at_ms - case.oldest().at_ms;
+    let second = case.second;
     Explanation {
         total: second.positions.iter().collect(),
         group: second.group.id,
@@ -159,54 +142,127 @@ fn explanation(case: GroupEvidence) -> Explanation {
         members: second.group.members.len(),
         verdict,
         findings,
-        looked_for_ms: second.at_ms - earlier.unwrap_or(first).at_ms,
+        looked_for_ms,
     }
 }
 
-async fn observe(client: &Client, name: &str) -> Result<GroupObservation, Error> {
-    let group: GroupDescription = client.describe_group(name).await?;
-    let positions = client.positions_of(&group).await?;
-    Ok(GroupObservation { at_ms: Timestamp::now().as_millisecond(), group, positions })
-}
-
-/// Adds all partitions of the subscribed topics, and the producers with open transactions.
-async fn complete(
+/// Observes each group as often as it needs, at most three times.
+async fn watch(
     client: &Client,
-    earlier: Option<GroupObservation>,
-    first: GroupObservation,
-    second: GroupObservation,
-) -> GroupEvidence {
-    let topics: BTreeSet<&str> = second
-        .group
-        .members
-        .iter()
-        .flat_map(|member| member.topics.iter().flatten())
-        .map(String::as_str)
-        .collect();
-    let names: Vec<&str> = topics.into_iter().collect();
-    let mut subscribed = BTreeMap::new();
-    // Topics that cannot be described do not affect the result.
-    for (name, topic) in client.describe_topics(&names).await.unwrap_or_default() {
-        if let Ok(topic) = topic {
-            let place = |id| TopicPartition::new(name.as_str(), id);
-            let places = topic.partitions.iter().map(|partition| place(partition.id)).collect();
-            subscribed.insert(name, places);
+    names: &[String],
+    between: Duration,
+    failures: &mut Vec<Failure>,
+) -> Result<BTreeMap<String, GroupEvidence>, Error> {
+    let first = observe(client, names, failures).await?.into_iter();
+    let mut cases: BTreeMap<String, GroupEvidence> =
+        first.map(|(name, seen)| (name, GroupEvidence::of(seen.clone(), seen))).collect();
+    for is_third in [false, true] {
+        let is_wanted = |case: &GroupEvidence| match is_third {
+            true => needs_third_observation(&case.first, &case.second),
+            false => case.second.may_change(),
+        };
+        let again: Vec<String> =
+            cases.iter().filter(|(_, case)| is_wanted(case)).map(|(name, _)| name.clone()).collect();
+        if again.is_empty() {
+            break;
+        }
+        client.options().deadline.extend(between);
+        tokio::time::sleep(between).await;
+        let mut newest = observe(client, &again, failures).await?;
+        for name in again {
+            let (Some(case), Some(seen)) = (cases.remove(&name), newest.remove(&name)) else { continue };
+            let earlier = is_third.then_some(case.first);
+            cases.insert(name, GroupEvidence { earlier, ..GroupEvidence::of(case.second, seen) });
         }
     }
-    let held: BTreeSet<TopicPartition> = second
-        .positions
-        .iter()
-        .map(|(place, position)| (place, position.log))
-        .filter(|(_, log)| log.stable_end.zip(log.end).is_some_and(|(stable, end)| stable < end))
-        .map(|(place, _)| place.clone())
-        .collect();
-    let mut open: BTreeMap<TopicPartition, Vec<ActiveProducer>> = BTreeMap::new();
-    if !held.is_empty() {
-        for (place, producers) in client.describe_producers(&held, None).await {
-            let mut producers = producers.unwrap_or_default();
-            producers.retain(|producer| producer.transaction_start.is_some());
-            open.insert(place, producers);
+    Ok(cases)
+}
+
+/// Observes groups with one round of requests for all.
+async fn observe(
+    client: &Client,
+    names: &[String],
+    failures: &mut Vec<Failure>,
+) -> Result<BTreeMap<String, GroupObservation>, Error> {
+    let groups = successes(client.describe_groups(names).await, failures);
+    let subscriptions =
+        groups.iter().map(|(name, group)| (name.clone(), Subscription::from(group))).collect();
+    let consumed = successes(client.consumed_partitions(&subscriptions, None).await?, failures);
+    let mut positions = client.positions(consumed.into_iter().collect(), true).await;
+    let at_ms = Timestamp::now().as_millisecond();
+    let observed = groups.into_iter().filter_map(|(name, group)| {
+        let positions = positions.remove(&name)?;
+        Some((name, GroupObservation { at_ms, group, positions }))
+    });
+    Ok(observed.collect())
+}
+
+/// Topics by name, or the reason why they cannot be described.
+type Topics = BTreeMap<String, Result<Topic, Error>>;
+
+fn subscribed_topics(case: &GroupEvidence) -> impl Iterator<Item = &str> {
+    case.second.group.members.iter().flat_map(|member| member.topics.iter().flatten()).map(String::as_str)
+}
+
+fn partitions_without_end(case: &GroupEvidence) -> impl Iterator<Item = &TopicPartition> {
+    case.second.positions.iter().filter(|(_, position)| position.log.end.is_none()).map(|(place, _)| place)
+}
+
+/// Describes the subscribed topics, and those with a partition whose end is unknown.
+async fn describe_topics(
+    client: &Client,
+    cases: impl Iterator<Item = &GroupEvidence>,
+) -> Result<Topics, Error> {
+    let mut names: BTreeSet<&str> = BTreeSet::new();
+    for case in cases {
+        names.extend(subscribed_topics(case).chain(partitions_without_end(case).map(|place| &*place.topic)));
+    }
+    if names.is_empty() {
+        return Ok(Topics::new());
+    }
+    Ok(client.describe_topics(&names.into_iter().collect::<Vec<_>>()).await?.into_iter().collect())
+}
+
+/// Adds all partitions of the subscribed topics, and the partitions that only this client cannot read.
+fn add_topics(case: &mut GroupEvidence, topics: &Topics) {
+    let partitions = |name: &str| {
+        let topic = topics.get(name)?.as_ref().ok()?;
+        let places = topic.partitions.iter().map(|partition| TopicPartition::new(name, partition.id));
+        Some((name.to_owned(), places.collect()))
+    };
+    let names: BTreeSet<&str> = subscribed_topics(case).collect();
+    case.subscribed = names.into_iter().filter_map(partitions).collect();
+    let reason = |place: &TopicPartition| match topics.get(&*place.topic)? {
+        Ok(topic) => {
+            Some(format!("its leader, broker {}, does not answer", topic.partition(place.partition)?.leader?))
+        }
+        Err(error) => error.unknown_resource().is_none().then(|| with_causes(error)),
+    };
+    case.unreadable =
+        partitions_without_end(case).filter_map(|place| Some((place.clone(), reason(place)?))).collect();
+}
+
+/// Adds the producers with open transactions, and the partitions in which only the ends of transactions are unread.
+async fn add_transactions(case: &mut GroupEvidence, client: &Client) {
+    let (mut held, mut resting) = (BTreeSet::new(), BTreeMap::new());
+    for (place, position) in &case.second.positions {
+        let log = position.log;
+        if log.stable_end.zip(log.end).is_some_and(|(stable, end)| stable < end) {
+            held.insert(place.clone());
+        } else if position.lag().is_some_and(|lag| (1..=MARKERS_MAX).contains(&lag)) && !case.has_moved(place)
+        {
+            resting.extend(position.offset().map(|offset| (place.clone(), offset)));
         }
     }
-    GroupEvidence { earlier, first, second, subscribed, open }
+    for (place, producers) in client.describe_producers(&held, None).await {
+        let mut producers: Vec<ActiveProducer> = producers.unwrap_or_default();
+        producers.retain(|producer| producer.transaction_start.is_some());
+        case.open.insert(place, producers);
+    }
+    for (place, next) in client.record_times(&resting, IsolationLevel::ReadCommitted).await {
+        let end = case.first.log(&place).end;
+        if next.is_ok_and(|next| next.is_none_or(|record| Some(record.offset) >= end)) {
+            case.only_markers.insert(place);
+        }
+    }
 }

@@ -8,9 +8,8 @@ use kr_client::admin::{
 };
 use kr_wire::ids::{Offset, PartitionId};
 
-use super::findings::{
-    GroupEvidence, GroupObservation, Severity, findings, needs_third_observation, verdict,
-};
+use super::findings::{Severity, findings, verdict};
+use super::observation::{GroupEvidence, GroupObservation, needs_third_observation};
 
 fn place(partition: i32) -> TopicPartition {
     TopicPartition::new("t", PartitionId(partition))
@@ -63,7 +62,7 @@ fn observation(at_ms: i64, committed: Option<i64>, start: i64, stable: i64, end:
 
 fn case(first: GroupObservation, second: GroupObservation) -> GroupEvidence {
     let subscribed = BTreeMap::from([("t".to_owned(), vec![place(0)])]);
-    GroupEvidence { earlier: None, first, second, subscribed, open: BTreeMap::new() }
+    GroupEvidence { subscribed, ..GroupEvidence::of(first, second) }
 }
 
 /// Returns the state and the findings. Problems are marked with `!`.
@@ -123,12 +122,69 @@ fn frozen_member_without_earlier_lag_is_stuck_after_a_third_observation() {
     assert!(!needs_third_observation(&idle, &idle) && !needs_third_observation(&idle, &busy));
 }
 
+/// Returns three observations, 6 s apart, from pairs of committed offset and end.
+fn watched(offsets: [(i64, i64); 3]) -> GroupEvidence {
+    let [earlier, first, second] = [0, 1, 2].map(|index: usize| {
+        let (committed, end) = offsets[index];
+        observation(index as i64 * 6_000, Some(committed), 0, end, end)
+    });
+    assert!(needs_third_observation(&earlier, &first));
+    GroupEvidence { earlier: Some(earlier), ..case(first, second) }
+}
+
 #[test]
 fn progressing_group_with_growing_lag_is_slow() {
-    let case = case(observation(0, Some(4), 0, 10, 10), observation(10_000, Some(24), 0, 110, 110));
+    let case = watched([(4, 10), (16, 70), (28, 130)]);
     assert_eq!(diagnosis(&case), ("slow", vec!["!slow".to_owned()]));
     let evidence = &findings(&case)[0].evidence;
-    assert_eq!(evidence, &["t-0: reads 2/s, producers write 10/s, lag 6 -> 86"]);
+    assert_eq!(evidence, &["t-0: reads 2/s, producers write 10/s, lag 6 -> 102"]);
+}
+
+#[test]
+fn lag_that_grows_between_two_commits_is_not_slow() {
+    assert_eq!(diagnosis(&watched([(0, 10), (50, 70), (100, 130)])), ("working", vec![]));
+    let with_backlog = watched([(0, 9_010), (50, 9_070), (100, 9_130)]);
+    assert_eq!(diagnosis(&with_backlog), ("working", vec!["behind".to_owned()]));
+}
+
+#[test]
+fn transaction_marker_at_the_end_is_not_an_unread_record() {
+    let mut case = case(observation(0, Some(9), 0, 10, 10), observation(6_000, Some(9), 0, 10, 10));
+    case.only_markers.insert(place(0));
+    assert_eq!(diagnosis(&case), ("working", vec![]));
+    case.first.group.members.clear();
+    case.second.group.members.clear();
+    assert_eq!(diagnosis(&case).0, "empty");
+}
+
+#[test]
+fn group_that_commits_without_members_is_not_dead() {
+    let mut case = case(observation(0, Some(4), 0, 10, 10), observation(6_000, Some(12), 0, 15, 15));
+    case.first.group.members.clear();
+    case.second.group.members.clear();
+    assert_eq!(diagnosis(&case), ("working", vec!["no-members".to_owned()]));
+}
+
+#[test]
+fn stuck_classic_rebalance_does_not_blame_the_waiting_members() {
+    let mut case = case(observation(0, Some(4), 0, 10, 10), observation(6_000, Some(4), 0, 10, 10));
+    for seen in [&mut case.first, &mut case.second] {
+        seen.group.state = "PreparingRebalance".to_owned();
+    }
+    assert_eq!(found(&case), ["!rebalancing"]);
+    let evidence = &findings(&case)[0].evidence[0];
+    assert!(evidence.starts_with("state PreparingRebalance for at least 6 s"), "{evidence}");
+}
+
+#[test]
+fn verdict_is_unknown_if_partitions_are_hidden_or_unreadable() {
+    let read = case(observation(0, Some(10), 0, 10, 10), observation(6_000, Some(10), 0, 10, 10));
+    let hidden = GroupEvidence { hidden: Some("no right".to_owned()), ..read.clone() };
+    assert_eq!(diagnosis(&hidden), ("unknown", vec!["hidden-topics".to_owned()]));
+    let mut silent = read;
+    silent.second.positions.get_mut(&place(0)).unwrap().log = LogRange::default();
+    silent.unreadable.insert(place(0), "no answer".to_owned());
+    assert_eq!(diagnosis(&silent), ("unknown", vec!["unreadable".to_owned()]));
 }
 
 #[test]

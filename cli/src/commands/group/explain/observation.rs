@@ -1,0 +1,143 @@
+//! Observations of a group, and the data that is requested in addition to them.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use kr_client::admin::{
+    ActiveProducer, GroupDescription, LogRange, Position, Positions, TopicPartition, TotalLag,
+};
+use kr_client::health::LagSample;
+use kr_wire::ids::Offset;
+
+/// Observation of a group.
+#[derive(Clone, Debug)]
+pub struct GroupObservation {
+    /// Time in milliseconds since 1970.
+    pub at_ms: i64,
+    /// State and members.
+    pub group: GroupDescription,
+    /// Committed offsets and log bounds of all consumed partitions.
+    pub positions: Positions,
+}
+
+impl GroupObservation {
+    /// Returns the lag in a partition.
+    pub fn lag(&self, place: &TopicPartition) -> Option<i64> {
+        self.positions.get(place).and_then(Position::lag)
+    }
+
+    /// Returns the total lag of the group.
+    pub fn total(&self) -> TotalLag {
+        self.positions.values().collect()
+    }
+
+    /// Returns the committed offset of a partition.
+    pub fn committed(&self, place: &TopicPartition) -> Option<Offset> {
+        self.positions.get(place).and_then(Position::offset)
+    }
+
+    /// Returns the bounds of a partition's log.
+    pub fn log(&self, place: &TopicPartition) -> LogRange {
+        self.positions.get(place).map(|position| position.log).unwrap_or_default()
+    }
+
+    /// Returns the lag and the end of a partition, if both are known.
+    pub fn sample(&self, place: &TopicPartition) -> Option<LagSample> {
+        Some(LagSample { at_ms: self.at_ms, lag: self.lag(place)?, end: self.log(place).end?.0 })
+    }
+
+    /// Returns the client id of the member that reads each assigned partition.
+    pub fn owners(&self) -> BTreeMap<&TopicPartition, &str> {
+        let members = self.group.members.iter();
+        let places = members.flat_map(|member| {
+            member.assignment.iter().flatten().map(move |place| (place, member.client_id.as_str()))
+        });
+        places.collect()
+    }
+
+    /// Returns the ids of the members.
+    pub fn member_ids(&self) -> BTreeSet<&str> {
+        self.group.members.iter().map(|member| member.id.as_str()).collect()
+    }
+
+    /// Returns true if the group is stable.
+    pub fn is_settled(&self) -> bool {
+        self.group.state == "Stable"
+    }
+
+    /// Returns true if a second observation can show more. Consumers that assign partitions themselves commit without
+    /// being members.
+    pub fn may_change(&self) -> bool {
+        !self.group.members.is_empty() || self.total().at_least() > Some(0)
+    }
+}
+
+/// Data about a group from which the findings are derived.
+#[derive(Clone, Debug)]
+pub struct GroupEvidence {
+    /// Observation before the first one, if two were not enough ([`needs_third_observation`]).
+    pub earlier: Option<GroupObservation>,
+    /// First observation.
+    pub first: GroupObservation,
+    /// Second observation; equal to the first one if waiting was unnecessary.
+    pub second: GroupObservation,
+    /// All partitions of the subscribed topics.
+    pub subscribed: BTreeMap<String, Vec<TopicPartition>>,
+    /// Producers with open transactions, by partition.
+    pub open: BTreeMap<TopicPartition, Vec<ActiveProducer>>,
+    /// Partitions whose lag consists only of transaction markers and aborted records.
+    pub only_markers: BTreeSet<TopicPartition>,
+    /// Partitions whose end is unknown although they may be healthy, with the reason.
+    pub unreadable: BTreeMap<TopicPartition, String>,
+    /// Reason why topics of the group may be hidden from this user.
+    pub hidden: Option<String>,
+}
+
+impl GroupEvidence {
+    /// Creates the evidence from two observations alone.
+    pub fn of(first: GroupObservation, second: GroupObservation) -> Self {
+        Self {
+            earlier: None,
+            first,
+            second,
+            subscribed: BTreeMap::new(),
+            open: BTreeMap::new(),
+            only_markers: BTreeSet::new(),
+            unreadable: BTreeMap::new(),
+            hidden: None,
+        }
+    }
+
+    /// Returns all observations in chronological order.
+    pub fn observations(&self) -> impl Iterator<Item = &GroupObservation> {
+        self.earlier.iter().chain([&self.first, &self.second])
+    }
+
+    /// Returns the oldest observation.
+    pub fn oldest(&self) -> &GroupObservation {
+        self.earlier.as_ref().unwrap_or(&self.first)
+    }
+
+    /// Returns the whole seconds from the oldest observation to the newest.
+    pub fn seconds(&self) -> i64 {
+        ((self.second.at_ms - self.oldest().at_ms) / 1000).max(0)
+    }
+
+    /// Returns true if the committed offset of a partition changed.
+    pub fn has_moved(&self, place: &TopicPartition) -> bool {
+        self.observations().any(|observation| observation.committed(place) != self.second.committed(place))
+    }
+}
+
+/// Returns true if the lag of a partition grew, or if a member received its first records but committed nothing. The
+/// next commit may be due in a moment: only a third observation shows whether the group is slow or stuck.
+pub fn needs_third_observation(first: &GroupObservation, second: &GroupObservation) -> bool {
+    let owners = second.owners();
+    second.positions.keys().any(|place| {
+        let is_read = owners.contains_key(place) || first.committed(place) != second.committed(place);
+        let has_grown = match (first.lag(place), second.lag(place)) {
+            (Some(before), Some(after)) => after > before,
+            _ => second.committed(place).is_none() && first.log(place).end < second.log(place).end,
+        };
+        is_read && has_grown
+    })
+}

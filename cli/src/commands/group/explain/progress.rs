@@ -1,0 +1,130 @@
+//! Findings about the progress of a group in its partitions: blocked, stuck or slow. Pure.
+
+use kr_client::admin::{GroupType, TopicPartition};
+use kr_client::health::{LagSample, Pace};
+use kr_text::count::counted;
+
+use super::findings::{Finding, note, problem};
+use super::observation::{GroupEvidence, GroupObservation};
+
+/// Returns true if the group has read everything up to an open transaction.
+fn is_blocked(observation: &GroupObservation, place: &TopicPartition) -> bool {
+    let (log, committed) = (observation.log(place), observation.committed(place));
+    let (Some(stable), Some(end), Some(committed)) = (log.stable_end, log.end, committed) else {
+        return false;
+    };
+    stable < end && committed >= stable
+}
+
+/// Finds partitions in which the group waits for an open transaction.
+pub fn blocked(case: &GroupEvidence) -> Option<Finding> {
+    let places: Vec<&TopicPartition> = case
+        .second
+        .positions
+        .keys()
+        .filter(|place| is_blocked(&case.first, place) && is_blocked(&case.second, place))
+        .filter(|place| case.first.log(place).stable_end == case.second.log(place).stable_end)
+        .collect();
+    let mut evidence = Vec::new();
+    for place in &places {
+        let log = case.second.log(place);
+        let (stable, end) = (log.stable_end.unwrap_or_default(), log.end.unwrap_or_default());
+        let who = case.open.get(*place).into_iter().flatten().map(|producer| {
+            let since =
+                producer.transaction_start.map_or_else(|| "?".to_owned(), |start| start.0.to_string());
+            format!("producer {} epoch {} from offset {since}", producer.id, producer.epoch)
+        });
+        let who: Vec<String> = who.collect();
+        let who = if who.is_empty() { String::new() } else { format!(": {}", who.join(", ")) };
+        evidence.push(format!("{place}: last stable offset {stable}, end {end}{who}"));
+    }
+    problem(
+        "blocked",
+        format!("an open transaction blocks {}", counted(places.len(), "partition")),
+        evidence,
+        "it ends when the producer commits or aborts, or after transaction.timeout.ms; find hanging ones with `kr txn hung`",
+    )
+}
+
+/// Returns true if a partition had unread records in the first observation. Without a committed offset, these are the
+/// records that were written before it.
+fn had_unread_records(case: &GroupEvidence, place: &TopicPartition) -> bool {
+    match case.first.lag(place) {
+        Some(lag) => lag > 0,
+        None => {
+            case.earlier.as_ref().is_some_and(|earlier| earlier.log(place).end < case.first.log(place).end)
+        }
+    }
+}
+
+/// Finds assigned partitions with unread records whose committed offset stays the same.
+pub fn stuck_members(case: &GroupEvidence) -> Option<Finding> {
+    // In a rebalance of a classic group, healthy members stop as well.
+    let is_paused =
+        |seen: &GroupObservation| seen.group.group_type == GroupType::Classic && !seen.is_settled();
+    if case.seconds() == 0 || case.observations().any(is_paused) {
+        return None;
+    }
+    let mut evidence = Vec::new();
+    for (place, member) in case.second.owners() {
+        let is_explained = is_blocked(&case.second, place)
+            || case.only_markers.contains(place)
+            || case.second.log(place).end.is_none();
+        if is_explained || case.has_moved(place) || !had_unread_records(case, place) {
+            continue;
+        }
+        evidence.push(match (case.second.committed(place), case.second.lag(place)) {
+            (Some(offset), Some(lag)) => format!("{place}: stays at {offset}, lag {lag}, read by {member}"),
+            _ => format!("{place}: new records, but no committed offset, read by {member}"),
+        });
+    }
+    problem(
+        "stuck",
+        format!("{}: no progress in {} s", counted(evidence.len(), "partition"), case.seconds()),
+        evidence,
+        "the member does not commit: it is stuck, fails on the same record again and again, or commits rarely",
+    )
+}
+
+/// Describes the partitions that the group reads at this pace while their lag grows.
+fn growing(case: &GroupEvidence, pace: Pace) -> Vec<String> {
+    let seconds = Some(case.seconds()).filter(|seconds| *seconds > 0);
+    let describe = |place: &TopicPartition| {
+        let samples: Vec<LagSample> = case.observations().filter_map(|seen| seen.sample(place)).collect();
+        let (before, after) = (samples.first()?, samples.last()?);
+        let written = after.end - before.end;
+        let read = written - (after.lag - before.lag);
+        let is_so = case.has_moved(place) && read < written && Pace::of(&samples) == Some(pace);
+        if !is_so || is_blocked(&case.second, place) {
+            return None;
+        }
+        let (read, written) = (read / seconds?, written / seconds?);
+        Some(format!(
+            "{place}: reads {read}/s, producers write {written}/s, lag {} -> {}",
+            before.lag, after.lag
+        ))
+    };
+    case.second.positions.keys().filter_map(describe).collect()
+}
+
+/// Finds partitions that the group reads more slowly than producers write.
+pub fn slow_partitions(case: &GroupEvidence) -> Option<Finding> {
+    let evidence = growing(case, Pace::FallsBehind);
+    problem(
+        "slow",
+        format!("{}: growing lag", counted(evidence.len(), "partition")),
+        evidence,
+        "add members, up to the number of partitions, or process each record faster",
+    )
+}
+
+/// Finds partitions with a backlog whose growth the times of the commits may explain.
+pub fn behind(case: &GroupEvidence) -> Option<Finding> {
+    let evidence = growing(case, Pace::Behind);
+    note(
+        "behind",
+        format!("{}: a backlog that may be growing", counted(evidence.len(), "partition")),
+        evidence,
+        "the lag also varies between two commits; measure for longer with --between 30s",
+    )
+}
