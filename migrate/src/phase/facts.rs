@@ -128,4 +128,6 @@ pub struct Health {
     pub offline: Vec<String>,
     /// Partitions with replicas that are not in sync.
     pub under_replicated: Vec<String>,
+    /// Reason why the brokers may have omitted topics.
+    pub hidden: Option<String>,
 }

@@ -239,6 +239,9 @@ fn partitions(facts: &Facts) -> Condition {
         return Condition::new("T08", WHAT, None, "needs the brokers: use -b HOST:PORT");
     };
     let bad: Vec<&String> = health.offline.iter().chain(&health.under_replicated).collect();
+    if let Some(hidden) = health.hidden.as_deref().filter(|_| bad.is_empty()) {
+        return Condition::new("T08", WHAT, None, hidden);
+    }
     let seen =
         if bad.is_empty() { "all are in sync".to_owned() } else { format!("not in sync: {}", list(&bad)) };
     Condition::new("T08", WHAT, Some(bad.is_empty()), seen)

@@ -427,6 +427,9 @@ fn gate_opens_only_if_all_conditions_were_checked_and_hold() {
     let mut offline = facts.clone();
     offline.health.as_mut().unwrap().offline.push("orders-0".to_owned());
     assert_eq!(closed(&offline).len(), 1);
+    let mut hidden = facts.clone();
+    hidden.health.as_mut().unwrap().hidden = Some("topics may be missing".to_owned());
+    assert_eq!(closed(&hidden).len(), 1);
     let mut silent = facts.clone();
     silent.nodes[2].seen = Err("connection refused".to_owned());
     assert_eq!(closed(&silent).len(), 1);

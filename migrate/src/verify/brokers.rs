@@ -25,6 +25,8 @@ pub struct BrokerMetadata {
     pub cluster_id: Option<String>,
     /// All topics.
     pub topics: Vec<Topic>,
+    /// True if the brokers may have omitted topics that the user may not describe.
+    pub may_hide_topics: bool,
     /// Configurations of topics, of brokers and of all brokers.
     pub configs: Vec<(ConfigTarget, Vec<ConfigEntry>)>,
     /// Quotas.
@@ -128,8 +130,10 @@ fn of_log(log: &Image, reported: &BrokerMetadata) -> BTreeMap<Key, String> {
             hidden.map(move |entry| (kind, name.clone(), entry.name.clone()))
         })
         .collect();
+    let listed: BTreeSet<&str> = reported.topics.iter().map(|topic| topic.name.as_str()).collect();
+    let is_visible = |topic: &str| !reported.may_hide_topics || listed.contains(topic);
     let is_told = |key @ (kind, name, field): &Key| match *kind {
-        "topic" => true,
+        "topic" => is_visible(name),
         "topic config" | BROKER_CONFIG => {
             !is_password(field) && configs.contains(&(*kind, name.clone())) && !secret.contains(key)
         }
@@ -138,7 +142,7 @@ fn of_log(log: &Image, reported: &BrokerMetadata) -> BTreeMap<Key, String> {
         _ => false,
     };
     let plain = facts(log).into_iter().filter(|(key, _)| is_told(key));
-    let partitions = log.topics().flat_map(|topic| {
+    let partitions = log.topics().filter(|topic| is_visible(&topic.name)).flat_map(|topic| {
         topic.partitions.iter().flat_map(move |(number, partition)| {
             of_partition(&format!("{}-{number}", topic.name), &partition.replicas, partition.leader)
         })
@@ -254,5 +258,6 @@ mod tests {
         assert_eq!(differences(&silent), Vec::<String>::new());
         let empty = BrokerMetadata { topics: Vec::new(), ..reported(1, "5") };
         assert_eq!(differences(&empty).len(), 3, "a topic with a partition, which has a leader and replicas");
+        assert_eq!(differences(&BrokerMetadata { may_hide_topics: true, ..empty }), Vec::<String>::new());
     }
 }

@@ -93,8 +93,13 @@ async fn brokers(
         let load = loads.get(&broker.id).copied().unwrap_or_default();
         let bytes = match directories.remove(&broker.id) {
             Some(Ok(found)) => {
+                // A failed directory does not report its replicas.
+                let failed = found.iter().find_map(|directory| directory.failure.as_ref());
+                report.failures.extend(failed.map(|error| Failure::of(broker.id.to_string(), error)));
                 let replicas = found.iter().flat_map(|directory| &directory.replicas);
-                Some(replicas.map(|replica| u64::try_from(replica.bytes).unwrap_or(0)).sum())
+                failed
+                    .is_none()
+                    .then(|| replicas.map(|replica| u64::try_from(replica.bytes).unwrap_or(0)).sum())
             }
             Some(Err(error)) => {
                 report.failures.push(Failure::of(broker.id.to_string(), &error));

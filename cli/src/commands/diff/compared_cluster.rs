@@ -1,13 +1,15 @@
 //! Data that `kr diff` compares: objects by name, each with values by key.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
-use kr_client::admin::{AclFilter, ConfigDetail, ConfigEntry, ConfigSource, ConfigTarget};
+use kr_client::admin::{AclFilter, ConfigDetail, ConfigEntry, ConfigSource, ConfigTarget, Listing};
 use kr_client::{Client, Error, ErrorCode, Route};
 
 use super::Section;
 use crate::commands::config::entity::name_of;
 use crate::commands::config::get::own_source;
+use crate::commands::topic::health::hidden_failure;
+use crate::output::{Failure, successes};
 
 /// Value with its origin.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -30,11 +32,26 @@ pub type ObjectValues = BTreeMap<String, ObjectValue>;
 /// Objects by name.
 pub type Objects = BTreeMap<String, ObjectValues>;
 
+/// Objects of a section, as far as they could be read.
+#[derive(Debug, Default)]
+pub struct SectionContent {
+    /// Objects that were read.
+    pub objects: Objects,
+    /// Reasons why objects are missing or may be missing.
+    pub gaps: Vec<Failure>,
+}
+
+impl From<Objects> for SectionContent {
+    fn from(objects: Objects) -> Self {
+        Self { objects, gaps: Vec::new() }
+    }
+}
+
 /// Compared data of a cluster.
 #[derive(Debug)]
 pub struct ComparedCluster {
     /// Requested sections in order.
-    pub sections: Vec<(Section, Result<Objects, Error>)>,
+    pub sections: Vec<(Section, Result<SectionContent, Error>)>,
 }
 
 /// Returns true if the cluster does not support the request.
@@ -50,11 +67,11 @@ impl ComparedCluster {
             let objects = match section {
                 Section::Topics => topics(client, include_internal).await,
                 Section::Configs => configs(client, include_internal).await,
-                Section::Acls => acls(client).await,
-                Section::Quotas => quotas(client).await,
-                Section::Users => users(client).await,
+                Section::Acls => acls(client).await.map(SectionContent::from),
+                Section::Quotas => quotas(client).await.map(SectionContent::from),
+                Section::Users => users(client).await.map(SectionContent::from),
                 Section::Groups => groups(client).await,
-                Section::Features => features(client).await,
+                Section::Features => features(client).await.map(SectionContent::from),
             };
             read.push((*section, objects));
         }
@@ -62,7 +79,35 @@ impl ComparedCluster {
     }
 }
 
-async fn topics(client: &Client, include_internal: bool) -> Result<Objects, Error> {
+/// Returns those of the names that certainly do not exist in a cluster whose list may be incomplete. Kafka checks the
+/// right to a name before it checks that the name exists.
+pub async fn confirm_absent(client: &Client, section: Section, names: Vec<String>) -> BTreeSet<String> {
+    let is_absent = |error: &Error| error.unknown_resource().is_some();
+    match section {
+        Section::Topics => {
+            let names: Vec<&str> = names.iter().map(String::as_str).collect();
+            let described = client.describe_topics(&names).await.unwrap_or_default().into_iter();
+            described
+                .filter(|(_, topic)| topic.as_ref().is_err_and(is_absent))
+                .map(|(name, _)| name)
+                .collect()
+        }
+        Section::Groups => {
+            let described = client.describe_groups(&names).await.into_iter();
+            described
+                .filter(|(_, group)| group.as_ref().is_err_and(is_absent))
+                .map(|(name, _)| name)
+                .collect()
+        }
+        _ => BTreeSet::new(),
+    }
+}
+
+async fn hidden(client: &Client, listing: Listing) -> Vec<Failure> {
+    client.hidden(listing).await.iter().map(hidden_failure).collect()
+}
+
+async fn topics(client: &Client, include_internal: bool) -> Result<SectionContent, Error> {
     let topics = client.list_topics().await?.into_iter();
     let wanted = topics.filter(|topic| include_internal || !topic.is_internal);
     let object = |topic: kr_client::cluster_view::Topic| {
@@ -73,16 +118,17 @@ async fn topics(client: &Client, include_internal: bool) -> Result<Objects, Erro
         ];
         (topic.name, ObjectValues::from(facts))
     };
-    Ok(wanted.map(object).collect())
+    Ok(SectionContent { objects: wanted.map(object).collect(), gaps: hidden(client, Listing::Topics).await })
 }
 
-async fn configs(client: &Client, include_internal: bool) -> Result<Objects, Error> {
+async fn configs(client: &Client, include_internal: bool) -> Result<SectionContent, Error> {
     let topics = client.list_topics().await?.into_iter();
     let wanted = topics.filter(|topic| include_internal || !topic.is_internal);
     let mut targets: Vec<ConfigTarget> = wanted.map(|topic| ConfigTarget::Topic(topic.name)).collect();
     targets.push(ConfigTarget::BrokerDefault);
-    let mut objects = Objects::new();
-    for (target, configs) in client.describe_all_configs(&targets, ConfigDetail::default()).await? {
+    let (mut objects, mut gaps) = (Objects::new(), hidden(client, Listing::Topics).await);
+    let described = client.describe_all_configs(&targets, ConfigDetail::default()).await?;
+    for (target, configs) in successes(described, &mut gaps) {
         let own = own_source(&target);
         let is_compared = |config: &ConfigEntry| {
             // Brokers may have different values in their properties files. Only cluster-wide defaults are compared.
@@ -91,9 +137,9 @@ async fn configs(client: &Client, include_internal: bool) -> Result<Objects, Err
         let fact = |config: ConfigEntry| {
             (config.name, ObjectValue { value: config.value, is_set: config.source == own })
         };
-        objects.insert(name_of(&target), configs?.into_iter().filter(is_compared).map(fact).collect());
+        objects.insert(name_of(&target), configs.into_iter().filter(is_compared).map(fact).collect());
     }
-    Ok(objects)
+    Ok(SectionContent { objects, gaps })
 }
 
 /// Returns ACLs by their description. Without an authorizer, an entry for the authorizer is missing.
@@ -127,16 +173,15 @@ async fn users(client: &Client) -> Result<Objects, Error> {
     Ok(objects)
 }
 
-async fn groups(client: &Client) -> Result<Objects, Error> {
+async fn groups(client: &Client) -> Result<SectionContent, Error> {
     let (groups, failed) = client.list_groups().await?;
-    if let Some((_, error)) = failed.into_iter().next() {
-        return Err(error);
-    }
+    let mut gaps = hidden(client, Listing::Groups).await;
+    gaps.extend(failed.iter().map(|(broker, error)| Failure::of(format!("broker {broker}"), error)));
     let object = |group: kr_client::admin::GroupListing| {
         let kind = group.group_type.map(|kind| ("type".to_owned(), ObjectValue::set(kind)));
         (group.id, kind.into_iter().collect())
     };
-    Ok(groups.into_iter().map(object).collect())
+    Ok(SectionContent { objects: groups.into_iter().map(object).collect(), gaps })
 }
 
 async fn features(client: &Client) -> Result<Objects, Error> {

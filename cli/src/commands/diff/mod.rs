@@ -7,7 +7,7 @@ mod compared_cluster;
 
 use std::collections::BTreeSet;
 
-use self::compared_cluster::{ComparedCluster, ObjectValues, Objects};
+use self::compared_cluster::{ComparedCluster, ObjectValues, Objects, SectionContent, confirm_absent};
 use crate::commands::prelude::*;
 
 const EXAMPLES: &str = "\
@@ -16,7 +16,7 @@ Examples:
   kr diff prod staging --section topics,configs
   kr diff prod localhost:9092 -o json
 
-Exit code 3 means that the clusters differ.";
+Exit code 3 means that the clusters differ. If a part cannot be read, the rest is compared and the command fails.";
 
 /// Arguments of `kr diff`.
 #[derive(Debug, Args)]
@@ -121,12 +121,11 @@ published!(DifferenceRow, "diff");
 
 /// Runs `kr diff`.
 pub async fn run(args: &DiffArgs, context: &mut Context) -> Result<Exit, CliError> {
-    let left = context.client_of(&args.left).await?;
-    let right = context.client_of(&args.right).await?;
+    let clients = (context.client_of(&args.left).await?, context.client_of(&args.right).await?);
     let sections = if args.section.is_empty() { Section::value_variants() } else { &args.section };
     let (left, right) = tokio::join!(
-        ComparedCluster::read(&left, sections, args.include_internal),
-        ComparedCluster::read(&right, sections, args.include_internal),
+        ComparedCluster::read(&clients.0, sections, args.include_internal),
+        ComparedCluster::read(&clients.1, sections, args.include_internal),
     );
     let mut report = Report::default();
     let names = (args.left.as_str(), args.right.as_str());
@@ -134,7 +133,18 @@ pub async fn run(args: &DiffArgs, context: &mut Context) -> Result<Exit, CliErro
         let mut seen = Vec::new();
         for (name, objects) in [(names.0, left), (names.1, right)] {
             match objects {
-                Ok(objects) => seen.push(objects),
+                Ok(content) => {
+                    report.failures.extend(content.gaps.iter().map(|gap| Failure {
+                        message: format!(
+                            "{} of {name} were not all compared: {}",
+                            section.name(),
+                            gap.message
+                        ),
+                        target: format!("{} of {name}", section.name()),
+                        ..gap.clone()
+                    }));
+                    seen.push(content);
+                }
                 Err(error) if args.section.is_empty() && compared_cluster::is_unsupported(&error) => {
                     context.note(&format!("{} were not compared: {name}: {error}", section.name()));
                 }
@@ -143,13 +153,26 @@ pub async fn run(args: &DiffArgs, context: &mut Context) -> Result<Exit, CliErro
                 }
             }
         }
-        if let [left, right] = seen.as_slice() {
-            report.items.extend(compare(section, names, left, right));
+        if let [left, right] = seen.as_mut_slice() {
+            drop_unknown(&mut left.objects, right, &clients.1, section).await;
+            drop_unknown(&mut right.objects, left, &clients.0, section).await;
+            report.items.extend(compare(section, names, &left.objects, &right.objects));
         }
     }
     let differs = !report.items.is_empty();
     let exit = context.show(&report)?;
     Ok(if differs && exit == Exit::DONE { Exit::CONDITION } else { exit })
+}
+
+/// Removes the objects that the other cluster did not list but may have.
+async fn drop_unknown(objects: &mut Objects, other: &SectionContent, client: &Client, section: Section) {
+    let unlisted: Vec<String> =
+        objects.keys().filter(|name| !other.objects.contains_key(*name)).cloned().collect();
+    if other.gaps.is_empty() || unlisted.is_empty() {
+        return;
+    }
+    let absent = confirm_absent(client, section, unlisted).await;
+    objects.retain(|name, _| other.objects.contains_key(name) || absent.contains(name));
 }
 
 /// Returns the differences of a section, sorted by name and key.

@@ -1,6 +1,6 @@
 //! Requests all data from brokers that is compared with the metadata log.
 
-use kr_client::admin::{AclFilter, ConfigDetail, ConfigTarget};
+use kr_client::admin::{AclFilter, ConfigDetail, ConfigTarget, Listing};
 use kr_client::{Client, Error};
 use kr_migrate::verify::BrokerMetadata;
 use kr_wire::error_code::ErrorCode;
@@ -23,6 +23,10 @@ pub(super) async fn request_all(client: &Client) -> Result<BrokerMetadata, Error
     targets.push(ConfigTarget::BrokerDefault);
     targets.extend(topics.iter().map(|topic| ConfigTarget::Topic(topic.name.clone())));
     reported.topics = topics;
+    if let Some(hidden) = client.hidden(Listing::Topics).await {
+        reported.may_hide_topics = true;
+        reported.missing.push(hidden.to_string());
+    }
     for targets in targets.chunks(CONFIGS_AT_ONCE) {
         for (target, entries) in client.describe_all_configs(targets, ConfigDetail::default()).await? {
             match entries {

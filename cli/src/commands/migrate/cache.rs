@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use clap::Args;
 use jiff::Timestamp;
+use kr_client::admin::Listing;
 use kr_client::{Client, Error};
 use kr_migrate::checks::{self, Finding, Step};
 use kr_migrate::convert::Settings;
@@ -282,7 +283,8 @@ async fn brokers(client: &Client, health: bool) -> Result<BrokerResponses, Error
 }
 
 async fn partitions(client: &Client) -> Result<Health, Error> {
-    let mut health = Health::default();
+    let hidden = client.hidden(Listing::Topics).await.map(|hidden| hidden.to_string());
+    let mut health = Health { hidden, ..Health::default() };
     for topic in client.list_topics().await? {
         for partition in &topic.partitions {
             let name = format!("{}-{}", topic.name, partition.id);

@@ -6,7 +6,7 @@ use std::io;
 use std::str::FromStr;
 use std::time::Duration;
 
-use kr_client::admin::{Positions, TotalLag};
+use kr_client::admin::{Listing, Positions, TotalLag};
 use kr_client::cluster_view::{Partition, Topic};
 use kr_client::health::{AddedReplicas, Replication};
 use kr_client::{Client, ErrorCode, Route, Topics};
@@ -14,7 +14,7 @@ use kr_wire::ids::NodeId;
 use tokio::net::TcpStream;
 use tokio::time::timeout;
 
-use crate::commands::topic::health::added_replicas;
+use crate::commands::topic::health::{added_replicas, hidden_failure};
 use crate::error::CliError;
 
 /// Maximum time to wait for one node.
@@ -131,10 +131,13 @@ impl Condition {
                 let (holds, seen) = isr(&topics, &added);
                 let doubt =
                     if holds { unconfirmed_reason(client, name.as_deref(), &added).await } else { None };
-                Ok(match doubt {
-                    Some(doubt) => (false, doubt),
-                    None => (holds, seen),
-                })
+                match doubt {
+                    Some(doubt) => Ok((false, doubt)),
+                    None if name.is_none() => {
+                        self.unless_hidden(client, Listing::Topics, (holds, seen)).await
+                    }
+                    None => Ok((holds, seen)),
+                }
             }
             Self::Topic { name, exists } => Ok(match (topic(client, name).await?, exists) {
                 (None, exists) => (!exists, "it does not exist".to_owned()),
@@ -148,7 +151,9 @@ impl Condition {
                 }
             }),
             Self::Group { id, state } => group(client, id, state).await,
-            Self::Lag { id, below } => lag(client, id, *below).await,
+            Self::Lag { id, below } => {
+                self.unless_hidden(client, Listing::CommittedOffsets, lag(client, id, *below).await?).await
+            }
             Self::Reassigned => {
                 let count = client.list_reassignments(None).await?.len();
                 Ok((count == 0, format!("{count} reassignments are running")))
@@ -156,6 +161,9 @@ impl Condition {
             Self::Quorum => quorum(client).await,
             Self::Broker { id, in_service } => {
                 let brokers = client.describe_cluster().await?.brokers;
+                if brokers.is_empty() {
+                    return Ok((false, "the cluster lists no brokers yet".to_owned()));
+                }
                 let broker = brokers.iter().find(|broker| broker.id == NodeId(*id));
                 let is_in_service = broker.is_some_and(|broker| broker.is_fenced != Some(true));
                 let seen = match broker {
@@ -174,6 +182,23 @@ impl Condition {
                 Ok((now.is_some_and(|now| now >= *level), seen))
             }
         }
+    }
+
+    /// Returns the result of a check that used a listing. Fails if the condition seems to hold, but the listing may be
+    /// incomplete.
+    async fn unless_hidden(
+        &self,
+        client: &Client,
+        listing: Listing,
+        (holds, seen): (bool, String),
+    ) -> Result<(bool, String), CliError> {
+        let Some(hidden) = client.hidden(listing).await.filter(|_| holds) else { return Ok((holds, seen)) };
+        let error = CliError::new(hidden_failure(&hidden).kind, format!("cannot confirm {self}: {hidden}"));
+        Err(if listing == Listing::Topics {
+            error.hint("name each topic: --for isr-full=TOPIC")
+        } else {
+            error
+        })
     }
 }
 

@@ -26,6 +26,8 @@ const HELP: &str = "Conditions:
   broker=ID:fenced     the broker is fenced
   feature=NAME>=LEVEL  the finalized level of the feature is at least LEVEL
 
+isr-full without a topic and lag= fail with exit code 5 if topics may be hidden from this user.
+
 Examples:
   kr wait --for isr-full --timeout 2m
   kr wait --for topic=orders --for 'lag=billing<100'";

@@ -8,13 +8,14 @@ mod compare;
 use std::collections::{BTreeMap, BTreeSet};
 
 use kr_client::admin::{ConfigTarget, ReplicaLogPart, ReplicaLogRequest, TopicPartition};
-use kr_client::cluster_view::Topic;
+use kr_client::cluster_view::{Partition, Topic};
 use kr_wire::ids::{NodeId, Offset};
 use tokio::task::JoinSet;
 
-use super::places::{PartitionSelection, SelectedPartitions};
+use super::places::PartitionSelection;
 use crate::commands::prelude::*;
 use crate::commands::topic::measure::{Ends, ReplicaBytes, config_values};
+use crate::commands::unconfirmed;
 use crate::progress::Progress;
 use crate::sizes::human_bytes;
 use compare::{BatchDifferenceRow, BatchRow, ComparisonResult, compare, summarize_batches};
@@ -28,7 +29,7 @@ Examples:
   kr partition verify -t orders -t payments
   kr partition verify -t orders --last 100000
 
-Exit code 3 means that replicas differ.";
+Exit code 3 means that replicas differ, and 1 that some could not be compared.";
 
 /// Arguments of `kr partition verify`.
 #[derive(Debug, Args)]
@@ -47,7 +48,7 @@ struct PartitionVerifyRow {
     partition: i32,
     /// Replicas that were compared, the leader first.
     replicas: Vec<i32>,
-    /// Replicas that could not be compared because their brokers are down.
+    /// Replicas that could not be compared because their brokers are down or do not answer.
     left_out: Vec<i32>,
     /// The first offset compared.
     from_offset: i64,
@@ -56,7 +57,7 @@ struct PartitionVerifyRow {
     batches: u64,
     /// Size of the compared batches on one replica, in bytes.
     bytes: u64,
-    /// True if all replicas are identical in the compared range.
+    /// True if the compared replicas are identical in the compared range.
     same: bool,
     /// True if the topic is compacted, so that a difference may be harmless.
     compacted: bool,
@@ -67,7 +68,11 @@ struct PartitionVerifyRow {
 impl PartitionVerifyRow {
     fn result(&self) -> Cell {
         let [first, ..] = self.differences.as_slice() else {
-            return Cell::text("same").styled(TextStyle::Good);
+            return match (self.left_out.is_empty(), self.replicas.len()) {
+                (true, _) => Cell::text("same").styled(TextStyle::Good),
+                (false, 1) => Cell::text("not compared").styled(TextStyle::Warning),
+                (false, _) => Cell::text("same as far as compared").styled(TextStyle::Warning),
+            };
         };
         let batch = |mark: &Option<BatchRow>| match mark {
             Some(mark) => format!("{}..{} crc {:08x}", mark.base_offset, mark.last_offset, mark.crc),
@@ -113,19 +118,28 @@ pub async fn run(args: &VerifyArgs, context: &mut Context) -> Result<Exit, CliEr
     let client = context.client().await?;
     let mut report = Report::default();
     let named = args.places.find(&client, &mut report.failures).await?;
-    let ends = Ends::of(&client, &named.places).await;
-    let compacted = compacted(&client, &named.topics).await;
-    let all: Vec<&Topic> = named.topics.iter().collect();
-    let (bytes, _) = ReplicaBytes::of(&client, &all).await;
-    let total = named.places.iter().filter_map(|place| leader_bytes(&named, place, &bytes)).sum();
+    let silent = unconfirmed::find_unconfirmed_state(&client).await.brokers;
+    let live = &client.view().brokers().map(|broker| broker.id).collect::<BTreeSet<NodeId>>() - &silent;
+    let topics: BTreeMap<&str, &Topic> =
+        named.topics.iter().map(|topic| (topic.name.as_str(), topic)).collect();
+    let partition = |place: &TopicPartition| topics.get(&*place.topic)?.partition(place.partition);
+    let leader = |place: &TopicPartition| partition(place)?.leader.filter(|leader| live.contains(leader));
+    let led: Vec<TopicPartition> =
+        named.places.iter().filter(|place| leader(place).is_some()).cloned().collect();
+    let ends = Ends::of(&client, &led).await;
+    let policies = cleanup_policies(&client, &named.topics).await;
+    // The sizes serve only the progress bar, which is not worth the wait for a silent broker.
+    let sized: Vec<&Topic> = topics.values().copied().filter(|_| silent.is_empty()).collect();
+    let (bytes, _) = ReplicaBytes::of(&client, &sized).await;
+    let total = led.iter().filter_map(|place| bytes.get(leader(place)?, place)).sum();
     let mut progress = Progress::bytes(context, total, "comparing replicas");
     let mut done = 0;
     for place in &named.places {
-        let Some(job) = job(&client, &named, place, &ends, args.last) else {
-            report.failures.push(no_leader(place));
+        let Some(job) = partition(place).and_then(|found| job(place, found, &live, &ends, args.last)) else {
+            report.failures.push(not_compared(place, partition(place).and_then(|found| found.leader)));
             continue;
         };
-        let mut row = job.row(compacted.contains(&*place.topic));
+        let mut row = job.row(policies.get(&*place.topic).is_some_and(|policy| policy.contains("compact")));
         let outcome =
             job.compare(&client, &mut row, |bytes| progress.set(done + bytes, &mut context.io)).await;
         done += row.bytes;
@@ -135,28 +149,41 @@ pub async fn run(args: &VerifyArgs, context: &mut Context) -> Result<Exit, CliEr
         }
     }
     progress.finish();
-    let differs = report.items.iter().any(|row| !row.same && !row.compacted);
+    let is_different = |row: &&PartitionVerifyRow| !row.same && !row.compacted;
+    let differs = report.failures.is_empty() && report.items.iter().any(|row| is_different(&row));
+    if report.items.iter().filter(is_different).any(|row| !policies.contains_key(&row.topic)) {
+        context.warn("warning: cleanup.policy is unknown: replicas of a compacted topic differ without harm");
+    }
+    report.failures.extend(left_out(&report.items));
     let exit = context.show(&report)?;
-    Ok(if differs && exit == Exit::DONE { Exit::CONDITION } else { exit })
+    Ok(if differs { Exit::CONDITION } else { exit })
 }
 
-fn no_leader(place: &TopicPartition) -> Failure {
-    let message = format!("cannot compare the replicas of {place}: it has no leader");
-    Failure::new("LEADERLESS", place.to_string(), message).hint("find the cause with `kr partition explain`")
+fn not_compared(place: &TopicPartition, leader: Option<NodeId>) -> Failure {
+    let (name, why) = match leader {
+        None => ("LEADERLESS", "it has no leader".to_owned()),
+        Some(leader) => ("INCOMPLETE", format!("its leader, broker {leader}, does not report its offsets")),
+    };
+    let message = format!("cannot compare the replicas of {place}: {why}");
+    Failure::new(name, place.to_string(), message).hint("find the cause with `kr partition explain`")
 }
 
-fn leader_bytes(named: &SelectedPartitions, place: &TopicPartition, bytes: &ReplicaBytes) -> Option<u64> {
-    let topic = named.topics.iter().find(|topic| *topic.name == *place.topic)?;
-    bytes.get(topic.partition(place.partition)?.leader?, place)
+/// Returns a failure for each broker whose replicas were not compared.
+fn left_out(rows: &[PartitionVerifyRow]) -> Vec<Failure> {
+    let brokers: BTreeSet<i32> = rows.iter().flat_map(|row| row.left_out.iter().copied()).collect();
+    let failure = |broker: i32| {
+        let message =
+            format!("cannot compare the replicas on broker {broker}: it is down or does not answer");
+        Failure::new("INCOMPLETE", format!("broker {broker}"), message)
+    };
+    brokers.into_iter().map(failure).collect()
 }
 
-/// Returns the compacted topics.
-async fn compacted(client: &Client, topics: &[Topic]) -> BTreeSet<String> {
+/// Returns the `cleanup.policy` of topics by name, without unknown ones.
+async fn cleanup_policies(client: &Client, topics: &[Topic]) -> BTreeMap<String, String> {
     let targets = topics.iter().map(|topic| ConfigTarget::Topic(topic.name.clone()));
-    let mut policies = config_values(client, targets, &["cleanup.policy"]).await;
-    policies
-        .retain(|_, values| values.get("cleanup.policy").is_some_and(|policy| policy.contains("compact")));
-    policies.into_keys().collect()
+    let configs = config_values(client, targets, &["cleanup.policy"]).await.into_iter();
+    configs.filter_map(|(name, mut values)| Some((name, values.remove("cleanup.policy")?))).collect()
 }
 
 /// Comparison of a partition.
@@ -170,18 +197,15 @@ struct PartitionComparison {
 }
 
 fn job(
-    client: &Client,
-    named: &SelectedPartitions,
     place: &TopicPartition,
+    partition: &Partition,
+    live: &BTreeSet<NodeId>,
     ends: &Ends,
     last: Option<i64>,
 ) -> Option<PartitionComparison> {
-    let topic = named.topics.iter().find(|topic| *topic.name == *place.topic)?;
-    let partition = topic.partition(place.partition)?;
     let leader = partition.leader?;
     let (start, below) = (*ends.starts.get(place)?, *ends.ends.get(place)?);
     let from = last.map_or(start, |last| start.max(Offset(below.0 - last)));
-    let live: BTreeSet<NodeId> = client.view().brokers().map(|broker| broker.id).collect();
     let others = partition.replicas.iter().copied().filter(|node| *node != leader);
     let (followers, left_out) = others.partition(|node| live.contains(node));
     Some(PartitionComparison { place: place.clone(), leader, followers, left_out, from, below })
