@@ -5,7 +5,6 @@
 
 pub mod args;
 pub mod ask;
-mod branch;
 pub mod change;
 pub mod command_runner;
 pub mod commands;

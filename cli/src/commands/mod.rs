@@ -47,7 +47,6 @@ use clap::{Parser, Subcommand};
 use kr_client::options::Deadline;
 
 use crate::args::GlobalArgs;
-use crate::branch::Branch;
 use crate::change;
 use crate::context::Context;
 use crate::error::{CliError, Exit, Kind};
@@ -70,105 +69,105 @@ pub struct Cli {
     pub command: Command,
 }
 
-/// Commands of `kr`.
+/// Commands of `kr`, in the order of the help, which `help.rs` divides under headings.
 #[derive(Debug, Subcommand)]
 pub enum Command {
+    /// Run a local Kafka cluster and inject faults
+    #[command(subcommand)]
+    Dev(dev::DevCommand),
     /// Create, list, describe, configure and delete topics
     #[command(subcommand, aliases = ["topics", "t"])]
-    Topic(Branch<topic::TopicCommand>),
-    /// List and describe partitions, elect leaders, compare replicas
-    #[command(subcommand, aliases = ["partitions", "p"])]
-    Partition(Branch<partition::PartitionCommand>),
+    Topic(topic::TopicCommand),
     /// List and describe consumer groups, show their lag, reset their offsets
     #[command(subcommand, aliases = ["groups", "g"])]
-    Group(Branch<group::GroupCommand>),
-    /// Show the brokers, controllers and balance of the cluster
-    #[command(subcommand)]
-    Cluster(Branch<cluster::ClusterCommand>),
-    /// Show the metadata quorum, add and remove voters
-    #[command(subcommand)]
-    Quorum(Branch<quorum::QuorumCommand>),
-    /// Move partitions between brokers
-    #[command(subcommand)]
-    Reassign(Branch<reassign::ReassignCommand>),
-    /// List, describe and configure brokers
-    #[command(subcommand, aliases = ["brokers", "b"])]
-    Broker(Branch<broker::BrokerCommand>),
-    /// Get and set configs of topics, brokers, groups and client metrics
-    #[command(subcommand, alias = "configs")]
-    Config(Branch<config::ConfigCommand>),
-    /// Manage subscriptions to client metrics
-    #[command(subcommand, name = "client-metrics")]
-    ClientMetrics(Branch<client_metrics::ClientMetricsCommand>),
-    /// List controllers and unregister lost ones
-    #[command(subcommand, alias = "controllers")]
-    Controller(Branch<controller::ControllerCommand>),
-    /// List, upgrade and downgrade features such as metadata.version
-    #[command(subcommand, alias = "features")]
-    Feature(Branch<feature::FeatureCommand>),
-    /// List transactions, find and abort hanging ones
-    #[command(subcommand, aliases = ["tx", "transaction", "transactions"])]
-    Txn(Branch<txn::TxnCommand>),
-    /// Create, list, renew and expire delegation tokens
-    #[command(subcommand, aliases = ["tokens", "delegation-token"])]
-    Token(Branch<token::TokenCommand>),
-    /// List, add and remove ACLs, and test what they allow
-    #[command(subcommand, aliases = ["acls", "a"])]
-    Acl(Branch<acl::AclCommand>),
-    /// Manage users with SCRAM credentials
-    #[command(subcommand, aliases = ["users", "u"])]
-    User(Branch<user::UserCommand>),
-    /// List, set and remove quotas
-    #[command(subcommand, aliases = ["quotas", "q"])]
-    Quota(Branch<quota::QuotaCommand>),
-    /// List and remove replication throttles
-    #[command(subcommand)]
-    Throttle(Branch<throttle::ThrottleCommand>),
-    /// List log directories and move replicas between them
-    #[command(subcommand, alias = "logdirs")]
-    Logdir(Branch<logdir::LogdirCommand>),
+    Group(group::GroupCommand),
+    /// List and describe partitions, elect leaders, compare replicas
+    #[command(subcommand, aliases = ["partitions", "p"])]
+    Partition(partition::PartitionCommand),
     /// Write records to a topic from standard input or files
-    Produce(Branch<produce::ProduceArgs>),
+    Produce(produce::ProduceArgs),
     /// Read records from topics
-    Consume(Branch<consume::ConsumeArgs>),
+    Consume(consume::ConsumeArgs),
+    /// Print the last records of topics and keep following
+    Tail(consume::ConsumeArgs),
+    /// Show the partition that a record key belongs to
+    #[command(subcommand)]
+    Key(key::KeyCommand),
     /// Open a live view of the cluster: leaders, ISRs, epochs, consumer lag
-    Tui(Branch<tui::TuiArgs>),
+    Tui(tui::TuiArgs),
     /// Print a summary of the health of the cluster
     #[command(after_help = pulse::EXAMPLES)]
     Pulse,
     /// Find problems in the cluster and suggest fixes
-    Doctor(Branch<doctor::DoctorArgs>),
+    Doctor(doctor::DoctorArgs),
+    /// Print cluster events as they happen
+    Watch(watch::WatchArgs),
     /// Compare two clusters
-    Diff(Branch<diff::DiffArgs>),
+    Diff(diff::DiffArgs),
+    /// Print the records of Kafka's internal topics in readable form
+    Decode(decode::DecodeArgs),
+    /// Show the brokers, controllers and balance of the cluster
+    #[command(subcommand)]
+    Cluster(cluster::ClusterCommand),
+    /// List, describe and configure brokers
+    #[command(subcommand, aliases = ["brokers", "b"])]
+    Broker(broker::BrokerCommand),
+    /// List controllers and unregister lost ones
+    #[command(subcommand, alias = "controllers")]
+    Controller(controller::ControllerCommand),
+    /// Show the metadata quorum, add and remove voters
+    #[command(subcommand)]
+    Quorum(quorum::QuorumCommand),
+    /// Get and set configs of topics, brokers, groups and client metrics
+    #[command(subcommand, alias = "configs")]
+    Config(config::ConfigCommand),
+    /// Move partitions between brokers
+    #[command(subcommand)]
+    Reassign(reassign::ReassignCommand),
+    /// List and remove replication throttles
+    #[command(subcommand)]
+    Throttle(throttle::ThrottleCommand),
+    /// List log directories and move replicas between them
+    #[command(subcommand, alias = "logdirs")]
+    Logdir(logdir::LogdirCommand),
+    /// List transactions, find and abort hanging ones
+    #[command(subcommand, aliases = ["tx", "transaction", "transactions"])]
+    Txn(txn::TxnCommand),
+    /// List, upgrade and downgrade features such as metadata.version
+    #[command(subcommand, alias = "features")]
+    Feature(feature::FeatureCommand),
+    /// Manage subscriptions to client metrics
+    #[command(subcommand, name = "client-metrics")]
+    ClientMetrics(client_metrics::ClientMetricsCommand),
     /// Guide a migration from ZooKeeper to KRaft
     #[command(subcommand)]
-    Migrate(Branch<Box<migrate::MigrateCommand>>),
+    Migrate(Box<migrate::MigrateCommand>),
+    /// List, add and remove ACLs, and test what they allow
+    #[command(subcommand, aliases = ["acls", "a"])]
+    Acl(acl::AclCommand),
+    /// Manage users with SCRAM credentials
+    #[command(subcommand, aliases = ["users", "u"])]
+    User(user::UserCommand),
+    /// Create, list, renew and expire delegation tokens
+    #[command(subcommand, aliases = ["tokens", "delegation-token"])]
+    Token(token::TokenCommand),
+    /// List, set and remove quotas
+    #[command(subcommand, aliases = ["quotas", "q"])]
+    Quota(quota::QuotaCommand),
     /// Wait until a condition is true
-    Wait(Branch<wait::WaitArgs>),
-    /// Print cluster events as they happen
-    Watch(Branch<watch::WatchArgs>),
+    Wait(wait::WaitArgs),
     /// List the changes made from this machine
-    Journal(Branch<journal::JournalArgs>),
+    Journal(journal::JournalArgs),
     /// Undo a change from the journal
     #[command(subcommand)]
-    Undo(Branch<undo::UndoCommand>),
-    /// Print the last records of topics and keep following
-    Tail(Branch<consume::ConsumeArgs>),
-    /// Print the records of Kafka's internal topics in readable form
-    Decode(Branch<decode::DecodeArgs>),
-    /// Show the partition that a record key belongs to
-    #[command(subcommand)]
-    Key(Branch<key::KeyCommand>),
+    Undo(undo::UndoCommand),
     /// Manage contexts: named clusters with their settings
     #[command(subcommand, alias = "contexts")]
-    Context(Branch<self::context::ContextCommand>),
-    /// Run a local Kafka cluster and inject faults
-    #[command(subcommand)]
-    Dev(Branch<dev::DevCommand>),
+    Context(self::context::ContextCommand),
     /// Print the completion script for a shell
-    Completion(Branch<completion::CompletionArgs>),
+    Completion(completion::CompletionArgs),
     /// Print or install manual pages
-    Man(Branch<man::ManArgs>),
+    Man(man::ManArgs),
 }
 
 /// Runs a command.
@@ -185,7 +184,7 @@ pub async fn run(command: Command, context: &mut Context) -> Result<Exit, CliErr
             // These commands wait for an event until their timeout. All others only wait for responses.
             let waits = match &command {
                 Command::Wait(_) | Command::Watch(_) | Command::Migrate(_) | Command::Reassign(_) => true,
-                Command::Topic(Branch(command)) => command.waits(),
+                Command::Topic(command) => command.waits(),
                 _ => false,
             };
             let is_watched = context.watched.is_some() || context.known_options.is_some();
@@ -234,42 +233,42 @@ async fn wait_past_deadline(deadline: &Deadline) {
 /// The future of each command is allocated on the heap, because together they would exceed the stack of a thread.
 async fn run_to_the_end(command: Command, context: &mut Context) -> Result<Exit, CliError> {
     match command {
-        Command::Topic(Branch(command)) => Box::pin(topic::run(command, context)).await,
-        Command::Partition(Branch(command)) => Box::pin(partition::run(command, context)).await,
-        Command::Group(Branch(command)) => Box::pin(group::run(command, context)).await,
-        Command::Broker(Branch(command)) => Box::pin(broker::run(command, context)).await,
-        Command::Config(Branch(command)) => Box::pin(config::run(command, context)).await,
-        Command::ClientMetrics(Branch(command)) => Box::pin(client_metrics::run(command, context)).await,
-        Command::Controller(Branch(command)) => Box::pin(controller::run(command, context)).await,
-        Command::Feature(Branch(command)) => Box::pin(feature::run(command, context)).await,
-        Command::Txn(Branch(command)) => Box::pin(txn::run(command, context)).await,
-        Command::Token(Branch(command)) => Box::pin(token::run(command, context)).await,
-        Command::Acl(Branch(command)) => Box::pin(acl::run(command, context)).await,
-        Command::User(Branch(command)) => Box::pin(user::run(command, context)).await,
-        Command::Quota(Branch(command)) => Box::pin(quota::run(command, context)).await,
-        Command::Cluster(Branch(command)) => Box::pin(cluster::run(command, context)).await,
-        Command::Quorum(Branch(command)) => Box::pin(quorum::run(command, context)).await,
-        Command::Reassign(Branch(command)) => Box::pin(reassign::run(command, context)).await,
-        Command::Throttle(Branch(command)) => Box::pin(throttle::run(command, context)).await,
-        Command::Logdir(Branch(command)) => Box::pin(logdir::run(command, context)).await,
-        Command::Diff(Branch(args)) => Box::pin(diff::run(&args, context)).await,
+        Command::Topic(command) => Box::pin(topic::run(command, context)).await,
+        Command::Partition(command) => Box::pin(partition::run(command, context)).await,
+        Command::Group(command) => Box::pin(group::run(command, context)).await,
+        Command::Broker(command) => Box::pin(broker::run(command, context)).await,
+        Command::Config(command) => Box::pin(config::run(command, context)).await,
+        Command::ClientMetrics(command) => Box::pin(client_metrics::run(command, context)).await,
+        Command::Controller(command) => Box::pin(controller::run(command, context)).await,
+        Command::Feature(command) => Box::pin(feature::run(command, context)).await,
+        Command::Txn(command) => Box::pin(txn::run(command, context)).await,
+        Command::Token(command) => Box::pin(token::run(command, context)).await,
+        Command::Acl(command) => Box::pin(acl::run(command, context)).await,
+        Command::User(command) => Box::pin(user::run(command, context)).await,
+        Command::Quota(command) => Box::pin(quota::run(command, context)).await,
+        Command::Cluster(command) => Box::pin(cluster::run(command, context)).await,
+        Command::Quorum(command) => Box::pin(quorum::run(command, context)).await,
+        Command::Reassign(command) => Box::pin(reassign::run(command, context)).await,
+        Command::Throttle(command) => Box::pin(throttle::run(command, context)).await,
+        Command::Logdir(command) => Box::pin(logdir::run(command, context)).await,
+        Command::Diff(args) => Box::pin(diff::run(&args, context)).await,
         Command::Pulse => Box::pin(pulse::run(context)).await,
-        Command::Doctor(Branch(args)) => Box::pin(doctor::run(&args, context)).await,
-        Command::Watch(Branch(args)) => Box::pin(watch::run(&args, context)).await,
-        Command::Migrate(Branch(command)) => Box::pin(migrate::run(*command, context)).await,
-        Command::Wait(Branch(args)) => Box::pin(wait::run(&args, context)).await,
-        Command::Journal(Branch(args)) => journal::run(&args, context),
-        Command::Undo(Branch(command)) => Box::pin(undo::run(command, context)).await,
-        Command::Produce(Branch(args)) => Box::pin(produce::run(args, context)).await,
-        Command::Consume(Branch(args)) => Box::pin(consume::run(args, context)).await,
-        Command::Tail(Branch(args)) => Box::pin(consume::tail(args, context)).await,
-        Command::Tui(Branch(args)) => Box::pin(tui::run(&args, context)).await,
-        Command::Decode(Branch(args)) => Box::pin(decode::run(args, context)).await,
-        Command::Key(Branch(command)) => Box::pin(key::run(command, context)).await,
-        Command::Context(Branch(command)) => Box::pin(self::context::run(command, context)).await,
-        Command::Dev(Branch(command)) => Box::pin(dev::run(command, context)).await,
-        Command::Completion(Branch(args)) => completion::run(&args, context),
-        Command::Man(Branch(args)) => man::run(&args, context),
+        Command::Doctor(args) => Box::pin(doctor::run(&args, context)).await,
+        Command::Watch(args) => Box::pin(watch::run(&args, context)).await,
+        Command::Migrate(command) => Box::pin(migrate::run(*command, context)).await,
+        Command::Wait(args) => Box::pin(wait::run(&args, context)).await,
+        Command::Journal(args) => journal::run(&args, context),
+        Command::Undo(command) => Box::pin(undo::run(command, context)).await,
+        Command::Produce(args) => Box::pin(produce::run(args, context)).await,
+        Command::Consume(args) => Box::pin(consume::run(args, context)).await,
+        Command::Tail(args) => Box::pin(consume::tail(args, context)).await,
+        Command::Tui(args) => Box::pin(tui::run(&args, context)).await,
+        Command::Decode(args) => Box::pin(decode::run(args, context)).await,
+        Command::Key(command) => Box::pin(key::run(command, context)).await,
+        Command::Context(command) => Box::pin(self::context::run(command, context)).await,
+        Command::Dev(command) => Box::pin(dev::run(command, context)).await,
+        Command::Completion(args) => completion::run(&args, context),
+        Command::Man(args) => man::run(&args, context),
     }
 }
 

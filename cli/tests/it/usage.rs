@@ -13,6 +13,17 @@ fn help_lists_all_commands() {
 }
 
 #[test]
+fn help_groups_the_commands_with_dev_first() {
+    let help = kr(&["--help"]).stdout;
+    for start in
+        ["Commands:\n\n Local cluster\n  dev ", "\n\n Everyday work\n  topic ", "\n\n Setup\n  context "]
+    {
+        assert!(help.contains(start), "{start}\n{help}");
+    }
+    assert!(!kr(&["topic", "--help"]).stdout.contains("Everyday work"));
+}
+
+#[test]
 fn command_of_another_tool_gets_a_hint_with_the_equivalent() {
     insta::assert_snapshot!(kr(&["create", "topic", "orders"]).page(), @"
     [exit 2]
