@@ -155,10 +155,23 @@ struct Difference {
     values: BTreeMap<i32, Option<String>>,
 }
 
+/// Row of CSV.
+#[derive(Serialize, JsonSchema)]
+struct DifferenceLine<'a> {
+    key: &'a str,
+    broker: i32,
+    value: Option<&'a str>,
+}
+
 impl Item for Difference {
     const KIND: &'static str = "kr.broker.config.diff/v1";
     fn write(items: &[Self], page: &mut Page) {
         let values = items.iter().flat_map(|item| item.values.iter().map(|value| (&item.key, value)));
+        page.csv_rows(values.clone().map(|(key, (broker, value))| DifferenceLine {
+            key,
+            broker: *broker,
+            value: value.as_deref(),
+        }));
         let table = Table::of_items(
             &values.collect::<Vec<_>>(),
             &[

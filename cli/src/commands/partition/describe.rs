@@ -52,6 +52,15 @@ struct PartitionDescription {
     leader_epochs: Option<Vec<EpochRow>>,
 }
 
+/// Row of CSV.
+#[derive(Serialize, JsonSchema)]
+struct ReplicaLine<'a> {
+    topic: &'a str,
+    partition: i32,
+    #[serde(flatten)]
+    replica: &'a ReplicaRow,
+}
+
 impl Item for PartitionDescription {
     const KIND: &'static str = "kr.partition.describe/v1";
 
@@ -64,6 +73,11 @@ impl Item for PartitionDescription {
         if items.iter().any(|item| item.leader_epochs.is_some()) {
             page.gap();
             page.table_or(&epoch_table(items), "no leader epochs: the partition has no records yet");
+        } else {
+            page.csv_rows(items.iter().flat_map(|item| {
+                let (topic, partition) = (item.topic.as_str(), item.partition.partition);
+                item.replica_states.iter().map(move |replica| ReplicaLine { topic, partition, replica })
+            }));
         }
     }
 

@@ -6,8 +6,10 @@
 
 mod fixture;
 mod malicious;
+mod names;
 mod refusal;
 mod rows;
+mod tables;
 
 use std::collections::BTreeSet;
 use std::sync::Mutex;
@@ -112,7 +114,9 @@ fn check_rule_with_workers(
     rule: impl Fn(&Row) -> Result<(), String> + Sync,
 ) {
     // Commands mostly wait, some for seconds, so several run at once.
-    let rows = Mutex::new(rows);
+    let rows: Vec<&'static Row> = rows.collect();
+    assert!(!rows.is_empty(), "the rule applies to no command");
+    let rows = Mutex::new(rows.into_iter());
     let next = || rows.lock().unwrap().next();
     let work = || -> Vec<String> {
         let why = |row: &'static Row| rule(row).err().map(|why| format!("kr {}: {why}", row.leaf));
