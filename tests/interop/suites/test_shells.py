@@ -19,6 +19,16 @@ SCRIPTS = pathlib.Path(__file__).parents[3] / "completions"
 # Escape sequences for colours and cursor movement.
 CONTROL = re.compile(r"\x1b(\[[0-9;?>=]*[a-zA-Z]|\][^\x07\x1b]*(\x07|\x1b\\)|[()][0-9A-Z]|[=>78])|[\x00\x07\x08\r]")
 
+# Groups that a shell would run, split or expand, each with the text that is typed before Tab.
+GROUPS = [
+    ("run$(touch ran)`touch ran`", "run"),
+    ("two words", "two\\ w"),
+    ("open quote; here", "'open q"),
+    ("it's \"so\" \\ !x", "it"),
+    ("glob*[a]?{b,c}", "glob"),
+    ("team:a=b c", "team:a"),
+]
+
 
 class Terminal:
     """Shell in a pseudo-terminal, and its output."""
@@ -57,6 +67,8 @@ class Shells(unittest.TestCase):
     def setUpClass(cls):
         cls.cluster = cls.enterClassContext(Cluster("shells"))
         cls.cluster.admin("topic", "create", "orders-of-today", "-p", 1)
+        for group, _ in GROUPS:
+            cls.cluster.admin("group", "create", group, "-t", "orders-of-today", "--to", "earliest")
         programs = cls.cluster.home / "bin"
         programs.mkdir()
         (programs / "kr").symlink_to(KR)
@@ -90,6 +102,11 @@ class Shells(unittest.TestCase):
                 # The whole line, as the shell runs it.
                 terminal.type("\x01echo = \n")
                 terminal.wait(f"= {wanted.rstrip()}")
+        for group, typed in GROUPS:
+            with self.subTest(group=group):
+                # The shell handles the keys in order. Ctrl-A moves to the start of the line.
+                terminal.type(f"kr group describe {typed}\t\x01printf '<%s>' \n")
+                terminal.wait(f"<describe><{group}>")
 
     def test_bash(self):
         script = self.install("kr.bash", ".local/share/bash-completion/completions/kr")
