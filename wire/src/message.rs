@@ -1,5 +1,7 @@
 //! Encodes and decodes complete messages of all APIs except [`crate::produce`] and [`crate::fetch`].
 
+use std::time::Duration;
+
 use bytes::Bytes;
 
 use crate::api::{self, ApiKey};
@@ -39,6 +41,17 @@ pub fn decode_response(key: i16, version: i16, body: Bytes) -> Decoded<ResponseK
         0 => Ok(response),
         count => Err(DecodeError::Trailing { at: length, count }),
     }
+}
+
+/// Returns the time for which a response asks the client to pause because of a quota (KIP-219). Works for all APIs.
+/// Returns `None` if there is no pause, the version has no such field, or the body is invalid.
+pub fn throttle_time(key: i16, version: i16, body: &Bytes) -> Option<Duration> {
+    let find = |response: ResponseKind| response.message().find_number("throttle_time_ms", version);
+    let millis = match find(ResponseKind::blank(ApiKey::try_from(key).ok()?))? {
+        (0, _) => i32::from_be_bytes(*body.first_chunk()?).into(),
+        _ => find(decode_response(key, version, body.clone()).ok()?)?.1,
+    };
+    u64::try_from(millis).ok().filter(|millis| *millis > 0).map(Duration::from_millis)
 }
 
 /// Encodes a request with length field, header and body as a single piece.
@@ -141,6 +154,20 @@ mod tests {
         assert_eq!(request(3, 0, &[0xff; 4]), Err(DecodeError::Null { at: 4 }));
         // DeleteGroups: the list of groups is never null.
         assert_eq!(request(42, 0, &[0xff; 4]), Err(DecodeError::Null { at: 4 }));
+    }
+
+    #[test]
+    fn throttle_time_is_found_at_any_position_of_a_response() {
+        let millis = |key: ApiKey, version, body: &'static [u8]| {
+            throttle_time(key as i16, version, &Bytes::from_static(body)).map(|time| time.as_millis())
+        };
+        assert_eq!(millis(ApiKey::Metadata, 9, &[0, 0, 0, 250]), Some(250));
+        // Produce has it after the array of topics.
+        assert_eq!(millis(ApiKey::Produce, 3, &[0, 0, 0, 0, 0, 0, 0, 250]), Some(250));
+        assert_eq!(millis(ApiKey::Metadata, 2, &[0, 0, 0, 250]), None);
+        assert_eq!(millis(ApiKey::DescribeQuorum, 2, &[0, 0, 0, 250]), None);
+        assert_eq!(millis(ApiKey::Metadata, 9, &[0, 0, 0, 0]), None);
+        assert_eq!(millis(ApiKey::Metadata, 9, &[1]), None);
     }
 
     #[test]

@@ -323,6 +323,18 @@ impl<T: Struct + Default> Value for T {
     }
 }
 
+impl dyn Struct + '_ {
+    /// Returns the position of a numeric field in the table and its value, if the version has a field with this name.
+    pub(crate) fn find_number(&self, name: &str, version: i16) -> Option<(usize, i64)> {
+        let mut found = None;
+        self.show(&mut |rows, fields| {
+            let position = rows.iter().position(|row| row.name == name && row.is_in(version));
+            found = position.and_then(|position| Some((position, fields[position].number()?)));
+        });
+        found
+    }
+}
+
 pub fn read_fields(
     rows: &[FieldSpec],
     fields: &mut [&mut dyn Field],

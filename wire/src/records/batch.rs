@@ -9,7 +9,7 @@
 //! 21 attributes           2
 //! ```
 //!
-//! Older formats are not supported. The log decides if a batch may be appended.
+//! Clients can also read the formats 0 and 1 ([`Batches::of_any_format`]). The log decides if a batch may be appended.
 
 use std::ops::Range;
 
@@ -17,6 +17,7 @@ use crate::ids::{LeaderEpoch, Offset, ProducerId};
 use crate::primitives::{DecodeError, Decoded, Reader};
 
 use super::compression::{Codec, CompressionError};
+use super::legacy;
 
 pub use super::batch_builder::{BatchBuilder, Header};
 pub use super::record::{Headers, Limit, Payload, Record, Records};
@@ -26,11 +27,11 @@ pub use super::retained::{emptied, retain};
 pub const HEADER_BYTES: usize = 61;
 /// Position after the length field. The length counts the bytes from here on.
 pub const LENGTH_END: usize = 12;
-/// Version of the batch format. No other version is read or written.
+/// Version of the batch format. No other version is written.
 pub const MAGIC: i8 = 2;
 
 const LEADER_EPOCH_AT: usize = 12;
-const MAGIC_AT: usize = 16;
+pub(super) const MAGIC_AT: usize = 16;
 const CRC_AT: usize = 17;
 const ATTRIBUTES_AT: usize = 21;
 const MAX_TIMESTAMP_AT: usize = 35;
@@ -46,8 +47,8 @@ pub enum BatchError {
         /// Number of available bytes.
         available: usize,
     },
-    /// The magic is not 2.
-    #[error("record batch has magic {0}, only 2 is supported")]
+    /// The format is unknown, or is an old one where only format 2 is valid.
+    #[error("record batch has the unsupported magic {0}")]
     Magic(i8),
     /// A field of the header has an impossible value.
     #[error("record batch has {what} {value}")]
@@ -293,6 +294,16 @@ impl<'a> Batch<'a> {
         }
     }
 
+    /// Like [`Batch::parse`], but also accepts a message in format 0 or 1. If such a message is compressed, its header
+    /// describes only the last record, and [`Batch::payload`] returns all of them.
+    pub fn parse_any_format(bytes: &'a [u8]) -> Result<Self, BatchError> {
+        if !legacy::is_message(bytes) {
+            return Self::parse(bytes);
+        }
+        let header = legacy::header(bytes)?;
+        Ok(Self { header, bytes: &bytes[..header.size], at: 0 })
+    }
+
     /// Returns the bytes of the batch, including the header.
     pub fn bytes(&self) -> &'a [u8] {
         self.bytes
@@ -303,12 +314,13 @@ impl<'a> Batch<'a> {
         self.at..self.at + self.bytes.len()
     }
 
-    /// Checks the CRC-32C of the batch.
+    /// Checks the CRC of the batch.
     ///
     /// # Errors
     /// Fails with [`BatchError::Crc`].
     pub fn verify_crc(&self) -> Result<(), BatchError> {
-        let computed = crc_of(self.bytes);
+        let computed =
+            if legacy::is_message(self.bytes) { legacy::crc_of(self.bytes) } else { crc_of(self.bytes) };
         if computed == self.header.crc {
             return Ok(());
         }
@@ -320,6 +332,9 @@ impl<'a> Batch<'a> {
     /// # Errors
     /// Fails with [`BatchError::Compression`] if the codec is unknown, the data is malformed, or it exceeds `limit`.
     pub fn payload(&self, limit: Limit) -> Result<Payload<'a>, BatchError> {
+        if legacy::is_message(self.bytes) {
+            return Payload::of_legacy(&self.header, self.bytes, limit);
+        }
         Payload::of(&self.header, &self.bytes[HEADER_BYTES..], limit)
     }
 }
@@ -333,12 +348,18 @@ pub struct Batches<'a> {
     bytes: &'a [u8],
     at: usize,
     failed: bool,
+    reads_old_formats: bool,
 }
 
 impl<'a> Batches<'a> {
     /// Creates an iterator at the start of `bytes`.
     pub fn new(bytes: &'a [u8]) -> Self {
-        Self { bytes, at: 0, failed: false }
+        Self { bytes, at: 0, failed: false, reads_old_formats: false }
+    }
+
+    /// Creates an iterator over fetched data, which may contain messages in the formats 0 and 1.
+    pub fn of_any_format(bytes: &'a [u8]) -> Self {
+        Self { reads_old_formats: true, ..Self::new(bytes) }
     }
 
     /// Returns the end of the last complete batch as a position in the data.
@@ -354,7 +375,9 @@ impl<'a> Iterator for Batches<'a> {
         if self.failed {
             return None;
         }
-        match Batch::parse(&self.bytes[self.at..]) {
+        let rest = &self.bytes[self.at..];
+        let parsed = if self.reads_old_formats { Batch::parse_any_format(rest) } else { Batch::parse(rest) };
+        match parsed {
             Ok(batch) => {
                 let batch = Batch { at: self.at, ..batch };
                 self.at += batch.bytes.len();

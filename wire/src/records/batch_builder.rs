@@ -107,20 +107,8 @@ impl BatchBuilder {
             self.base_timestamp = timestamp_ms;
         }
         self.max_timestamp = self.max_timestamp.max(timestamp_ms);
-        let mut body =
-            Writer::with_capacity(16 + key.map_or(0, <[u8]>::len) + value.map_or(0, <[u8]>::len), false);
-        body.i8(0);
-        body.varlong(timestamp_ms.wrapping_sub(self.base_timestamp));
-        body.varint(self.count);
-        write_nullable(&mut body, key);
-        write_nullable(&mut body, value);
-        body.varint(length(headers.len()));
-        for (key, value) in headers {
-            write_nullable(&mut body, Some(key.as_bytes()));
-            write_nullable(&mut body, *value);
-        }
-        self.records.varint(length(body.len()));
-        self.records.raw(body.as_slice());
+        let deltas = (timestamp_ms.wrapping_sub(self.base_timestamp), self.count);
+        write_record(&mut self.records, deltas, key, value, headers);
         self.count += 1;
     }
 
@@ -176,6 +164,30 @@ impl BatchBuilder {
         batch.raw(covered.as_slice());
         Bytes::from(batch.into_vec())
     }
+}
+
+/// Appends a record whose timestamp and offset are given relative to its batch.
+pub(super) fn write_record(
+    records: &mut Writer,
+    (timestamp_delta, offset_delta): (i64, i32),
+    key: Option<&[u8]>,
+    value: Option<&[u8]>,
+    headers: &[Header<'_>],
+) {
+    let mut body =
+        Writer::with_capacity(16 + key.map_or(0, <[u8]>::len) + value.map_or(0, <[u8]>::len), false);
+    body.i8(0);
+    body.varlong(timestamp_delta);
+    body.varint(offset_delta);
+    write_nullable(&mut body, key);
+    write_nullable(&mut body, value);
+    body.varint(length(headers.len()));
+    for (key, value) in headers {
+        write_nullable(&mut body, Some(key.as_bytes()));
+        write_nullable(&mut body, *value);
+    }
+    records.varint(length(body.len()));
+    records.raw(body.as_slice());
 }
 
 fn length(bytes: usize) -> i32 {

@@ -123,9 +123,9 @@ impl Limit {
 }
 
 impl Default for Limit {
-    /// Returns 256 MiB and a ratio of 1,100, slightly more than gzip can reach.
+    /// Returns 256 MiB with any ratio. Kafka accepts every ratio, and zstd reaches more than 30,000.
     fn default() -> Self {
-        Self { max_bytes: 256 << 20, max_ratio: 1_100 }
+        Self { max_bytes: 256 << 20, max_ratio: usize::MAX }
     }
 }
 
@@ -333,18 +333,11 @@ mod tests {
     }
 
     #[test]
-    fn zstd_bomb_of_one_gibibyte_stops_at_the_ratio() {
-        let mut encoder = zstd::stream::write::Encoder::new(Vec::new(), 3).unwrap();
-        let piece = vec![0; 1 << 20];
-        for _ in 0..1 << 10 {
-            encoder.write_all(&piece).unwrap();
-        }
-        let bomb = encoder.finish().unwrap();
-        assert!(bomb.len() < 64 << 10, "{}", bomb.len());
-        let limit = Limit::default().for_input(bomb.len());
-        assert!(limit < 64 << 20, "{limit}");
-        let error = decompress(Codec::Zstd, &bomb, Limit::default()).unwrap_err();
-        assert_eq!(error, CompressionError::TooLarge { codec: Codec::Zstd, limit });
+    fn highly_compressed_data_is_decompressed() {
+        let input = vec![b'x'; 10_000_000];
+        let compressed = compress(Codec::Zstd, &input).unwrap();
+        assert!(compressed.len() < 1_000, "{}", compressed.len());
+        assert!(decompress(Codec::Zstd, &compressed, Limit::default()).unwrap() == input);
     }
 
     #[test]

@@ -10,6 +10,7 @@ pub mod control;
 mod coordinator;
 pub mod display_value;
 pub mod group_records;
+mod legacy;
 pub mod metadata_records;
 pub mod producer_snapshot;
 pub mod quorum_state;

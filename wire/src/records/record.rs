@@ -11,6 +11,7 @@ use crate::primitives::{DecodeError, Decoded, Reader};
 
 use super::batch::{BatchError, BatchHeader, TimestampType};
 use super::compression::{self, Codec};
+use super::legacy;
 
 pub use super::compression::Limit;
 
@@ -28,6 +29,11 @@ impl<'a> Payload<'a> {
             codec => Cow::Owned(compression::decompress(codec, records, limit)?),
         };
         Ok(Self { header: *header, bytes })
+    }
+
+    pub(super) fn of_legacy(header: &BatchHeader, message: &[u8], limit: Limit) -> Result<Self, BatchError> {
+        let (header, records) = legacy::records(header, message, limit)?;
+        Ok(Self { header, bytes: Cow::Owned(records) })
     }
 
     /// Returns the bytes of the records.

@@ -25,7 +25,7 @@ pub struct BatchRow {
 /// Returns an error for an invalid batch or a wrong CRC.
 pub fn summarize_batches(bytes: &[u8], from: Offset, below: Offset) -> Result<Vec<BatchRow>, BatchError> {
     let mut marks = Vec::new();
-    for batch in Batches::new(bytes) {
+    for batch in Batches::of_any_format(bytes) {
         let batch: Batch<'_> = batch?;
         let header = batch.header;
         let last = header.last_offset();
