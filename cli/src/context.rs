@@ -1,6 +1,8 @@
 //! Everything that a command needs: streams, configuration, a client that connects on first use, and the output of
 //! reports.
 
+mod quota_warning;
+
 use std::collections::BTreeSet;
 use std::path::Path;
 use std::sync::Arc;
@@ -46,6 +48,8 @@ pub struct Context {
     pub(crate) open_change: Option<JournalEntry>,
     /// Names that do not exist in the cluster.
     pub(crate) unknown: Vec<kr_client::ResourceName>,
+    /// Listener that warns when brokers throttle the client.
+    quota_warning: kr_client::tap::Tap,
     /// Messages of the previous poll, which are not printed again.
     previous_messages: BTreeSet<String>,
     /// Messages of the current poll; `None` if the command does not poll.
@@ -59,8 +63,9 @@ pub struct Context {
 
 impl Context {
     /// Creates the environment of a command.
-    pub fn new(global: GlobalArgs, config: Config, environment: Environment, io: Io) -> Self {
+    pub fn new(global: GlobalArgs, config: Config, environment: Environment, mut io: Io) -> Self {
         Self {
+            quota_warning: quota_warning::listener(&mut io),
             global,
             config,
             environment,
@@ -85,7 +90,7 @@ impl Context {
         if let Some(client) = &self.client {
             return Ok(client.clone());
         }
-        let options = self.client_options()?;
+        let options = Options { tap: Some(self.quota_warning.clone()), ..self.client_options()? };
         let client = Client::connect(options).await.map_err(|error| self.unreachable(error))?;
         self.client = Some(client.clone());
         Ok(client)

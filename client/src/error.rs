@@ -179,6 +179,9 @@ pub enum Error {
     /// The records were not sent.
     #[error("nothing was sent, so it is safe to try again")]
     NotSent(#[source] Box<Error>),
+    /// No attempt was confirmed, but the cluster may have processed one of them.
+    #[error("the outcome is unknown")]
+    Unconfirmed(#[source] std::sync::Arc<Error>),
     /// The producer or consumer was closed.
     #[error("{0} is closed")]
     Closed(&'static str),
@@ -209,6 +212,7 @@ impl Error {
         match self {
             Self::Broker { code, .. } => Some(*code),
             Self::TimedOut { source, .. } => source.code(),
+            Self::Unconfirmed(source) => source.code(),
             _ => None,
         }
     }
@@ -241,7 +245,8 @@ impl Error {
             | Self::TooSlow { .. }
             | Self::Disconnected { .. }
             | Self::Malformed { .. }
-            | Self::InvalidResponse { .. } => true,
+            | Self::InvalidResponse { .. }
+            | Self::Unconfirmed(_) => true,
             // If the broker rejected the last attempt, nothing was changed. Without a response, an earlier attempt may
             // have succeeded.
             Self::TimedOut { source, .. } => source.may_have_been_done() || source.code().is_none(),
@@ -260,6 +265,7 @@ impl Error {
                 ErrorClass::Denied
             }
             Self::NotSent(source) => source.class(),
+            Self::Unconfirmed(source) => source.class(),
             Self::Security { .. } => ErrorClass::Unreachable,
             Self::Connect { .. }
             | Self::NoBroker { .. }
@@ -280,6 +286,7 @@ impl Error {
     pub fn hint(&self) -> Option<&'static str> {
         match self {
             Self::TimedOut { source, .. } | Self::NotSent(source) => source.hint(),
+            Self::Unconfirmed(source) => source.hint(),
             Self::Refused(Refusal::ReadOnly(_)) => {
                 Some("select another context, or remove read_only from this one")
             }

@@ -37,6 +37,7 @@ pub enum RetryDecision {
 pub fn after(error: &Error, attempt: u32) -> RetryDecision {
     match error {
         Error::Broker { code, .. } => after_code(*code, attempt),
+        Error::Security { source, .. } if source.is_temporary() => RetryDecision::Again(StaleCache::Metadata),
         // A retry would use the same credentials and receive the same certificate.
         Error::NoBroker { source: Some(source), .. } if is_permanent(source) => RetryDecision::GiveUp,
         Error::Connect { .. }
@@ -49,10 +50,15 @@ pub fn after(error: &Error, attempt: u32) -> RetryDecision {
 
 /// Returns true if the reason for a failed connection is permanent.
 fn is_permanent(error: &Error) -> bool {
-    matches!(
-        error,
-        Error::Security { .. } | Error::Options(_) | Error::NotABroker { .. } | Error::TooSlow { .. }
-    )
+    match error {
+        Error::Security { source, .. } => !source.is_temporary(),
+        other => matches!(other, Error::Options(_) | Error::NotABroker { .. } | Error::TooSlow { .. }),
+    }
+}
+
+/// Returns true if a call that has failed despite its retries may succeed later.
+pub fn is_temporary(error: &Error) -> bool {
+    matches!(error, Error::TimedOut { .. }) || after(error, UNKNOWN_TOPIC_TRIES) != RetryDecision::GiveUp
 }
 
 /// Decides by the error code.
@@ -121,6 +127,24 @@ mod tests {
         let code = ErrorCode::UNKNOWN_TOPIC_OR_PARTITION;
         assert_eq!(after_code(code, 1), RetryDecision::Again(StaleCache::Metadata));
         assert_eq!(after_code(code, 2), RetryDecision::GiveUp);
+    }
+
+    #[test]
+    fn stalled_handshakes_are_retried_and_rejected_ones_are_not() {
+        use crate::connection::SecurityError;
+        let (again, after_a_second) = (RetryDecision::Again(StaleCache::Metadata), Duration::from_secs(1));
+        for (source, verdict) in [
+            (SecurityError::TooSlow { step: "SASL", after: after_a_second }, again),
+            (SecurityError::TooSlow { step: "the TLS handshake", after: after_a_second }, again),
+            (SecurityError::ClosedDuringTls, again),
+            (SecurityError::Denied { mechanism: "PLAIN", reason: String::new() }, RetryDecision::GiveUp),
+            (SecurityError::Expired { subject: String::new(), what: String::new() }, RetryDecision::GiveUp),
+        ] {
+            let error = Error::Security { address: "broker:9092".parse().unwrap(), source };
+            assert_eq!(after(&error, 0), verdict, "{error:?}");
+            let of_all = Error::NoBroker { addresses: String::new(), source: Some(Box::new(error)) };
+            assert_eq!(after(&of_all, 0), verdict, "{of_all:?}");
+        }
     }
 
     #[test]

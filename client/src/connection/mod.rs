@@ -2,7 +2,8 @@
 //!
 //! Requests are sent and answered in the order of the calls. A response with another correlation id, a frame above the
 //! size limit, or a response that does not arrive in time ends the connection, and with it all pending requests. Other
-//! modules select the broker and decide about retries.
+//! modules select the broker and decide about retries. If a response has a throttle time, requests wait for its end
+//! ([`throttle`]).
 //!
 //! ```text
 //! exchange ──Outgoing──> writer task ──bytes──> broker
@@ -17,6 +18,7 @@ pub mod probe;
 pub mod raw;
 
 mod sasl;
+mod throttle;
 mod tls;
 mod token_endpoint;
 
@@ -37,16 +39,17 @@ use kr_wire::messages::{ApiVersionsRequest, ApiVersionsResponse};
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 use tokio::sync::{mpsc, oneshot};
 use tokio::task::JoinHandle;
-use tokio::time::{Instant, timeout};
+use tokio::time::Instant;
 
 use crate::BoxFuture;
 use crate::calls::{Call, our_versions};
 use crate::error::Error;
 use crate::options::{Address, Deadline, Options};
 use crate::safety::{self, Guard, Operation};
-use crate::tap::{Exchange, Tap, throttle};
+use crate::tap::{Exchange, Tap};
 use crate::versions::NodeVersions;
 use opening::{API_VERSIONS, AuthenticationResult, Stream, decode_versions, versions_request};
+use throttle::Throttle;
 use tls::Tls;
 
 pub use failure::SecurityError;
@@ -92,6 +95,7 @@ struct SharedState {
     address: Address,
     /// `security.protocol`, for messages.
     protocol: &'static str,
+    throttle: Throttle,
     state: Mutex<ConnectionState>,
 }
 
@@ -126,14 +130,30 @@ struct PendingResponse {
     correlation_id: i32,
     key: i16,
     version: i16,
-    reply: oneshot::Sender<Bytes>,
+    reply: oneshot::Sender<Response>,
+}
+
+/// Response without its header.
+#[derive(Debug)]
+pub(crate) struct Response {
+    pub body: Bytes,
+    /// Time for which the broker reads no further request because of a quota.
+    pub throttle: Option<Duration>,
 }
 
 #[derive(Debug)]
 struct Outgoing {
     frame: Frame,
-    /// Absent if the request has no response (Produce with acks=0).
-    waiter: Option<PendingResponse>,
+    waiter: Waiter,
+}
+
+/// Event that the sender of a request waits for.
+#[derive(Debug)]
+enum Waiter {
+    /// The response arrives.
+    Response(PendingResponse),
+    /// The request has been written to the socket. It has no response (Produce with acks=0).
+    Written(oneshot::Sender<()>),
 }
 
 impl Connection {
@@ -153,7 +173,8 @@ impl Connection {
         options: &Options,
     ) -> Self {
         let protocol = options.security.protocol().name();
-        let shared = Arc::new(SharedState { address: address.clone(), protocol, state: Mutex::default() });
+        let (throttle, state) = (Throttle::new(options.timeout), Mutex::default());
+        let shared = Arc::new(SharedState { address: address.clone(), protocol, throttle, state });
         let mut frames = FrameReader::new(options.frame_max_bytes);
         let (versions, mut expires) = (OnceLock::new(), None);
         if let Some(mut authenticated) = authenticated {
@@ -281,7 +302,7 @@ impl Connection {
     /// Sends the frame created by `encode` and waits for the body of the response, without its header.
     ///
     /// If the response does not arrive within `wait`, the connection ends, because later responses could not be
-    /// assigned to their requests.
+    /// assigned to their requests. Throttle times do not count.
     pub async fn exchange(
         &self,
         key: i16,
@@ -289,7 +310,19 @@ impl Connection {
         wait: Duration,
         encode: impl FnOnce(&RequestHeader) -> Result<Frame, EncodeError>,
     ) -> Result<Bytes, Error> {
+        Ok(self.exchange_with_throttle(key, version, wait, encode).await?.body)
+    }
+
+    /// Like [`Connection::exchange`], but also returns the throttle time of the response.
+    pub(crate) async fn exchange_with_throttle(
+        &self,
+        key: i16,
+        version: i16,
+        wait: Duration,
+        encode: impl FnOnce(&RequestHeader) -> Result<Frame, EncodeError>,
+    ) -> Result<Response, Error> {
         self.admit_produce(key)?;
+        self.shared.throttle.pause(&self.deadline).await;
         let header = self.header(key, version);
         let frame = self.encoded(&header, encode)?;
         let Some(tap) = &self.tap else { return self.send_and_wait(&header, frame, wait).await };
@@ -302,9 +335,9 @@ impl Connection {
             name: name_of(key),
             version,
             sent_bytes,
-            received_bytes: answered.as_ref().map_or(0, Bytes::len),
+            received_bytes: answered.as_ref().map_or(0, |response| response.body.len()),
             took: began.elapsed(),
-            throttle: answered.as_ref().ok().and_then(|body| throttle(key, version, body)),
+            throttle: answered.as_ref().ok().and_then(|response| response.throttle),
             failure: answered.as_ref().err().map(Error::to_string),
         });
         answered
@@ -315,42 +348,51 @@ impl Connection {
         header: &RequestHeader,
         frame: Frame,
         wait: Duration,
-    ) -> Result<Bytes, Error> {
+    ) -> Result<Response, Error> {
         let wait = self.deadline.limit(wait);
         let (key, version) = (header.api_key, header.api_version);
         let (reply, answer) = oneshot::channel();
         let waiter = PendingResponse { correlation_id: header.correlation_id, key, version, reply };
         let api = name_of(key);
         tracing::debug!(broker = %self.address(), api, version, id = header.correlation_id, "send");
-        let answered = timeout(wait, async {
-            self.queue.send(Outgoing { frame, waiter: Some(waiter) }).await.ok()?;
+        let answered = self.shared.throttle.timeout(wait, &self.deadline, async {
+            self.queue.send(Outgoing { frame, waiter: Waiter::Response(waiter) }).await.ok()?;
             answer.await.ok()
         });
         match answered.await {
-            Ok(Some(body)) => {
-                tracing::debug!(broker = %self.address(), api, version, bytes = body.len(), "answer");
-                Ok(body)
+            Some(Some(response)) => {
+                tracing::debug!(broker = %self.address(), api, version, bytes = response.body.len(), "answer");
+                Ok(response)
             }
-            Ok(None) => Err(self.lost()),
-            Err(_) => {
-                self.shared.fail(format!("{api} received no response within {}", show_duration(wait)));
-                self.reader.abort();
-                Err(Error::NoAnswer { address: self.address().clone(), api, after: wait })
-            }
+            Some(None) => Err(self.lost()),
+            None => Err(self.timed_out(api, wait)),
         }
     }
 
-    /// Sends a request that has no response.
+    /// Ends the connection after a timeout, and returns the error of the request.
+    fn timed_out(&self, api: &'static str, after: Duration) -> Error {
+        self.shared.fail(format!("{api} received no response within {}", show_duration(after)));
+        self.reader.abort();
+        Error::NoAnswer { address: self.address().clone(), api, after }
+    }
+
+    /// Sends a request that has no response. Waits until it has been written to the socket, at most for `wait`.
     pub async fn send_only(
         &self,
         key: i16,
         version: i16,
+        wait: Duration,
         encode: impl FnOnce(&RequestHeader) -> Result<Frame, EncodeError>,
     ) -> Result<(), Error> {
         self.admit_produce(key)?;
         let header = self.header(key, version);
         let frame = self.encoded(&header, encode)?;
-        self.queue.send(Outgoing { frame, waiter: None }).await.map_err(|_| self.lost())
+        let (done, written) = oneshot::channel();
+        let sent = self.shared.throttle.timeout(wait, &self.deadline, async {
+            self.queue.send(Outgoing { frame, waiter: Waiter::Written(done) }).await.ok()?;
+            written.await.ok()
+        });
+        sent.await.ok_or_else(|| self.timed_out(name_of(key), wait))?.ok_or_else(|| self.lost())
     }
 
     /// Checks the safety rules for Produce. [`Connection::ask`] checks all other requests.
@@ -432,8 +474,11 @@ impl SharedState {
                 waiter.correlation_id
             ));
         }
+        let body = frame.slice(length..);
+        let throttle = message::throttle_time(waiter.key, waiter.version, &body);
+        let throttle = throttle.map(|time| self.throttle.start(waiter.key, time));
         // Sending fails if the caller has stopped waiting.
-        let _ = waiter.reply.send(frame.slice(length..));
+        let _ = waiter.reply.send(Response { body, throttle });
         Ok(())
     }
 }
@@ -448,12 +493,20 @@ where
     S: AsyncWrite + Send + Unpin + 'static,
 {
     while let Some(outgoing) = queue.recv().await {
-        if !outgoing.waiter.is_none_or(|waiter| shared.await_answer(waiter)) {
-            return;
-        }
+        let done = match outgoing.waiter {
+            Waiter::Written(done) => Some(done),
+            Waiter::Response(waiter) => {
+                if !shared.await_answer(waiter) {
+                    return;
+                }
+                None
+            }
+        };
         if let Err(error) = write_frame(&mut stream, &outgoing.frame).await {
             return shared.fail(format!("cannot write to it: {error}"));
         }
+        // Sending fails if the caller has stopped waiting.
+        let _ = done.map(|done| done.send(()));
     }
 }
 

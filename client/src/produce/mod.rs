@@ -81,8 +81,8 @@ pub struct ProducerOptions {
     /// waits.
     pub buffer_bytes: usize,
     /// `delivery.timeout.ms`: maximum time until a record is acknowledged. It starts when the record is passed to the
-    /// producer. It starts again whenever an earlier batch of the partition is acknowledged or the leader is busy with
-    /// other partitions, so that records do not fail just because a connection is slow.
+    /// producer. It starts again whenever an earlier batch of the partition is acknowledged, the leader is busy with
+    /// other partitions or its throttle time ends, so that records do not fail just because a connection is slow.
     pub delivery_timeout: Duration,
 }
 
@@ -113,7 +113,8 @@ pub struct Ack {
     pub offset: Option<Offset>,
 }
 
-/// Result of one record: resolves when it is acknowledged or has finally failed.
+/// Result of one record: resolves when it is acknowledged or has finally failed. A failed record is not in the topic,
+/// unless the error is [`Error::Unconfirmed`].
 #[derive(Debug)]
 pub struct Delivery(oneshot::Receiver<Result<Ack, Arc<Error>>>);
 

@@ -4,7 +4,8 @@
 //! push -> waiting ... -> open_batch -> head (pending or waiting for a retry) -> acknowledged | failed
 //! ```
 //! A batch keeps its bytes, and thus its producer id and sequence number, for all attempts. This allows the broker to
-//! recognise duplicates.
+//! recognise duplicates. The broker recognises them by these numbers alone, so a batch that fails but may have been
+//! written must not pass its sequence number on: the partition continues with the next producer epoch (KIP-360).
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
@@ -13,10 +14,10 @@ use std::time::Duration;
 use bytes::Bytes;
 use kr_wire::batch::{BatchBuilder, BatchError, Record};
 use kr_wire::compression::{Codec, Limit};
-use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::{Offset, PartitionId, ProducerId};
 use tokio::time::Instant;
 
+use super::request::FailedAttempt;
 use super::{Ack, DeliverySender, PendingRecord};
 use crate::error::Error;
 use crate::records::{Header, NewRecord};
@@ -38,7 +39,8 @@ pub(super) struct Batch {
     /// Error of the last attempt.
     pub failure: Option<Arc<Error>>,
     /// True if a broker may have written the batch although no attempt was acknowledged.
-    pub may_be_written: bool,
+    may_be_written: bool,
+    is_transactional: bool,
     /// Time at which its first record was passed to the producer.
     since: Instant,
     base_sequence: i32,
@@ -55,10 +57,13 @@ pub(super) struct PartitionQueue {
     is_in_flight: bool,
     retry_at: Option<Instant>,
     identity: Option<Identity>,
+    /// Producer epoch of the next batch. Brokers keep it for each partition.
+    epoch: i16,
     next_sequence: i32,
     /// Maximum batch size in bytes, set after a batch was rejected for its size.
     max_bytes: Option<usize>,
-    /// Last time at which a batch was acknowledged, or the partition was ready but its leader was busy with others.
+    /// Last time at which a batch was acknowledged, or the partition was ready but its leader was busy with others or
+    /// throttled. May be in the future.
     progress_at: Option<Instant>,
 }
 
@@ -86,6 +91,11 @@ impl PartitionQueue {
         self.waiting.is_empty() && self.head.is_none()
     }
 
+    /// Returns true if there are records that are not part of a batch yet.
+    pub fn has_waiting_records(&self) -> bool {
+        !self.waiting.is_empty()
+    }
+
     /// Returns the time from which something can be sent, or `None` if there are no records or a request is pending.
     pub fn ready_at(&self, linger: std::time::Duration, full_at: usize) -> Option<Instant> {
         if self.is_in_flight {
@@ -111,12 +121,13 @@ impl PartitionQueue {
     fn open_batch(&mut self, rules: &BatchRules) -> Option<Batch> {
         if self.identity != rules.identity {
             self.identity = rules.identity;
+            self.epoch = rules.identity.map_or(0, |identity| identity.epoch);
             self.next_sequence = 0;
         }
         let max_bytes = self.max_bytes.map_or(rules.max_bytes, |most| most.min(rules.max_bytes));
         let mut builder = BatchBuilder::new(Offset::ZERO).codec(rules.codec);
-        if let Some(Identity { id, epoch }) = rules.identity {
-            builder = builder.producer(id, epoch, Some(self.next_sequence));
+        if let Some(Identity { id, .. }) = rules.identity {
+            builder = builder.producer(id, self.epoch, Some(self.next_sequence));
             if rules.is_transactional {
                 builder = builder.transactional();
             }
@@ -151,6 +162,7 @@ impl PartitionQueue {
             attempt: 0,
             failure: None,
             may_be_written: false,
+            is_transactional: rules.is_transactional,
             since,
             base_sequence,
             tickets,
@@ -169,7 +181,21 @@ impl PartitionQueue {
 
     /// Records that the partition is ready but must wait for others.
     pub fn await_turn(&mut self, now: Instant) {
-        self.progress_at = Some(now);
+        self.progress_at = self.progress_at.max(Some(now));
+    }
+
+    /// Stops the delivery timeouts while the leader throttles the producer. The batch keeps the time that it has left.
+    pub fn await_throttle(&mut self, now: Instant, until: Instant) {
+        let added = until.saturating_duration_since(self.clock_start(now));
+        if let Some(head) = &mut self.head {
+            head.deadline += added;
+        }
+        self.await_turn(until);
+    }
+
+    /// Returns true if the partition has no epoch left for this producer id.
+    pub fn has_exhausted(&self, identity: Option<Identity>) -> bool {
+        self.epoch == i16::MAX && self.identity == identity
     }
 
     /// Returns the time at which the next record fails without an acknowledgement, or `None` while a batch is pending.
@@ -196,7 +222,7 @@ impl PartitionQueue {
 
     /// Reports the offsets of the acknowledged batch to the senders of its records.
     pub fn acknowledge(&mut self, partition: PartitionId, base_offset: Option<Offset>, now: Instant) {
-        self.progress_at = Some(now);
+        self.await_turn(now);
         self.is_in_flight = false;
         self.retry_at = None;
         let Some(batch) = self.head.take() else { return };
@@ -207,21 +233,26 @@ impl PartitionQueue {
         }
     }
 
-    /// Keeps the batch after a failed attempt. The next one follows at time `at`.
-    pub fn repeat(&mut self, at: Instant, error: &Arc<Error>) {
-        self.is_in_flight = false;
-        self.retry_at = Some(at);
+    /// Records a failed attempt of the batch.
+    pub fn note_failure(&mut self, failed: &FailedAttempt) {
         if let Some(head) = &mut self.head {
             head.attempt += 1;
-            head.failure = Some(Arc::clone(error));
-            head.may_be_written |= may_be_written(error);
+            head.failure = Some(Arc::clone(&failed.error));
+            head.may_be_written |= failed.may_be_written;
         }
     }
 
+    /// Keeps the batch for another attempt at time `at`.
+    pub fn repeat(&mut self, at: Instant) {
+        self.is_in_flight = false;
+        self.retry_at = Some(at);
+    }
+
     /// Splits a batch that is too large, so that its records are sent in smaller ones. Returns false if it has only one
-    /// record.
+    /// record or may have been written.
     pub fn split(&mut self, now: Instant) -> bool {
-        let Some(batch) = self.head.take_if(|batch| batch.tickets.len() > 1) else { return false };
+        let can_be_split = |batch: &mut Batch| batch.tickets.len() > 1 && !batch.may_be_written;
+        let Some(batch) = self.head.take_if(can_be_split) else { return false };
         let records = self.take_apart(batch);
         let size: usize = records.iter().map(|pending| pending.record.size()).sum();
         self.max_bytes = Some(size / 2);
@@ -230,9 +261,10 @@ impl PartitionQueue {
     }
 
     /// Fails the invalid records of a rejected batch, given by their position, and sends the others again without them
-    /// (KIP-467). Returns false if the batch contains none of these positions.
+    /// (KIP-467). Returns false if the batch contains none of these positions or may have been written.
     pub fn fail_invalid_records(&mut self, mut blamed: BTreeMap<usize, Arc<Error>>, now: Instant) -> bool {
-        let has_invalid_record = |batch: &mut Batch| blamed.keys().any(|at| *at < batch.tickets.len());
+        let has_invalid_record =
+            |batch: &mut Batch| !batch.may_be_written && blamed.keys().any(|at| *at < batch.tickets.len());
         let Some(batch) = self.head.take_if(has_invalid_record) else { return false };
         let mut others = Vec::new();
         for (at, pending) in self.take_apart(batch).into_iter().enumerate() {
@@ -276,15 +308,27 @@ impl PartitionQueue {
         self.oldest = (!self.waiting.is_empty()).then_some(now);
     }
 
-    /// Fails the batch. Its sequence number can be used again, unless the broker may have written the batch.
+    /// Fails the batch. If a broker may have written it, its records fail with [`Error::Unconfirmed`].
     pub fn fail(&mut self, error: &Arc<Error>) {
         self.is_in_flight = false;
         self.retry_at = None;
         let Some(batch) = self.head.take() else { return };
-        self.next_sequence = batch.base_sequence;
-        for ticket in batch.tickets {
-            let _ = ticket.reply.send(Err(Arc::clone(error)));
+        let mut error = Arc::clone(error);
+        if !batch.may_be_written {
+            self.next_sequence = batch.base_sequence;
+        } else if !batch.is_transactional {
+            // A transaction ends with its first failure, and the abort hides the batch.
+            (self.epoch, self.next_sequence) = (self.epoch.saturating_add(1), 0);
+            error = Arc::new(Error::Unconfirmed(error));
         }
+        for ticket in batch.tickets {
+            let _ = ticket.reply.send(Err(Arc::clone(&error)));
+        }
+    }
+
+    /// Returns true if a broker may have written the batch although no attempt was acknowledged.
+    pub fn may_be_written(&self) -> bool {
+        self.head.as_ref().is_some_and(|head| head.may_be_written)
     }
 
     /// Fails all waiting records.
@@ -294,21 +338,6 @@ impl PartitionQueue {
         for pending in self.waiting.drain(..) {
             let _ = pending.ticket.reply.send(Err(Arc::clone(error)));
         }
-    }
-}
-
-/// Returns true if a broker may have written a batch despite this error.
-fn may_be_written(error: &Error) -> bool {
-    match error {
-        Error::Connect { .. } | Error::NoBroker { .. } => false,
-        Error::Broker { code, .. } => matches!(
-            *code,
-            ErrorCode::REQUEST_TIMED_OUT
-                | ErrorCode::NOT_ENOUGH_REPLICAS_AFTER_APPEND
-                | ErrorCode::NETWORK_EXCEPTION
-                | ErrorCode::UNKNOWN_SERVER_ERROR
-        ),
-        _ => true,
     }
 }
 

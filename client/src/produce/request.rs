@@ -5,18 +5,21 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
+use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::{NodeId, ProducerId};
 use kr_wire::messages::{InitProducerIdRequest, TransactionalId};
 use kr_wire::produce::{
     ProducePartition, ProducePartitionResponse, ProduceRequest, ProduceResponse, ProduceTopic,
 };
 use kr_wire::topic_ref::TopicRef;
+use tokio::time::{Instant, timeout_at};
 
 use super::Acks;
 use super::partition::Identity;
 use crate::Client;
 use crate::admin::{TopicPartition, wire_text};
 use crate::cluster_view::Broker;
+use crate::connection::Connection;
 use crate::error::Error;
 use crate::pool::ConnectionUse;
 use crate::routing::Route;
@@ -38,6 +41,51 @@ pub(super) type LeaderConnection = (NodeId, ConnectionUse);
 pub(super) struct ProduceResults {
     pub partitions: BTreeMap<TopicPartition, ProducePartitionResponse>,
     pub endpoints: Vec<Broker>,
+    /// Time for which the leader must get no further batches because of a quota.
+    pub throttle: Option<Duration>,
+}
+
+/// Batches for one leader.
+pub(super) struct ProduceAttempt<'a> {
+    pub batches: &'a [(TopicPartition, Bytes)],
+    pub acks: Acks,
+    pub transactional_id: Option<&'a str>,
+    /// Time at which the attempt ends without a response. Throttle times postpone it.
+    pub until: Instant,
+}
+
+/// Failed attempt to write a batch.
+#[derive(Clone, Debug)]
+pub(super) struct FailedAttempt {
+    pub error: Arc<Error>,
+    /// True if the broker may have written the batch despite the error.
+    pub may_be_written: bool,
+}
+
+impl FailedAttempt {
+    /// Describes a failure before the request was sent.
+    pub fn before_sending(error: Error) -> Self {
+        Self { error: Arc::new(error), may_be_written: false }
+    }
+
+    /// Describes a failure of the request, or an error code in its response.
+    pub fn of_request(error: Error) -> Self {
+        let may_be_written = match &error {
+            Error::Refused(_) | Error::Unsupported { .. } | Error::Encode { .. } => false,
+            // A leader can also return these after the append, while it waits for the other replicas.
+            Error::Broker { code, .. } => matches!(
+                *code,
+                ErrorCode::REQUEST_TIMED_OUT
+                    | ErrorCode::NOT_ENOUGH_REPLICAS_AFTER_APPEND
+                    | ErrorCode::NOT_LEADER_OR_FOLLOWER
+                    | ErrorCode::KAFKA_STORAGE_ERROR
+                    | ErrorCode::NETWORK_EXCEPTION
+                    | ErrorCode::UNKNOWN_SERVER_ERROR
+            ),
+            _ => true,
+        };
+        Self { error: Arc::new(error), may_be_written }
+    }
 }
 
 /// Requests a producer id, for a transactional id with its timeout if there is one.
@@ -63,11 +111,20 @@ pub(super) async fn identify(
 pub(super) async fn produce(
     client: &Client,
     (leader, lane): LeaderConnection,
-    batches: &[(TopicPartition, Bytes)],
-    acks: Acks,
-    transactional_id: Option<&str>,
+    attempt: &ProduceAttempt<'_>,
+) -> Result<ProduceResults, FailedAttempt> {
+    let reached = timeout_at(attempt.until, client.reach(Route::Broker(leader), lane)).await;
+    let over = |_| Err(Error::broker(format!("reach broker {leader}"), ErrorCode::REQUEST_TIMED_OUT, None));
+    let connection = reached.unwrap_or_else(over).map_err(FailedAttempt::before_sending)?;
+    send(client, &connection, attempt).await.map_err(FailedAttempt::of_request)
+}
+
+async fn send(
+    client: &Client,
+    connection: &Connection,
+    attempt: &ProduceAttempt<'_>,
 ) -> Result<ProduceResults, Error> {
-    let connection = client.reach(Route::Broker(leader), lane).await?;
+    let ProduceAttempt { batches, acks, transactional_id, until } = *attempt;
     let mut version = connection.choose(PRODUCE, "Produce")?;
     if transactional_id.is_some() {
         version = version.min(TRANSACTIONAL_LAST);
@@ -101,27 +158,22 @@ pub(super) async fn produce(
             .map(|(topic, partitions)| ProduceTopic { topic: reference(topic), partitions })
             .collect(),
     };
+    // If a request waits for replicas, the broker responds at the deadline, so the client must wait a little longer.
+    let wait = (wait + wait / 2).min(until.saturating_duration_since(Instant::now()));
     if acks == Acks::None {
-        connection.send_only(PRODUCE, version, |header| request.encode(header)).await?;
+        connection.send_only(PRODUCE, version, wait, |header| request.encode(header)).await?;
         return Ok(ProduceResults::default());
     }
     let address = connection.address().clone();
-    // If a request waits for replicas, the broker responds at the deadline, so the client must wait a little longer.
-    let wait = wait + wait / 2;
-    let answer = connection.exchange(PRODUCE, version, wait, |header| request.encode(header));
-    let body = match client.while_listed(&address, answer).await {
-        Ok(body) => body,
-        Err(error) => {
-            client.note_failure(&address);
-            return Err(error);
-        }
-    };
-    let response = ProduceResponse::decode(version, &body).map_err(|source| Error::Malformed {
+    let answer = connection.exchange_with_throttle(PRODUCE, version, wait, |header| request.encode(header));
+    let answer =
+        client.while_listed(&address, answer).await.inspect_err(|_| client.note_failure(&address))?;
+    let response = ProduceResponse::decode(version, &answer.body).map_err(|source| Error::Malformed {
         address,
         api: "Produce",
         source,
     })?;
-    Ok(by_partition(response, &names))
+    Ok(ProduceResults { throttle: answer.throttle, ..by_partition(response, &names) })
 }
 
 fn by_partition(response: ProduceResponse, names: &BTreeMap<TopicRef, Arc<str>>) -> ProduceResults {
@@ -133,5 +185,5 @@ fn by_partition(response: ProduceResponse, names: &BTreeMap<TopicRef, Arc<str>>)
         }
     }
     let endpoints = response.node_endpoints.iter().filter_map(Broker::of_endpoint).collect();
-    ProduceResults { partitions, endpoints }
+    ProduceResults { partitions, endpoints, throttle: None }
 }

@@ -4,29 +4,29 @@
 //! [`super::partition`] contains the rules for a partition, and [`crate::retry`] those for error codes.
 
 mod expiry;
+mod responses;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
 use kr_wire::error_code::ErrorCode;
-use kr_wire::ids::Offset;
-use kr_wire::produce::{ProducePartitionResponse, RecordError};
+use kr_wire::ids::NodeId;
 use tokio::sync::{mpsc, oneshot};
 use tokio::task::JoinSet;
-use tokio::time::{Instant, timeout_at};
+use tokio::time::Instant;
 
 use super::partition::{BatchRules, Identity, PartitionQueue};
-use super::request::{LeaderConnection, ProduceResults, identify, produce};
+use super::request::{FailedAttempt, LeaderConnection, ProduceAttempt, ProduceResults, identify, produce};
 use super::spread::KeylessPartitioner;
 use super::transaction::{TransactionState, add_partitions};
-use super::{Acks, Command, PendingRecord, ProducerOptions};
+use super::{Command, PendingRecord, ProducerOptions};
 use crate::Client;
 use crate::admin::TopicPartition;
 use crate::attempt::Attempt;
 use crate::error::Error;
 use crate::pool::ConnectionUse;
-use crate::retry::{self, RetryDecision, StaleCache};
+use crate::retry::{self, RetryDecision};
 use crate::routing::{METADATA_MAX_AGE, Topics};
 
 /// Maximum number of records to take from the queue at once.
@@ -40,7 +40,7 @@ enum RequestResult {
     Produced {
         connection: LeaderConnection,
         keys: Vec<TopicPartition>,
-        outcome: Result<ProduceResults, Error>,
+        outcome: Result<ProduceResults, FailedAttempt>,
     },
     Identified(Result<Identity, Error>),
     Added(Result<(), Error>),
@@ -84,6 +84,8 @@ struct Sender {
     is_refreshing: bool,
     flights: JoinSet<RequestResult>,
     in_flight: BTreeMap<LeaderConnection, usize>,
+    /// End of the last throttle time of each leader.
+    throttled: BTreeMap<NodeId, Instant>,
     flushers: Vec<oneshot::Sender<()>>,
 }
 
@@ -109,6 +111,7 @@ pub(super) async fn run(
         is_refreshing: false,
         flights: JoinSet::new(),
         in_flight: BTreeMap::new(),
+        throttled: BTreeMap::new(),
         flushers: Vec::new(),
     };
     let mut intake = Vec::with_capacity(DEQUEUE_MAX);
@@ -197,25 +200,34 @@ impl Sender {
         if self.partitions.values().all(PartitionQueue::is_idle) {
             return wake_at;
         }
-        if self.options.idempotent && self.identity.is_none() {
+        if self.scope.is_none() && self.partitions.values().any(|queue| queue.has_exhausted(self.identity)) {
+            self.identity = None;
+        }
+        let needs_id = self.options.idempotent && self.identity.is_none();
+        if needs_id && self.partitions.values().any(PartitionQueue::has_waiting_records) {
             self.identify();
-            return wake_at;
         }
         self.add_to_transaction();
         let linger = if self.flushers.is_empty() { self.options.linger } else { Duration::ZERO };
         let mut by_connection: BTreeMap<LeaderConnection, Vec<TopicPartition>> = BTreeMap::new();
         let mut is_leaderless = false;
-        for (key, queue) in &self.partitions {
+        for (key, queue) in &mut self.partitions {
             let Some(ready_at) = queue.ready_at(linger, self.options.batch_max_bytes) else { continue };
             if ready_at > now {
                 wake_at = earlier(wake_at, ready_at);
                 continue;
             }
-            if self.scope.as_ref().is_some_and(|scope| !scope.added().contains(key)) {
+            let is_added = self.scope.as_ref().is_none_or(|scope| scope.added().contains(key));
+            if !is_added || (needs_id && queue.head().is_none()) {
                 continue;
             }
             match self.client.view().leader(&key.topic, key.partition) {
                 Some((leader, _)) => {
+                    if let Some(until) = self.throttled.get(&leader).filter(|until| **until > now) {
+                        queue.await_throttle(now, *until);
+                        wake_at = earlier(wake_at, *until);
+                        continue;
+                    }
                     // A batch that is being retried must not delay other partitions.
                     let lane =
                         if queue.head().is_some() { ConnectionUse::Repeated } else { ConnectionUse::Produce };
@@ -277,10 +289,10 @@ impl Sender {
             let (client, acks, scope) = (self.client.clone(), self.options.acks, self.scope.clone());
             self.flights.spawn(async move {
                 let keys = batches.iter().map(|(key, _)| key.clone()).collect();
-                let id = scope.as_ref().map(|scope| &*scope.id);
-                let outcome = timeout_at(until, produce(&client, connection, &batches, acks, id)).await;
-                let over = |_| Err(Error::broker("write records", ErrorCode::REQUEST_TIMED_OUT, None));
-                RequestResult::Produced { connection, keys, outcome: outcome.unwrap_or_else(over) }
+                let transactional_id = scope.as_ref().map(|scope| &*scope.id);
+                let attempt = ProduceAttempt { batches: &batches, acks, transactional_id, until };
+                let outcome = produce(&client, connection, &attempt).await;
+                RequestResult::Produced { connection, keys, outcome }
             });
         }
     }
@@ -291,6 +303,9 @@ impl Sender {
                 if let Some(count) = self.in_flight.get_mut(&connection) {
                     *count = count.saturating_sub(1);
                 }
+                if let Some(time) = outcome.as_ref().ok().and_then(|results| results.throttle) {
+                    self.throttle(connection.0, time);
+                }
                 self.finish(&keys, outcome);
             }
             RequestResult::Identified(Ok(identity)) => {
@@ -299,7 +314,9 @@ impl Sender {
             }
             RequestResult::Identified(Err(error)) => {
                 self.is_identifying = false;
-                self.fail_all(&Arc::new(Error::NotSent(Box::new(error))), None);
+                // Batches keep the producer id that they have, so only the waiting records need the new one.
+                let error = Arc::new(Error::NotSent(Box::new(error)));
+                self.partitions.values_mut().for_each(|queue| queue.fail_waiting(&error));
             }
             RequestResult::Added(added) => {
                 self.is_adding = false;
@@ -308,138 +325,6 @@ impl Sender {
                 }
             }
             RequestResult::Refreshed { topics, failed } => self.refreshed(&topics, failed),
-        }
-    }
-
-    /// Handles the response to a request.
-    fn finish(&mut self, keys: &[TopicPartition], outcome: Result<ProduceResults, Error>) {
-        let produced = match outcome {
-            Ok(produced) => produced,
-            Err(error) => {
-                let error = Arc::new(error);
-                for key in keys {
-                    self.refused(key, &error, None);
-                }
-                return;
-            }
-        };
-        for broker in produced.endpoints {
-            self.client.view().learn_broker(broker);
-        }
-        let mut answers = produced.partitions;
-        for key in keys {
-            let Some(answer) = answers.remove(key) else {
-                if self.options.acks == Acks::None {
-                    self.acknowledge(key, None);
-                } else {
-                    let what = format!("write to {key}");
-                    let error = Error::Records {
-                        what,
-                        reason: "the response does not contain the partition".to_owned(),
-                    };
-                    self.refused(key, &Arc::new(error), None);
-                }
-                continue;
-            };
-            match answer.error {
-                // A broker knows the offsets of only the last five batches. An older duplicate is reported without its
-                // offset.
-                ErrorCode::NONE | ErrorCode::DUPLICATE_SEQUENCE_NUMBER => {
-                    self.acknowledge(key, answer.base_offset);
-                }
-                code => {
-                    if self.fail_invalid_records(key, &answer) {
-                        continue;
-                    }
-                    let what = format!("write to {key}");
-                    let error = Error::broker(what, code, answer.error_message.as_deref());
-                    self.refused(key, &Arc::new(error), Some(&answer));
-                }
-            }
-        }
-    }
-
-    fn acknowledge(&mut self, key: &TopicPartition, base_offset: Option<Offset>) {
-        if let Some(queue) = self.partitions.get_mut(key) {
-            queue.acknowledge(key.partition, base_offset, Instant::now());
-        }
-    }
-
-    /// Fails the invalid records that the broker names in its response. Returns false if it names none.
-    fn fail_invalid_records(&mut self, key: &TopicPartition, answer: &ProducePartitionResponse) -> bool {
-        if self.broken.is_some() {
-            return false;
-        }
-        let what = format!("write to {key}");
-        let error = |record: &RecordError| {
-            let words = record.message.as_deref().or(answer.error_message.as_deref());
-            let at = usize::try_from(record.batch_index).ok()?;
-            Some((at, Arc::new(Error::broker(what.clone(), answer.error, words))))
-        };
-        let blamed: BTreeMap<usize, Arc<Error>> = answer.record_errors.iter().filter_map(error).collect();
-        let queue = self.partitions.get_mut(key);
-        let is_done = queue.is_some_and(|queue| queue.fail_invalid_records(blamed, Instant::now()));
-        if is_done && self.scope.is_some() {
-            // In a transaction, the other records must not be written without them.
-            self.fail_permanently(&Arc::new(Error::Closed("the producer")));
-        }
-        is_done
-    }
-
-    /// Retries a batch or gives it up.
-    fn refused(
-        &mut self,
-        key: &TopicPartition,
-        error: &Arc<Error>,
-        answer: Option<&ProducePartitionResponse>,
-    ) {
-        let Some(queue) = self.partitions.get_mut(key) else { return };
-        if self.broken.is_some() {
-            return queue.fail(error);
-        }
-        if error.code() == Some(ErrorCode::MESSAGE_TOO_LARGE) && queue.split(Instant::now()) {
-            return;
-        }
-        let attempt = queue.head().map_or(0, |head| head.attempt);
-        // Deleted topics are detected through the metadata, so these error codes do not count as failed attempts.
-        let verdict = match error.code() {
-            Some(ErrorCode::UNKNOWN_TOPIC_OR_PARTITION | ErrorCode::UNKNOWN_TOPIC_ID) => {
-                RetryDecision::Again(StaleCache::Metadata)
-            }
-            _ => retry::after(error, attempt),
-        };
-        let RetryDecision::Again(stale) = verdict else {
-            let is_sequence_lost = matches!(
-                error.code(),
-                Some(
-                    ErrorCode::OUT_OF_ORDER_SEQUENCE_NUMBER
-                        | ErrorCode::UNKNOWN_PRODUCER_ID
-                        | ErrorCode::INVALID_PRODUCER_EPOCH
-                        | ErrorCode::PRODUCER_FENCED
-                        | ErrorCode::INVALID_PRODUCER_ID_MAPPING
-                )
-            );
-            queue.fail(error);
-            if self.scope.is_some() {
-                // Lost records cannot be replaced, so the transaction can only be aborted.
-                self.fail_permanently(error);
-            } else if is_sequence_lost {
-                self.identity = None;
-            }
-            return;
-        };
-        let leader = answer.map(|answer| answer.current_leader);
-        let mut pause = retry::pause(self.client.options(), attempt, rand::random());
-        match leader.and_then(|named| Some((named.leader?, named.epoch?))) {
-            Some((leader, epoch)) => {
-                self.client.view().learn_leader(&key.topic, key.partition, leader, epoch);
-                pause = pause.min(self.client.options().retry_backoff);
-            }
-            None if stale == StaleCache::Metadata => self.want_metadata(Arc::clone(&key.topic), pause / 2),
-            None => {}
-        }
-        if let Some(queue) = self.partitions.get_mut(key) {
-            queue.repeat(Instant::now() + pause, error);
         }
     }
 

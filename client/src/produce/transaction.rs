@@ -7,6 +7,7 @@
 //! it writes their first batch. Committing the offsets of groups is not supported.
 
 use std::collections::BTreeSet;
+use std::sync::atomic::{AtomicU32, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
@@ -66,6 +67,8 @@ impl Transaction {
     }
 
     /// Commits the transaction. All records must have been flushed.
+    ///
+    /// Fails with [`Error::Unconfirmed`] if the coordinator may have committed it.
     pub async fn commit(self) -> Result<(), Error> {
         self.end(true).await
     }
@@ -82,14 +85,21 @@ impl Transaction {
             return Ok(());
         }
         let what = format!("{} the transaction of \"{id}\"", if is_commit { "commit" } else { "abort" });
+        let sent = AtomicU32::new(0);
         let build = |_| {
+            sent.fetch_add(1, Ordering::Relaxed);
             EndTxnRequest::default()
                 .with_transactional_id(transactional_id(id))
                 .with_producer_id(WireProducerId(identity.id.0))
                 .with_producer_epoch(identity.epoch)
                 .with_committed(is_commit)
         };
-        self.client.ask(Route::Transaction(id), &what, build).await.map(|_| ())
+        let Err(error) = self.client.ask(Route::Transaction(id), &what, build).await else { return Ok(()) };
+        // A final error code describes only the last attempt.
+        let is_rejected =
+            error.code().is_some_and(|code| !code.is_retriable() && code != ErrorCode::UNKNOWN_SERVER_ERROR);
+        let is_unknown = is_commit && sent.load(Ordering::Relaxed) > u32::from(is_rejected);
+        Err(if is_unknown { Error::Unconfirmed(Arc::new(error)) } else { error })
     }
 }
 

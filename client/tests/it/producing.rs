@@ -162,11 +162,49 @@ async fn batch_without_a_response_fails_at_the_delivery_timeout() {
     assert!(send(&producer, "t", 1).await[0].is_ok());
     cluster.script(|seen, _| (seen.header.api_key == 0).then_some(Reply::Close));
     let error = send(&producer, "t", 1).await.remove(0).unwrap_err();
-    assert!(matches!(*error, Error::TimedOut { .. }), "{error}");
-    // After the broker recovers, the producer continues with a new producer id.
+    assert!(
+        matches!(&*error, Error::Unconfirmed(source) if matches!(**source, Error::TimedOut { .. })),
+        "{error}"
+    );
     cluster.script(|_, _| None);
     assert!(send(&producer, "t", 1).await[0].is_ok());
-    assert_eq!(cluster.count(22), 2);
+}
+
+/// A broker drops every batch with a known sequence number, whatever it contains.
+#[tokio::test]
+async fn record_after_an_unconfirmed_one_is_not_taken_for_a_duplicate() {
+    let cluster = FakeCluster::start(1);
+    cluster.world().add_topic("t", 1);
+    let producer = Producer::new(&connect(&cluster).await, ProducerOptions::default());
+    let mut replies = [Reply::ActAndClose, Reply::Raw(b"HTTP/1.1 400 Bad Request".to_vec())].into_iter();
+    cluster.script(move |seen, _| if seen.header.api_key == 0 { replies.next() } else { None });
+    let error = producer.send(record("t", "unknown".to_owned())).await.unwrap().await.unwrap_err();
+    assert!(matches!(*error, Error::Unconfirmed(_)), "{error}");
+    let ack = producer.send(record("t", "next".to_owned())).await.unwrap().await.unwrap();
+    assert_eq!(ack.offset.map(|offset| offset.0), Some(1));
+    assert_eq!(cluster.world().values("t", 0), ["unknown", "next"]);
+}
+
+#[tokio::test]
+async fn throttled_producer_pauses_and_its_records_do_not_expire() {
+    const THROTTLE: Duration = Duration::from_secs(3);
+    let cluster = FakeCluster::start(1);
+    cluster.world().add_topic("t", 1);
+    let options = ProducerOptions { delivery_timeout: THROTTLE * 2 / 3, ..ProducerOptions::default() };
+    let producer = Producer::new(&connect(&cluster).await, options);
+    cluster.twist(|seen, mut frame| {
+        if seen.header.api_key == 0 {
+            // The throttle time is the last field before the empty list of tagged fields.
+            let end = frame.len() - 1;
+            frame[end - 4..end].copy_from_slice(&i32::try_from(THROTTLE.as_millis()).unwrap().to_be_bytes());
+        }
+        Reply::Raw(frame)
+    });
+    let began = std::time::Instant::now();
+    for offset in 0..2 {
+        assert_eq!(send(&producer, "t", 1).await.remove(0).unwrap(), Some(offset));
+    }
+    assert!(began.elapsed() >= THROTTLE, "{:?}", began.elapsed());
 }
 
 #[tokio::test]

@@ -1,6 +1,7 @@
 //! Tests of the queue of a partition: sequence numbers, retries, sizes and timeouts.
 
 use kr_wire::batch::BatchHeader;
+use kr_wire::error_code::ErrorCode;
 use tokio::sync::{Semaphore, oneshot};
 
 use super::*;
@@ -42,7 +43,7 @@ fn sequence_numbers_are_consecutive_and_a_retry_keeps_its_own() {
     }
     let first = queue.take(&rules(identity)).unwrap();
     assert_eq!(queue.ready_at(Duration::ZERO, 1), None);
-    queue.repeat(now, &Arc::new(Error::Closed("x")));
+    queue.repeat(now);
     assert_eq!(queue.take(&rules(identity)).unwrap(), first);
     queue.acknowledge(PartitionId(0), Some(Offset(40)), Instant::now());
     assert_eq!(answers[1].try_recv().unwrap().unwrap().offset, Some(Offset(41)));
@@ -63,6 +64,60 @@ fn the_next_batch_reuses_the_sequence_number_of_a_rejected_one() {
     let (next, _answer) = pending("b");
     queue.push(next, Instant::now());
     assert_eq!(sequence(&queue.take(&rules(identity)).unwrap()), Some(0));
+}
+
+#[test]
+fn batch_that_may_be_written_is_unconfirmed_and_ends_its_epoch() {
+    let identity = Some(Identity { id: ProducerId(7), epoch: 0 });
+    let refusal = |code| FailedAttempt::of_request(Error::broker("write", code, None));
+    for first in [ErrorCode::REQUEST_TIMED_OUT, ErrorCode::NOT_LEADER_OR_FOLLOWER] {
+        let (mut queue, now) = (PartitionQueue::default(), Instant::now());
+        let ((a, mut answer), (b, _answer)) = (pending("a"), pending("b"));
+        queue.push(a, now);
+        queue.push(b, now);
+        queue.take(&rules(identity)).unwrap();
+        queue.note_failure(&refusal(first));
+        let last = refusal(ErrorCode::MESSAGE_TOO_LARGE);
+        queue.note_failure(&last);
+        assert!(!queue.split(now), "its records would be written twice");
+        assert!(!queue.fail_invalid_records(BTreeMap::from([(0, Arc::clone(&last.error))]), now));
+        queue.fail(&last.error);
+        assert!(matches!(*answer.try_recv().unwrap().unwrap_err(), Error::Unconfirmed(_)));
+        queue.push(pending("c").0, now);
+        let header = BatchHeader::parse(&queue.take(&rules(identity)).unwrap()).unwrap();
+        assert_eq!((header.producer_epoch, header.base_sequence), (1, Some(0)));
+    }
+}
+
+#[test]
+fn last_epoch_requires_a_new_producer_id() {
+    let identity = Some(Identity { id: ProducerId(7), epoch: i16::MAX - 1 });
+    let mut queue = PartitionQueue::default();
+    queue.push(pending("a").0, Instant::now());
+    queue.take(&rules(identity)).unwrap();
+    assert!(!queue.has_exhausted(identity));
+    let failed = FailedAttempt::of_request(Error::broker("write", ErrorCode::REQUEST_TIMED_OUT, None));
+    queue.note_failure(&failed);
+    queue.fail(&failed.error);
+    assert!(queue.has_exhausted(identity));
+    assert!(!queue.has_exhausted(Some(Identity { id: ProducerId(8), epoch: 0 })));
+}
+
+#[test]
+fn throttle_time_does_not_count_towards_the_delivery_timeout() {
+    let mut queue = PartitionQueue::default();
+    let (record, _answer) = pending("a");
+    let now = record.since;
+    queue.push(record, now);
+    queue.take(&rules(None)).unwrap();
+    queue.repeat(now);
+    for _ in 0..2 {
+        queue.await_throttle(now, now + 5 * TIMEOUT);
+        assert_eq!(queue.expires_at(TIMEOUT), Some(now + 6 * TIMEOUT));
+    }
+    queue.acknowledge(PartitionId(0), None, now);
+    queue.push(pending("b").0, now);
+    assert_eq!(queue.expires_at(TIMEOUT), Some(now + 6 * TIMEOUT));
 }
 
 #[test]
@@ -151,7 +206,7 @@ fn delivery_timeout_starts_when_a_record_is_passed_to_the_producer() {
     // A batch that is built late does not get more time.
     queue.take(&rules(None)).unwrap();
     assert_eq!(queue.expires_at(TIMEOUT), None, "the batch is pending");
-    queue.repeat(since + TIMEOUT / 2, &Arc::new(Error::Closed("x")));
+    queue.repeat(since + TIMEOUT / 2);
     assert_eq!(queue.expires_at(TIMEOUT), Some(since + TIMEOUT));
     queue.acknowledge(PartitionId(0), None, since);
     assert!(answer.try_recv().unwrap().is_ok());

@@ -21,7 +21,7 @@ impl Sender {
     /// Fails expired records that are not in a pending request.
     pub(super) fn expire(&mut self, now: Instant) {
         let limit = self.options.delivery_timeout;
-        let (mut is_unsure, mut last) = (false, None);
+        let mut last = None;
         for (place, queue) in &mut self.partitions {
             if queue.expires_at(limit).is_none_or(|at| at > now) {
                 continue;
@@ -43,10 +43,9 @@ impl Sender {
             let timed_out =
                 || Error::TimedOut { what: what.clone(), after: limit, source: Box::new(source()) };
             let not_sent = Arc::new(Error::NotSent(Box::new(timed_out())));
-            if let Some(head) = queue.head() {
-                // A new producer id is needed. Otherwise, the broker would see a gap in the sequence numbers.
-                is_unsure |= head.may_be_written;
-                let error = if head.may_be_written { Arc::new(timed_out()) } else { Arc::clone(&not_sent) };
+            if queue.head().is_some() {
+                let error =
+                    if queue.may_be_written() { Arc::new(timed_out()) } else { Arc::clone(&not_sent) };
                 queue.fail(last.insert(error));
             }
             queue.fail_expired(limit, now, &not_sent);
@@ -63,11 +62,9 @@ impl Sender {
                 let _ = pending.ticket.reply.send(Err(Arc::clone(error)));
             }
         }
-        match last {
+        if let Some(error) = last.filter(|_| self.scope.is_some()) {
             // Lost records cannot be replaced, so the transaction can only be aborted.
-            Some(error) if self.scope.is_some() => self.fail_permanently(&error),
-            _ if is_unsure => self.identity = None,
-            _ => {}
+            self.fail_permanently(&error);
         }
     }
 }

@@ -78,6 +78,8 @@ pub struct FakePartition {
     pub copies: BTreeMap<i32, Vec<Bytes>>,
     /// Last sequence and its base offset by producer id.
     producers: BTreeMap<i64, (i32, i64)>,
+    /// Last epoch by producer id.
+    producer_epochs: BTreeMap<i64, i16>,
 }
 
 /// A group with at most one member.
@@ -194,6 +196,9 @@ impl FakePartition {
         let base = self.end();
         if let (Some(producer), Some(first)) = (header.producer_id, header.base_sequence) {
             let last = header.last_sequence().unwrap();
+            if self.producer_epochs.insert(producer.0, header.producer_epoch) < Some(header.producer_epoch) {
+                self.producers.remove(&producer.0);
+            }
             match self.producers.get(&producer.0) {
                 Some((known, at)) if *known == last => return Ok(*at),
                 Some((known, _)) if first != known + 1 => return Err(45),

@@ -1,0 +1,164 @@
+//! Handles the result of a Produce request: acknowledges its batches, retries them, or gives them up.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use kr_wire::error_code::ErrorCode;
+use kr_wire::ids::{NodeId, Offset};
+use kr_wire::produce::{ProducePartitionResponse, RecordError};
+use tokio::time::Instant;
+
+use super::super::Acks;
+use super::super::request::{FailedAttempt, ProduceResults};
+use super::Sender;
+use crate::admin::TopicPartition;
+use crate::error::Error;
+use crate::retry::{self, RetryDecision, StaleCache};
+
+impl Sender {
+    /// Handles the response to a request.
+    pub(super) fn finish(&mut self, keys: &[TopicPartition], outcome: Result<ProduceResults, FailedAttempt>) {
+        let produced = match outcome {
+            Ok(produced) => produced,
+            Err(failed) => {
+                for key in keys {
+                    self.refused(key, &failed, None);
+                }
+                return;
+            }
+        };
+        for broker in produced.endpoints {
+            self.client.view().learn_broker(broker);
+        }
+        let mut answers = produced.partitions;
+        for key in keys {
+            let Some(answer) = answers.remove(key) else {
+                if self.options.acks == Acks::None {
+                    self.acknowledge(key, None);
+                } else {
+                    let what = format!("write to {key}");
+                    let error = Error::Records {
+                        what,
+                        reason: "the response does not contain the partition".to_owned(),
+                    };
+                    self.refused(key, &FailedAttempt::of_request(error), None);
+                }
+                continue;
+            };
+            match answer.error {
+                // A broker knows the offsets of only the last five batches. An older duplicate is reported without its
+                // offset.
+                ErrorCode::NONE | ErrorCode::DUPLICATE_SEQUENCE_NUMBER => {
+                    self.acknowledge(key, answer.base_offset);
+                }
+                code => {
+                    if self.fail_invalid_records(key, &answer) {
+                        continue;
+                    }
+                    let what = format!("write to {key}");
+                    let error = Error::broker(what, code, answer.error_message.as_deref());
+                    self.refused(key, &FailedAttempt::of_request(error), Some(&answer));
+                }
+            }
+        }
+    }
+
+    fn acknowledge(&mut self, key: &TopicPartition, base_offset: Option<Offset>) {
+        if let Some(queue) = self.partitions.get_mut(key) {
+            queue.acknowledge(key.partition, base_offset, Instant::now());
+        }
+    }
+
+    /// Fails the invalid records that the broker names in its response. Returns false if it names none.
+    fn fail_invalid_records(&mut self, key: &TopicPartition, answer: &ProducePartitionResponse) -> bool {
+        if self.broken.is_some() {
+            return false;
+        }
+        let what = format!("write to {key}");
+        let error = |record: &RecordError| {
+            let words = record.message.as_deref().or(answer.error_message.as_deref());
+            let at = usize::try_from(record.batch_index).ok()?;
+            Some((at, Arc::new(Error::broker(what.clone(), answer.error, words))))
+        };
+        let blamed: BTreeMap<usize, Arc<Error>> = answer.record_errors.iter().filter_map(error).collect();
+        let queue = self.partitions.get_mut(key);
+        let is_done = queue.is_some_and(|queue| queue.fail_invalid_records(blamed, Instant::now()));
+        if is_done && self.scope.is_some() {
+            // In a transaction, the other records must not be written without them.
+            self.fail_permanently(&Arc::new(Error::Closed("the producer")));
+        }
+        is_done
+    }
+
+    /// Retries a batch or gives it up.
+    fn refused(
+        &mut self,
+        key: &TopicPartition,
+        failed: &FailedAttempt,
+        answer: Option<&ProducePartitionResponse>,
+    ) {
+        let Some(queue) = self.partitions.get_mut(key) else { return };
+        let (error, attempt) = (&failed.error, queue.head().map_or(0, |head| head.attempt));
+        queue.note_failure(failed);
+        if self.broken.is_some() {
+            return queue.fail(error);
+        }
+        if error.code() == Some(ErrorCode::MESSAGE_TOO_LARGE) && queue.split(Instant::now()) {
+            return;
+        }
+        // Deleted topics are detected through the metadata, so these error codes do not count as failed attempts.
+        let verdict = match error.code() {
+            Some(ErrorCode::UNKNOWN_TOPIC_OR_PARTITION | ErrorCode::UNKNOWN_TOPIC_ID) => {
+                RetryDecision::Again(StaleCache::Metadata)
+            }
+            _ => retry::after(error, attempt),
+        };
+        let RetryDecision::Again(stale) = verdict else {
+            let is_sequence_lost = matches!(
+                error.code(),
+                Some(
+                    ErrorCode::OUT_OF_ORDER_SEQUENCE_NUMBER
+                        | ErrorCode::UNKNOWN_PRODUCER_ID
+                        | ErrorCode::INVALID_PRODUCER_EPOCH
+                        | ErrorCode::PRODUCER_FENCED
+                        | ErrorCode::INVALID_PRODUCER_ID_MAPPING
+                )
+            );
+            queue.fail(error);
+            if self.scope.is_some() {
+                // Lost records cannot be replaced, so the transaction can only be aborted.
+                self.fail_permanently(error);
+            } else if is_sequence_lost {
+                self.identity = None;
+            }
+            return;
+        };
+        let leader = answer.map(|answer| answer.current_leader);
+        let mut pause = retry::pause(self.client.options(), attempt, rand::random());
+        match leader.and_then(|named| Some((named.leader?, named.epoch?))) {
+            Some((leader, epoch)) => {
+                self.client.view().learn_leader(&key.topic, key.partition, leader, epoch);
+                pause = pause.min(self.client.options().retry_backoff);
+            }
+            None if stale == StaleCache::Metadata => self.want_metadata(Arc::clone(&key.topic), pause / 2),
+            None => {}
+        }
+        if let Some(queue) = self.partitions.get_mut(key) {
+            queue.repeat(Instant::now() + pause);
+        }
+    }
+
+    /// Sends nothing to a leader for its throttle time, on any connection. The records for it do not expire meanwhile.
+    pub(super) fn throttle(&mut self, leader: NodeId, time: Duration) {
+        let now = Instant::now();
+        let until = self.throttled.entry(leader).or_insert(now);
+        *until = (*until).max(now + time);
+        let view = self.client.view();
+        for (key, queue) in &mut self.partitions {
+            if view.leader(&key.topic, key.partition).is_some_and(|(id, _)| id == leader) {
+                queue.await_throttle(now, *until);
+            }
+        }
+    }
+}
