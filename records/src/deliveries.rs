@@ -3,14 +3,14 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
+use kr_client::Error;
 use kr_client::admin::TopicPartition;
 use kr_client::produce::{Ack, Delivery};
-use kr_client::{Error, ErrorCode};
 use kr_wire::ids::Offset;
 
-use crate::input::Origin;
+use crate::input::{Origin, Origins};
 
-/// Maximum number of failures that are kept. Others are only counted.
+/// Maximum number of failures that are kept with their cause. Of the others, only the position is kept.
 const KEPT_FAILURES: usize = 10;
 
 /// Acknowledged records of a partition.
@@ -29,10 +29,6 @@ pub struct Acknowledged {
 pub struct FailedRecord {
     /// Position in the input.
     pub origin: Origin,
-    /// Topic of the record.
-    pub topic: Arc<str>,
-    /// Size in bytes.
-    pub size: usize,
     /// Reason for the failure.
     pub cause: RecordFailure,
 }
@@ -40,16 +36,26 @@ pub struct FailedRecord {
 /// Reason why a record was not acknowledged.
 #[derive(Debug)]
 pub enum RecordFailure {
+    /// Its input was skipped, because it is longer than this number of bytes.
+    InputTooLong(usize),
     /// The record was not sent, because it is larger than this value of `max.message.bytes`.
-    AboveLimit(usize),
+    AboveLimit(RecordSize, usize),
     /// The cluster rejected the record or did not respond.
-    Rejected(Arc<Error>),
+    Rejected(RecordSize, Arc<Error>),
+}
+
+/// Size of a record, with the topic whose limit applies to it.
+#[derive(Debug)]
+pub struct RecordSize {
+    /// Topic of the record.
+    pub topic: Arc<str>,
+    /// Size in bytes.
+    pub bytes: usize,
 }
 
 struct PendingRecord {
     origin: Origin,
-    topic: Arc<str>,
-    size: usize,
+    size: RecordSize,
     delivery: Delivery,
 }
 
@@ -61,6 +67,10 @@ pub struct Deliveries {
     pub written: BTreeMap<TopicPartition, Acknowledged>,
     /// The first failures.
     pub failures: Vec<FailedRecord>,
+    /// Further records that were not written.
+    pub more_unwritten: Origins,
+    /// Further records whose outcome is unknown.
+    pub more_unconfirmed: Origins,
     /// Number of all failures.
     pub failed: u64,
     has_rejections: bool,
@@ -72,8 +82,8 @@ pub struct Deliveries {
 
 impl Deliveries {
     /// Adds a record that was passed to the producer.
-    pub(crate) fn add_pending(&mut self, origin: Origin, topic: Arc<str>, size: usize, delivery: Delivery) {
-        self.pending.push_back(PendingRecord { origin, topic, size, delivery });
+    pub(crate) fn add_pending(&mut self, origin: Origin, size: RecordSize, delivery: Delivery) {
+        self.pending.push_back(PendingRecord { origin, size, delivery });
     }
 
     /// Waits until at most this number of records is pending.
@@ -82,29 +92,29 @@ impl Deliveries {
             // The record stays in the queue while waiting, so that it is not lost if this future is dropped.
             let Some(next) = self.pending.front_mut() else { return };
             let outcome = (&mut next.delivery).await;
-            let Some(PendingRecord { origin, topic, size, .. }) = self.pending.pop_front() else { return };
+            let Some(PendingRecord { origin, size, .. }) = self.pending.pop_front() else { return };
             match outcome {
-                Ok(ack) => self.add_acknowledged(topic, ack),
+                Ok(ack) => self.add_acknowledged(size.topic, ack),
                 Err(error) if matches!(*error, Error::Closed(_)) => self.abandoned += 1,
                 Err(error) => {
                     self.has_rejections = true;
-                    self.unconfirmed += u64::from(may_be_written(&error));
-                    self.add_failure(FailedRecord {
-                        origin,
-                        topic,
-                        size,
-                        cause: RecordFailure::Rejected(error),
-                    });
+                    self.unconfirmed += u64::from(matches!(*error, Error::Unconfirmed(_)));
+                    self.add_failure(FailedRecord { origin, cause: RecordFailure::Rejected(size, error) });
                 }
             }
         }
     }
 
-    /// Adds a record that was not written.
+    /// Adds a record that was not acknowledged.
     pub(crate) fn add_failure(&mut self, failure: FailedRecord) {
         self.failed += 1;
         if self.failures.len() < KEPT_FAILURES {
             self.failures.push(failure);
+        } else if matches!(&failure.cause, RecordFailure::Rejected(_, error) if matches!(**error, Error::Unconfirmed(_)))
+        {
+            self.more_unconfirmed.push(failure.origin);
+        } else {
+            self.more_unwritten.push(failure.origin);
         }
     }
 
@@ -136,14 +146,10 @@ impl Deliveries {
         self.written.clear();
         self.unconfirmed = 0;
     }
-}
 
-/// Returns true if a failed record may have been written, because there was no response or the error concerns other
-/// replicas.
-fn may_be_written(error: &Error) -> bool {
-    matches!(error, Error::TimedOut { .. })
-        || matches!(
-            error.code(),
-            Some(ErrorCode::REQUEST_TIMED_OUT | ErrorCode::NOT_ENOUGH_REPLICAS_AFTER_APPEND)
-        )
+    /// Counts the written records as unconfirmed, because the outcome of their transaction is unknown.
+    pub fn doubt_written(&mut self) {
+        self.unconfirmed += self.acknowledged();
+        self.written.clear();
+    }
 }

@@ -8,8 +8,8 @@ use std::sync::Arc;
 use kr_client::admin::ConfigTarget;
 use kr_client::{BoxFuture, Client, NewRecord, Producer};
 
-use crate::deliveries::{Deliveries, FailedRecord, RecordFailure};
-use crate::input::{InputBatches, Origin, Unreadable};
+use crate::deliveries::{Deliveries, FailedRecord, RecordFailure, RecordSize};
+use crate::input::{BadInput, InputBatches, LONGEST_BYTES, LengthLimit, Origin, OtherEncoding, Unreadable};
 use crate::rate::RateLimiter;
 
 /// Maximum number of pending records.
@@ -18,6 +18,13 @@ const MAX_PENDING: usize = 20_000;
 /// Size from which a record is compared with the limit of its topic before it is sent; slightly below Kafka's default
 /// of `max.message.bytes`.
 const LARGE_BYTES: usize = 1_000_000;
+
+/// Maximum number of bytes of input per byte of a record. JSON needs six for a control character.
+const INPUT_PER_BYTE: usize = 6;
+
+/// Largest request that brokers accept by default, `socket.request.max.bytes`. Limits the input of a record if the limit
+/// of its topic is unknown.
+const REQUEST_MAX_BYTES: usize = 100 << 20;
 
 /// Reason why the rest of the input is not sent.
 #[derive(Debug, thiserror::Error)]
@@ -55,25 +62,32 @@ pub struct RecordFeed {
 }
 
 impl RecordFeed {
-    /// Sends records until the input ends or a failure stops the command. Calls `on_code_page` with the first record of
+    /// Sends records until the input ends or a failure stops the command. Calls `on_encoding` with the first record of
     /// each text that is not UTF-8.
     pub fn send_all<'a>(
         &'a mut self,
         mut batches: InputBatches,
-        on_code_page: &'a mut (dyn FnMut(&Origin) + Send),
+        on_encoding: &'a mut (dyn FnMut(&Origin, OtherEncoding) + Send),
     ) -> BoxFuture<'a, Result<(), FeedError>> {
         Box::pin(async move {
             while let Some(batch) = batches.recv().await {
                 for input in batch? {
                     let origin = input.origin;
-                    let record = match input.record {
-                        Ok(record) => record,
-                        Err(reason) => return Err(FeedError::Invalid { origin, reason }),
-                    };
-                    if input.is_first_in_code_page {
-                        on_code_page(&origin);
+                    match input.record {
+                        Ok(record) => {
+                            if let Some(encoding) = input.encoding {
+                                on_encoding(&origin, encoding);
+                            }
+                            self.send(origin, record).await?;
+                        }
+                        Err(BadInput::TooLong(limit)) => {
+                            self.deliveries.add_failure(FailedRecord {
+                                origin,
+                                cause: RecordFailure::InputTooLong(limit),
+                            });
+                        }
+                        Err(BadInput::Invalid(reason)) => return Err(FeedError::Invalid { origin, reason }),
                     }
-                    self.send(origin, record).await?;
                     let is_aborted = self.is_transactional && self.deliveries.failed > 0;
                     if is_aborted || self.deliveries.has_only_rejections() {
                         return Ok(());
@@ -85,23 +99,38 @@ impl RecordFeed {
     }
 
     async fn send(&mut self, origin: Origin, record: NewRecord) -> Result<(), kr_client::Error> {
-        let (topic, size) = (Arc::clone(&record.topic), record.size());
+        let size = RecordSize { topic: Arc::clone(&record.topic), bytes: record.size() };
         if let Some(limiter) = &mut self.limiter {
-            limiter.wait(size).await;
+            limiter.wait(size.bytes).await;
         }
         // The broker would close the connection if a request is too large.
-        if size > LARGE_BYTES
+        if size.bytes > LARGE_BYTES
             && !self.is_compressed
-            && let Some(limit) = self.limits.of(&topic).await.filter(|limit| size > *limit)
+            && let Some(limit) = self.limits.of(&size.topic).await.filter(|limit| size.bytes > *limit)
         {
-            let cause = RecordFailure::AboveLimit(limit);
-            self.deliveries.add_failure(FailedRecord { origin, topic, size, cause });
+            self.deliveries
+                .add_failure(FailedRecord { origin, cause: RecordFailure::AboveLimit(size, limit) });
             return Ok(());
         }
         let delivery = self.producer.send(record).await?;
-        self.deliveries.add_pending(origin, topic, size, delivery);
+        self.deliveries.add_pending(origin, size, delivery);
         self.deliveries.wait_until_at_most(MAX_PENDING).await;
         Ok(())
+    }
+
+    /// Returns the limit for the input of a record. `topic` is absent if each record names its own.
+    pub fn length_limit(&self, topic: Option<Arc<str>>) -> LengthLimit {
+        if self.is_compressed {
+            return Box::new(|| LONGEST_BYTES);
+        }
+        let Some(topic) = topic else { return Box::new(|| REQUEST_MAX_BYTES) };
+        let (mut limits, runtime) = (SizeLimits::new(&self.limits.client), tokio::runtime::Handle::current());
+        Box::new(move || {
+            let (sender, limit) = tokio::sync::oneshot::channel();
+            runtime.spawn(async move { sender.send(limits.of(&topic).await) });
+            let limit = limit.blocking_recv().ok().flatten();
+            limit.map_or(REQUEST_MAX_BYTES, |limit| limit.saturating_mul(INPUT_PER_BYTE).min(LONGEST_BYTES))
+        })
     }
 
     /// Waits for the results of all pending records.

@@ -1,9 +1,11 @@
 //! Reads records from files or standard input in its own thread, because reading blocks.
 //!
-//! The input is split at a delimiter, by a format, or not at all, so that each file is a record. There is no limit on
-//! the length of a record, because the buffer grows as needed. Byte-order marks and the CR of line ends are removed
-//! from text.
+//! The input is split at a delimiter, by a format, or not at all, so that each file is a record. The buffer grows as
+//! needed, up to the [`LengthLimit`]. Byte-order marks and the CR of line ends are removed from text.
 
+mod origins;
+
+use std::cell::LazyCell;
 use std::fmt;
 use std::fs::File;
 use std::io::{self, Read};
@@ -17,11 +19,28 @@ use tokio::sync::mpsc;
 use crate::format::read::{Found, RecordReader};
 use crate::recipe::Recipe;
 
+pub use origins::Origins;
+
 /// Size of each read in bytes.
 const READ_BYTES: usize = 256 * 1024;
 
 /// Number of batches that are read ahead of the producer. A batch contains the records of one read.
 const READ_AHEAD: usize = 4;
+
+/// Length in bytes up to which the input of a record is read without asking for the [`LengthLimit`].
+const ALWAYS_READ_BYTES: usize = 1 << 20;
+
+/// Length in bytes from which an incomplete record of a format is parsed again only after it has grown by a quarter.
+/// Each attempt starts at the beginning of the record.
+const REPARSE_BYTES: usize = 8 << 20;
+
+/// Maximum length of the input of a record in bytes: the size up to which consumers decompress a batch. The end of a
+/// record that exceeds a lower limit is also searched up to this length.
+pub const LONGEST_BYTES: usize = 256 << 20;
+
+/// Function that returns the maximum length of the input of a record in bytes. It is called at most once, for the first
+/// long record, and may block.
+pub type LengthLimit = Box<dyn FnOnce() -> usize + Send>;
 
 /// Input of records.
 pub enum Source {
@@ -68,9 +87,29 @@ pub struct Input {
     /// Position in the input.
     pub origin: Origin,
     /// Record, or the reason why the input is invalid.
-    pub record: Result<NewRecord, String>,
-    /// True for the first record of a text that is not UTF-8: the text is probably in a legacy code page.
-    pub is_first_in_code_page: bool,
+    pub record: Result<NewRecord, BadInput>,
+    /// Present for the first record of a text that does not look like UTF-8.
+    pub encoding: Option<OtherEncoding>,
+}
+
+/// Reason why a part of the input is not a record.
+#[derive(Debug, thiserror::Error)]
+pub enum BadInput {
+    /// It is malformed, with a message for the user. The input must not be used any further.
+    #[error("{0}")]
+    Invalid(String),
+    /// It exceeds this [`LengthLimit`] and is skipped.
+    #[error("it exceeds the limit of {0} bytes for the input of a record")]
+    TooLong(usize),
+}
+
+/// Sign that a text is not UTF-8.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum OtherEncoding {
+    /// It has invalid bytes, as in a legacy code page.
+    InvalidBytes,
+    /// It has NUL bytes, as in UTF-16.
+    NulBytes,
 }
 
 /// Input that cannot be read.
@@ -96,11 +135,12 @@ fn unit_name(cut: &Cut) -> &'static str {
 }
 
 /// Starts reading. The receiver gets batches of records until the end of the input. Reading stops if it is dropped.
-pub fn read(sources: Vec<Source>, cut: Cut, recipe: Recipe) -> InputBatches {
+pub fn read(sources: Vec<Source>, cut: Cut, recipe: Recipe, limit: LengthLimit) -> InputBatches {
     let (sender, batches) = mpsc::channel(READ_AHEAD);
     std::thread::spawn(move || {
+        let limit = LazyCell::new(limit);
         for source in sources {
-            if let Err(error) = read_source(source, &cut, &recipe, &sender) {
+            if let Err(error) = read_source(source, &cut, &recipe, &limit, &sender) {
                 let _ = sender.blocking_send(Err(error));
                 return;
             }
@@ -123,7 +163,13 @@ fn is_text(cut: &Cut, recipe: &Recipe) -> bool {
 
 type Batches = mpsc::Sender<Result<Vec<Input>, Unreadable>>;
 
-fn read_source(source: Source, cut: &Cut, recipe: &Recipe, batches: &Batches) -> Result<(), Unreadable> {
+fn read_source(
+    source: Source,
+    cut: &Cut,
+    recipe: &Recipe,
+    limit: &LazyCell<usize, LengthLimit>,
+    batches: &Batches,
+) -> Result<(), Unreadable> {
     let (mut reader, file): (Box<dyn Read>, Option<Arc<str>>) = match source {
         Source::Stdin(reader) => (reader, None),
         Source::File(path) => {
@@ -143,7 +189,10 @@ fn read_source(source: Source, cut: &Cut, recipe: &Recipe, batches: &Batches) ->
         cut,
         recipe,
         has_returns,
-        may_be_in_code_page: is_text,
+        is_utf8_so_far: is_text,
+        limit,
+        skipped: None,
+        reparse_at: 0,
         file,
         buffer: Vec::new(),
         start: 0,
@@ -157,8 +206,12 @@ fn read_source(source: Source, cut: &Cut, recipe: &Recipe, batches: &Batches) ->
         })?;
         let mut batch = Vec::new();
         while let Some(input) = splitter.next(is_all) {
-            // After invalid input, the start of the next record is unknown.
-            let is_lost = input.record.is_err() && matches!(cut, Cut::Format(_));
+            // Invalid input ends the command, and a file that is too long has no further record.
+            let is_lost = match &input.record {
+                Ok(_) => false,
+                Err(BadInput::Invalid(_)) => true,
+                Err(BadInput::TooLong(_)) => matches!(cut, Cut::File),
+            };
             batch.push(input);
             if is_lost {
                 let _ = batches.blocking_send(Ok(batch));
@@ -180,8 +233,13 @@ struct Splitter<'a> {
     recipe: &'a Recipe,
     /// True if lines may end in CRLF.
     has_returns: bool,
-    /// True if the input is text and was valid UTF-8 so far.
-    may_be_in_code_page: bool,
+    /// True if the input is text and has looked like UTF-8 so far.
+    is_utf8_so_far: bool,
+    limit: &'a LazyCell<usize, LengthLimit>,
+    /// Number of bytes that were dropped of a record that is too long; `None` outside such a record.
+    skipped: Option<usize>,
+    /// Length that an incomplete record of a format must reach before it is parsed again.
+    reparse_at: usize,
     file: Option<Arc<str>>,
     buffer: Vec<u8>,
     /// Start of the next record in the buffer.
@@ -198,8 +256,7 @@ impl Splitter<'_> {
         self.searched -= self.start.min(self.searched);
         self.start = 0;
         let filled = self.buffer.len();
-        // Increase the size of reads for long records, so that the buffer is not copied too often.
-        self.buffer.resize(filled + READ_BYTES.max(filled), 0);
+        self.buffer.resize(filled + READ_BYTES, 0);
         let count = loop {
             match reader.read(&mut self.buffer[filled..]) {
                 Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
@@ -213,18 +270,72 @@ impl Splitter<'_> {
     /// Returns the next complete record. Blank lines that cannot be records are only counted.
     fn next(&mut self, is_all: bool) -> Option<Input> {
         loop {
-            let (record, taken) = self.cut(is_all)?;
-            let is_first_in_code_page = self.may_be_in_code_page
-                && std::str::from_utf8(&self.buffer[self.start..self.start + taken]).is_err();
-            self.may_be_in_code_page &= !is_first_in_code_page;
+            if let Err(error) = self.skip_long_record()? {
+                return Some(self.input(Err(error), None));
+            }
+            let Some((record, taken)) = self.cut(is_all) else { return self.refuse_long_record() };
+            let encoding = self.other_encoding(&self.buffer[self.start..self.start + taken]);
+            self.is_utf8_so_far &= encoding.is_none();
             self.start += taken;
-            self.searched = self.start;
+            (self.searched, self.reparse_at) = (self.start, 0);
             self.number += 1;
             if let Some(record) = record {
-                let origin =
-                    Origin { unit: unit_name(self.cut), number: self.number, file: self.file.clone() };
-                return Some(Input { origin, record, is_first_in_code_page });
+                return Some(self.input(record.map_err(BadInput::Invalid), encoding));
             }
+        }
+    }
+
+    fn input(&self, record: Result<NewRecord, BadInput>, encoding: Option<OtherEncoding>) -> Input {
+        let origin = Origin { unit: unit_name(self.cut), number: self.number, file: self.file.clone() };
+        Input { origin, record, encoding }
+    }
+
+    /// Checks the input of a record, including its delimiter, unless an earlier one was already conspicuous.
+    fn other_encoding(&self, bytes: &[u8]) -> Option<OtherEncoding> {
+        match self.cut {
+            _ if !self.is_utf8_so_far => None,
+            _ if std::str::from_utf8(bytes).is_err() => Some(OtherEncoding::InvalidBytes),
+            Cut::Delimiter(end) if !end.contains(&0) && bytes.contains(&0) => Some(OtherEncoding::NulBytes),
+            _ => None,
+        }
+    }
+
+    /// Returns the limit if the incomplete record in the buffer exceeds it.
+    fn exceeded_limit(&self) -> Option<usize> {
+        let length = self.buffer.len() - self.start;
+        (length > ALWAYS_READ_BYTES).then(|| **self.limit).filter(|limit| length > *limit)
+    }
+
+    /// Returns an error if the incomplete record in the buffer is too long.
+    fn refuse_long_record(&mut self) -> Option<Input> {
+        let error = BadInput::TooLong(self.exceeded_limit()?);
+        self.number += 1;
+        self.skipped = Some(0);
+        // A format has no delimiter from which reading could continue.
+        let error = if let Cut::Format(_) = self.cut { BadInput::Invalid(error.to_string()) } else { error };
+        Some(self.input(Err(error), None))
+    }
+
+    /// Drops the rest of a record that is too long. Returns `None` if more input is needed for this.
+    fn skip_long_record(&mut self) -> Option<Result<(), BadInput>> {
+        let (Some(skipped), Cut::Delimiter(delimiter)) = (self.skipped, self.cut) else {
+            return Some(Ok(()));
+        };
+        let rest = &self.buffer[self.start..];
+        let end = find(rest, delimiter).map(|at| at + delimiter.len());
+        // The last bytes may be the beginning of the delimiter.
+        let dropped = end.unwrap_or(rest.len().saturating_sub(delimiter.len() - 1));
+        self.start += dropped;
+        self.searched = self.start;
+        self.skipped = end.is_none().then_some(skipped + dropped);
+        match self.skipped {
+            None => Some(Ok(())),
+            Some(skipped) if skipped > LONGEST_BYTES => {
+                let reason =
+                    format!("it has no end within {} MiB, so the rest is not read", LONGEST_BYTES >> 20);
+                Some(Err(BadInput::Invalid(reason)))
+            }
+            Some(_) => None,
         }
     }
 
@@ -262,8 +373,15 @@ impl Splitter<'_> {
             }
             Cut::File => return None,
             Cut::Format(_) if rest.is_empty() => return None,
+            Cut::Format(_) if !is_all && rest.len() < self.reparse_at && self.exceeded_limit().is_none() => {
+                return None;
+            }
             Cut::Format(format) => match format.read(rest, is_all) {
-                Ok(Found::Incomplete) => return None,
+                Ok(Found::Incomplete) => {
+                    self.reparse_at =
+                        if rest.len() < REPARSE_BYTES { 0 } else { rest.len() + rest.len() / 4 };
+                    return None;
+                }
                 Ok(Found::Blank(taken)) => (None, taken),
                 Ok(Found::Record(fields, taken)) => (Some(self.recipe.of_fields(fields)), taken),
                 Err(why) => (Some(Err(why)), rest.len()),
@@ -289,142 +407,4 @@ pub(crate) fn find(bytes: &[u8], delimiter: &[u8]) -> Option<usize> {
 }
 
 #[cfg(test)]
-mod tests {
-    use proptest::prelude::*;
-
-    use super::*;
-
-    /// Reader that returns a few bytes at a time.
-    struct Slow(Vec<u8>, usize);
-
-    impl Read for Slow {
-        fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
-            let count = self.1.min(self.0.len()).min(buffer.len());
-            buffer[..count].copy_from_slice(&self.0[..count]);
-            self.0.drain(..count);
-            Ok(count)
-        }
-    }
-
-    fn values(input: &[u8], step: usize, cut: Cut) -> Vec<String> {
-        let source = Source::Stdin(Box::new(Slow(input.to_vec(), step)));
-        let mut batches = read(vec![source], cut, Recipe::plain("t"));
-        let mut values = Vec::new();
-        while let Some(batch) = batches.blocking_recv() {
-            for input in batch.unwrap() {
-                let value = input.record.unwrap().value.unwrap_or_default();
-                values.push(String::from_utf8(value.to_vec()).unwrap());
-            }
-        }
-        values
-    }
-
-    proptest! {
-        #[test]
-        fn records_are_split_at_delimiters_for_any_read_size(
-            records in prop::collection::vec("[a-c-]{0,5}", 0..6),
-            step in 1usize..9,
-            ends in any::<bool>(),
-        ) {
-            for delimiter in ["\n", "--|"] {
-                let mut input = records.join(delimiter);
-                if ends && !records.is_empty() {
-                    input.push_str(delimiter);
-                }
-                let mut expected = records.clone();
-                // There is no record after the last delimiter.
-                if !ends && expected.last().is_some_and(String::is_empty) {
-                    expected.pop();
-                }
-                let cut = Cut::Delimiter(delimiter.as_bytes().to_vec());
-                prop_assert_eq!(values(input.as_bytes(), step, cut), expected);
-            }
-        }
-    }
-
-    fn records(input: &[u8], cut: Cut, recipe: Recipe) -> Vec<String> {
-        let source = Source::Stdin(Box::new(Slow(input.to_vec(), 3)));
-        let mut batches = read(vec![source], cut, recipe);
-        let mut records = Vec::new();
-        let text =
-            |data: Option<bytes::Bytes>| data.map_or("null".into(), |data| data.escape_ascii().to_string());
-        while let Some(batch) = batches.blocking_recv() {
-            records.extend(batch.unwrap().into_iter().map(|input| match input.record {
-                Ok(record) => format!("{} {}={}", input.origin.number, text(record.key), text(record.value)),
-                Err(why) => format!("{} {why}", input.origin.number),
-            }));
-        }
-        records
-    }
-
-    #[test]
-    fn windows_text_gives_the_same_records_as_plain_text() {
-        let text = "k:1\r\n\r\ngone:\r\nb:2";
-        let utf16: Vec<u8> = format!("\u{feff}{text}").encode_utf16().flat_map(u16::to_le_bytes).collect();
-        let recipe = |is_binary| Recipe {
-            key_delimiter: Some(b":".to_vec()),
-            empty_is_null: true,
-            is_binary,
-            ..Recipe::plain("t")
-        };
-        let lines = || Cut::Delimiter(b"\n".to_vec());
-        for bytes in [text.as_bytes(), format!("\u{feff}{text}").as_bytes(), &utf16] {
-            assert_eq!(records(bytes, lines(), recipe(false)), ["1 k=1", "3 gone=null", "4 b=2"]);
-        }
-        let kept = records(b"\xef\xbb\xbfk:1\r\n", lines(), recipe(true));
-        assert_eq!(kept, [r"1 \xef\xbb\xbfk=1\r"]);
-        assert_eq!(records(b"a\r\n\r\n", lines(), Recipe::plain("t")), ["1 null=a", "2 null="]);
-        assert_eq!(records(b"a\rb\r", lines(), Recipe::plain("t")), [format!("1 {OLD_MAC}")]);
-    }
-
-    #[test]
-    fn first_record_in_a_legacy_code_page_is_marked() {
-        let marked = |input: &[u8], recipe: Recipe| {
-            let source = Source::Stdin(Box::new(Slow(input.to_vec(), 3)));
-            let mut batches = read(vec![source], Cut::Delimiter(b"\n".to_vec()), recipe);
-            let mut marked = Vec::new();
-            while let Some(batch) = batches.blocking_recv() {
-                let first = batch.unwrap().into_iter().filter(|input| input.is_first_in_code_page);
-                marked.extend(first.map(|input| input.origin.number));
-            }
-            marked
-        };
-        let text = b"Kaese\nK\xe4se\nM\xfcsli\n";
-        assert_eq!(marked(text, Recipe::plain("t")), [2]);
-        assert!(marked("Käse\n".as_bytes(), Recipe::plain("t")).is_empty());
-        assert!(marked(text, Recipe { is_binary: true, ..Recipe::plain("t") }).is_empty());
-    }
-
-    #[test]
-    fn blank_lines_between_json_records_are_skipped() {
-        let recipe = Recipe { is_json: true, ..Recipe::plain("t") };
-        let input = b"{\"value\":\"1\"}\n\n  \r\n{\"value\":\"2\"}\n";
-        assert_eq!(records(input, Cut::Delimiter(b"\n".to_vec()), recipe), ["1 null=1", "4 null=2"]);
-    }
-
-    #[test]
-    fn line_with_a_wrong_format_is_named_in_the_error() {
-        let cut = || Cut::Format(RecordReader::parse("%k,%v\\n").unwrap());
-        let recipe = || Recipe::plain("t");
-        assert_eq!(unit_name(&cut()), "line");
-        assert_eq!(records(b"\xef\xbb\xbf1,a\r\n\r\n3,b\r\n", cut(), recipe()), ["1 1=a", "3 3=b"]);
-        assert_eq!(
-            records(b"1,apples\nbroken line\n3,pears\n", cut(), recipe()),
-            ["1 1=apples", "2 the line ends before \",\""]
-        );
-    }
-
-    #[test]
-    fn line_longer_than_the_buffer_is_read() {
-        let mut input = vec![b'x'; 5 * READ_BYTES];
-        input.extend_from_slice(b"\nend");
-        let values = values(&input, usize::MAX, Cut::Delimiter(b"\n".to_vec()));
-        assert_eq!(values.iter().map(String::len).collect::<Vec<_>>(), [5 * READ_BYTES, 3]);
-    }
-
-    #[test]
-    fn empty_file_is_an_empty_record() {
-        assert_eq!(values(b"a\nb\n", 3, Cut::File), ["a\nb\n"]);
-        assert_eq!(values(b"", 3, Cut::File), [""]);
-    }
-}
+mod tests;

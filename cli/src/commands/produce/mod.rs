@@ -13,11 +13,11 @@ use bytes::Bytes;
 use jiff::Timestamp;
 use kr_client::produce::Acks;
 use kr_client::produce::partitioner::Partitioner;
-use kr_client::{Header, Producer, ProducerOptions};
+use kr_client::{Header, Producer, ProducerOptions, Transaction};
 use kr_records::deliveries::Deliveries;
 use kr_records::feed::{FeedError, RecordFeed, SizeLimits};
 use kr_records::format::{self as record_format, read::RecordReader};
-use kr_records::input::{self, Cut, InputBatches, Origin, Source};
+use kr_records::input::{self, Cut, InputBatches, Origin, OtherEncoding, Source};
 use kr_records::rate::{Rate, RateLimiter, parse_rate};
 use kr_records::recipe::{Ignored, Recipe};
 use kr_wire::compression::Codec;
@@ -337,9 +337,9 @@ pub async fn run(args: ProduceArgs, context: &mut Context) -> Result<Exit, CliEr
         is_compressed: args.compression.codec() != Codec::None,
         is_transactional: transaction.is_some(),
     };
-    let sources = args.sources(context)?;
+    let batches = input::read(args.sources(context)?, cut, recipe, feed.length_limit(topic));
     let mut fed = tokio::select! {
-        fed = send_input(&mut feed, input::read(sources, cut, recipe), args.json, context) => fed,
+        fed = send_input(&mut feed, batches, args.json, context) => fed,
         () = signals::interrupted() => Err(CliError::new(Kind::Interrupted, "interrupted")),
     };
     let is_interrupted = fed.as_ref().is_err_and(|error| error.kind == Kind::Interrupted);
@@ -355,25 +355,37 @@ pub async fn run(args: ProduceArgs, context: &mut Context) -> Result<Exit, CliEr
         feed.wait_for_results().await;
     }
     if let Some(transaction) = transaction {
-        let is_whole = fed.is_ok() && feed.deliveries.failed == 0;
-        let ended = match is_whole {
-            true => transaction.commit().await,
-            false if is_interrupted => signals::leave(transaction.abort()).await.unwrap_or_else(|| {
-                context.note("the broker aborts the transaction after its timeout");
-                Ok(())
-            }),
-            false => transaction.abort().await,
-        };
-        if !is_whole || ended.is_err() {
-            feed.deliveries.forget_written();
-        }
-        if !is_whole && ended.is_ok() {
-            context.note("the transaction was aborted: consumers will not see its records");
-        }
+        let ended = end_transaction(transaction, &fed, &mut feed.deliveries, context).await;
         fed = fed.and(ended.map_err(CliError::from));
     }
-    let exit = print_results(feed, args.output, context).await?;
+    let exit = print_results(feed, &args, context).await?;
     fed.map(|()| exit)
+}
+
+/// Commits the transaction if the whole input was written, and aborts it otherwise. Updates the results of its records.
+async fn end_transaction(
+    transaction: Transaction,
+    fed: &Result<(), CliError>,
+    deliveries: &mut Deliveries,
+    context: &mut Context,
+) -> Result<(), kr_client::Error> {
+    if fed.is_ok() && deliveries.failed == 0 && deliveries.abandoned == 0 {
+        return transaction.commit().await.inspect_err(|error| match error {
+            kr_client::Error::Unconfirmed(_) => deliveries.doubt_written(),
+            _ => deliveries.forget_written(),
+        });
+    }
+    deliveries.forget_written();
+    if fed.as_ref().is_err_and(|error| error.kind == Kind::Interrupted) {
+        signals::leave(transaction.abort()).await.unwrap_or_else(|| {
+            context.note("the broker aborts the transaction after its timeout");
+            Ok(())
+        })?;
+    } else {
+        transaction.abort().await?;
+    }
+    context.note("the transaction was aborted: consumers will not see its records");
+    Ok(())
 }
 
 /// Passes records to the producer until the end of the input.
@@ -383,8 +395,12 @@ async fn send_input(
     is_json: bool,
     context: &mut Context,
 ) -> Result<(), CliError> {
-    let mut warn = |origin: &Origin| {
-        context.warn(&format!("warning: {origin} is not UTF-8: its bytes are written unchanged"));
+    let mut warn = |origin: &Origin, encoding| {
+        let sign = match encoding {
+            OtherEncoding::InvalidBytes => "is not UTF-8",
+            OtherEncoding::NulBytes => "contains NUL bytes, like UTF-16",
+        };
+        context.warn(&format!("warning: {origin} {sign}: its bytes are written unchanged"));
         context.warn(
             "hint: convert the text to UTF-8 first, for example with iconv; --binary omits this warning",
         );
@@ -398,7 +414,11 @@ async fn send_input(
     })
 }
 
-async fn print_results(feed: RecordFeed, format: Format, context: &mut Context) -> Result<Exit, CliError> {
+async fn print_results(
+    feed: RecordFeed,
+    args: &ProduceArgs,
+    context: &mut Context,
+) -> Result<Exit, CliError> {
     let RecordFeed { deliveries, mut limits, .. } = feed;
     let report = report::report(&deliveries, &mut limits).await;
     if deliveries.abandoned > 0 {
@@ -408,12 +428,13 @@ async fn print_results(feed: RecordFeed, format: Format, context: &mut Context) 
         0 => String::new(),
         count => format!(", {count} more may have been written: check before you send them again"),
     };
-    context.note(&format!("{} written{more}", counted(deliveries.acknowledged(), "record")));
+    let verb = if args.acks.acks() == Acks::None { "sent without acknowledgement" } else { "written" };
+    context.note(&format!("{} {verb}{more}", counted(deliveries.acknowledged(), "record")));
     // In text output, the number of records is sufficient, and standard output remains empty.
-    if format.is_for_people() {
+    if args.output.is_for_people() {
         context.print_failures(&report.failures);
         return Ok(report.exit());
     }
-    context.view.format = format;
+    context.view.format = args.output;
     context.show(&report)
 }

@@ -1,7 +1,7 @@
 //! Report of `kr produce`: the records written to each partition, and the failures.
 
 use kr_client::ErrorCode;
-use kr_records::deliveries::{Deliveries, FailedRecord, RecordFailure};
+use kr_records::deliveries::{Deliveries, FailedRecord, RecordFailure, RecordSize};
 use kr_records::feed::SizeLimits;
 
 use crate::commands::prelude::*;
@@ -41,11 +41,15 @@ pub async fn report(deliveries: &Deliveries, limits: &mut SizeLimits) -> Report<
     for record in &deliveries.failures {
         failures.push(failure(record, limits).await);
     }
-    let listed = u64::try_from(failures.len()).unwrap_or(u64::MAX);
-    if deliveries.failed > listed {
-        let message = format!("{} more records were not written", deliveries.failed - listed);
-        let kind = failures.first().map_or(Kind::Failed, |failure| failure.kind);
-        failures.push(Failure { kind, ..Failure::new("MORE", "", message) });
+    let kind = failures.first().map_or(Kind::Failed, |failure| failure.kind);
+    for (origins, outcome) in [
+        (&deliveries.more_unwritten, "were not written"),
+        (&deliveries.more_unconfirmed, "may have been written"),
+    ] {
+        if origins.count() > 0 {
+            let message = format!("{} more records {outcome}: {origins}", origins.count());
+            failures.push(Failure { kind, ..Failure::new("MORE", "", message) });
+        }
     }
     let items = deliveries.written.iter().map(|(place, written)| WrittenRecords {
         topic: place.topic.to_string(),
@@ -58,23 +62,30 @@ pub async fn report(deliveries: &Deliveries, limits: &mut SizeLimits) -> Report<
 }
 
 async fn failure(record: &FailedRecord, limits: &mut SizeLimits) -> Failure {
-    let FailedRecord { origin, topic, size, cause } = record;
-    let too_large = format!("{origin}: {size} bytes exceed the record limit of topic \"{topic}\"");
-    let limit_hint = |limit: usize| format!("max.message.bytes of topic \"{topic}\" is {limit}");
-    let error = match cause {
-        RecordFailure::AboveLimit(limit) => {
-            let hint = format!("{}; try -z zstd", limit_hint(*limit));
-            return Failure::new("MESSAGE_TOO_LARGE", origin.to_string(), too_large).hint(hint);
+    let FailedRecord { origin, cause } = record;
+    let too_large = |RecordSize { topic, bytes }: &RecordSize| {
+        format!("{origin}: {bytes} bytes exceed the record limit of topic \"{topic}\"")
+    };
+    let limit_hint =
+        |size: &RecordSize, limit: usize| format!("max.message.bytes of topic \"{}\" is {limit}", size.topic);
+    let not_sent = |message| Failure::new("MESSAGE_TOO_LARGE", origin.to_string(), message);
+    let (size, error) = match cause {
+        RecordFailure::InputTooLong(limit) => {
+            return not_sent(format!("{origin}: more than {limit} bytes of input exceed the limit of a record"))
+                .hint("check the delimiter (-D) and max.message.bytes of the topic; -z zstd may make a long record fit");
         }
-        RecordFailure::Rejected(error) => error,
+        RecordFailure::AboveLimit(size, limit) => {
+            return not_sent(too_large(size)).hint(format!("{}; try -z zstd", limit_hint(size, *limit)));
+        }
+        RecordFailure::Rejected(size, error) => (size, error),
     };
     let failure = Failure::of(origin.to_string(), error);
-    match error.code() {
+    match error.code().filter(|_| !matches!(**error, kr_client::Error::Unconfirmed(_))) {
         Some(ErrorCode::MESSAGE_TOO_LARGE) => {
-            let hint = limits.of(topic).await.map(limit_hint).or(failure.hint);
-            Failure { message: too_large, hint, ..failure }
+            let hint = limits.of(&size.topic).await.map(|limit| limit_hint(size, limit)).or(failure.hint);
+            Failure { message: too_large(size), hint, ..failure }
         }
-        Some(ErrorCode::RECORD_LIST_TOO_LARGE) => Failure { message: too_large, ..failure },
+        Some(ErrorCode::RECORD_LIST_TOO_LARGE) => Failure { message: too_large(size), ..failure },
         _ => Failure { message: format!("{origin}: {}", failure.message), ..failure },
     }
 }
