@@ -1,5 +1,7 @@
 //! Tests of `kr produce` and `kr consume`.
 
+mod incomplete;
+
 use std::io::Write;
 use std::time::{Duration, Instant};
 

@@ -101,7 +101,7 @@ impl Client {
                 times.insert(place.clone(), Err(refusal));
                 continue;
             };
-            let wanted = FetchRange { place: place.clone(), from: *from, epoch };
+            let wanted = FetchRange { place: place.clone(), from: *from, epoch, last_epoch: None };
             if alone.contains(place) {
                 single.push((leader, wanted));
             } else {
@@ -187,7 +187,7 @@ fn next_step(place: &TopicPartition, from: Offset, answer: &FetchPartitionRespon
 /// Records of aborted transactions are accepted, because their timestamps are just as good.
 fn first_record(bytes: &[u8], from: Offset) -> Result<(Option<RecordTime>, Offset), BatchError> {
     let mut reached = from;
-    for batch in Batches::new(bytes) {
+    for batch in Batches::of_any_format(bytes) {
         let batch = batch?;
         let next = batch.header.next_offset();
         if next <= from {

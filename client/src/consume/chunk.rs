@@ -30,6 +30,8 @@ pub struct Chunk {
     pub place: TopicPartition,
     /// Batches with requested records. Offsets may have gaps.
     pub batches: Vec<StoredBatch>,
+    /// Offset at which the fetch started.
+    pub from: Offset,
     /// Next offset, to commit after the records have been processed.
     pub next: Offset,
     /// Log start and end offsets.
@@ -60,9 +62,11 @@ impl Chunk {
 #[derive(Clone, Debug)]
 pub struct StoredBatch {
     pub(super) place: TopicPartition,
-    /// Complete batch. Its CRC has been checked.
+    /// Complete batch in any record format.
     pub(super) bytes: Bytes,
-    /// First requested offset.
+    /// True if its CRC has been checked.
+    pub(super) is_verified: bool,
+    /// First requested offset that the batch may contain.
     pub(super) from: Offset,
     /// First offset after the requested range.
     pub(super) until: Option<Offset>,
@@ -75,7 +79,10 @@ impl StoredBatch {
     ///
     /// Fails with [`Error::Records`] if the data is invalid or exceeds the limit in the options.
     pub fn open(&self) -> Result<OpenBatch<'_>, Error> {
-        let batch = Batch::parse(&self.bytes).map_err(|error| self.unreadable(&error))?;
+        let batch = Batch::parse_any_format(&self.bytes).map_err(|error| self.unreadable(&error))?;
+        if !self.is_verified {
+            batch.verify_crc().map_err(|error| self.unreadable(&error))?;
+        }
         let limit = Limit { max_bytes: self.max_bytes, ..Limit::default() };
         let payload = batch.payload(limit).map_err(|error| self.unreadable(&error))?;
         let header = batch.header;
@@ -89,11 +96,17 @@ impl StoredBatch {
     }
 
     fn unreadable(&self, error: &BatchError) -> Error {
-        Error::Records {
-            what: format!("read {} at offset {}", self.place, self.from),
-            reason: error.to_string(),
-        }
+        unreadable(&self.place, self.from, error)
     }
+}
+
+/// Returns the error for a batch that starts at this offset.
+pub(super) fn unreadable(place: &TopicPartition, offset: Offset, error: &BatchError) -> Error {
+    let reason = match std::error::Error::source(error) {
+        Some(cause) => format!("{error}: {cause}"),
+        None => error.to_string(),
+    };
+    Error::Records { what: format!("read {place} at offset {offset}"), reason }
 }
 
 /// Decompressed batch.

@@ -11,9 +11,9 @@ use kr_wire::batch::{Batch, BatchError, Batches};
 use kr_wire::compression::Limit;
 use kr_wire::control::control_type;
 use kr_wire::fetch::AbortedTransaction;
-use kr_wire::ids::{Offset, ProducerId};
+use kr_wire::ids::{LeaderEpoch, Offset, ProducerId};
 
-use super::chunk::StoredBatch;
+use super::chunk::{StoredBatch, unreadable};
 use crate::admin::TopicPartition;
 use crate::error::Error;
 
@@ -36,40 +36,53 @@ pub(super) struct FetchedPart<'a> {
 pub(super) struct DecodedPart {
     pub batches: Vec<StoredBatch>,
     pub next: Offset,
+    /// Leader epoch of the last batch.
+    pub last_epoch: Option<LeaderEpoch>,
+    /// Error of the batch at `next`, if it is damaged.
+    pub damage: Option<Error>,
 }
 
-/// Decodes all complete batches.
-pub(super) fn decode(part: &FetchedPart<'_>, bytes: &Bytes) -> Result<DecodedPart, Error> {
-    let mut decoded = DecodedPart { batches: Vec::new(), next: part.from };
+/// Decodes all complete batches up to the first damaged one.
+pub(super) fn decode(part: &FetchedPart<'_>, bytes: &Bytes) -> DecodedPart {
+    let mut decoded = DecodedPart { batches: Vec::new(), next: part.from, last_epoch: None, damage: None };
+    if let Err(error) = add_batches(&mut decoded, part, bytes) {
+        decoded.damage = Some(unreadable(part.place, decoded.next, &error));
+    }
+    decoded
+}
+
+fn add_batches(decoded: &mut DecodedPart, part: &FetchedPart<'_>, bytes: &Bytes) -> Result<(), BatchError> {
     let mut aborted = AbortedProducers::new(part.aborted);
-    for batch in Batches::new(bytes) {
-        let batch = batch.map_err(|error| unreadable(part, &error))?;
+    for batch in Batches::of_any_format(bytes) {
+        let batch = batch?;
         let next = batch.header.next_offset();
         if next <= part.from {
             continue;
         }
-        batch.verify_crc().map_err(|error| unreadable(part, &error))?;
+        batch.verify_crc()?;
         if !aborted.leaves_out(&batch) && !batch.header.attributes.is_control() {
             decoded.batches.push(StoredBatch {
                 place: part.place.clone(),
                 bytes: bytes.slice(batch.range()),
-                from: part.from,
+                is_verified: true,
+                from: decoded.next,
                 until: part.until,
                 max_bytes: part.batch_max_bytes,
             });
         }
         decoded.next = part.until.map_or(next, |until| until.min(next));
+        decoded.last_epoch = batch.header.partition_leader_epoch;
         if part.until.is_some_and(|until| next >= until) {
             break;
         }
     }
-    Ok(decoded)
+    Ok(())
 }
 
 /// Returns the batches with records in these ranges, whose ends are inclusive. A batch occurs once for each range that
 /// it overlaps.
 ///
-/// Fails with [`Error::Records`] if a batch is damaged or the ranges are not in ascending order.
+/// Fails with [`Error::Records`] if the header of a batch is invalid or the ranges are not in ascending order.
 pub(crate) fn decode_ranges(
     place: &TopicPartition,
     bytes: &Bytes,
@@ -84,29 +97,26 @@ pub(crate) fn decode_ranges(
     }
     let mut batches = Vec::new();
     let mut left = ranges;
-    for batch in Batches::new(bytes) {
+    // The end of the previous batch serves as the start of the next, which the old record formats do not state.
+    let mut next = Offset::ZERO;
+    for batch in Batches::of_any_format(bytes) {
         let batch = batch.map_err(|error| failed(error.to_string()))?;
-        let next = batch.header.next_offset();
-        let begun = left.partition_point(|(_, last)| *last < batch.header.base_offset);
-        left = &left[begun..];
+        let start = std::mem::replace(&mut next, batch.header.next_offset());
+        left = &left[left.partition_point(|(_, last)| *last < start)..];
         let within = left.partition_point(|(first, _)| *first < next);
-        if within == 0 || batch.header.attributes.is_control() {
+        if batch.header.attributes.is_control() {
             continue;
         }
-        batch.verify_crc().map_err(|error| failed(error.to_string()))?;
         batches.extend(left[..within].iter().map(|(first, last)| StoredBatch {
             place: place.clone(),
             bytes: bytes.slice(batch.range()),
-            from: *first,
+            is_verified: false,
+            from: start.max(*first),
             until: Some(Offset(last.0.saturating_add(1))),
             max_bytes: batch_max_bytes,
         }));
     }
     Ok(batches)
-}
-
-fn unreadable(part: &FetchedPart<'_>, error: &BatchError) -> Error {
-    Error::Records { what: format!("read {} at offset {}", part.place, part.from), reason: error.to_string() }
 }
 
 /// Producers whose batches are skipped at the current position.
@@ -202,7 +212,8 @@ mod tests {
             aborted: &aborted,
             batch_max_bytes: 1 << 20,
         };
-        let decoded = decode(&part, &Bytes::copy_from_slice(bytes)).unwrap();
+        let decoded = decode(&part, &Bytes::copy_from_slice(bytes));
+        assert!(decoded.damage.is_none(), "{decoded:?}");
         let mut read = Vec::new();
         for batch in &decoded.batches {
             for record in batch.open().unwrap().records() {
@@ -273,14 +284,18 @@ mod tests {
     }
 
     #[test]
-    fn error_for_a_damaged_batch_names_its_position() {
-        let mut bytes = batch(0, &["a"], Codec::None);
-        let last = bytes.len() - 1;
-        bytes[last] ^= 1;
-        let place = TopicPartition { topic: Arc::from("t"), partition: PartitionId(4) };
+    fn damaged_batch_ends_the_sound_ones_and_is_named_by_its_offset() {
+        let mut bytes = [batch(0, &["a", "b"], Codec::None), batch(2, &["c"], Codec::None)].concat();
+        *bytes.last_mut().unwrap() ^= 1;
+        let (place, bytes) = (TopicPartition::new("t", PartitionId(4)), Bytes::from(bytes));
         let part =
             FetchedPart { place: &place, from: Offset(0), until: None, aborted: &[], batch_max_bytes: 1 };
-        let error = decode(&part, &bytes.into()).unwrap_err().to_string();
-        assert!(error.starts_with("cannot read t-4 at offset 0: "), "{error}");
+        let decoded = decode(&part, &bytes);
+        assert_eq!((decoded.batches.len(), decoded.next), (1, Offset(2)));
+        let acquired = decode_ranges(&place, &bytes, &[(Offset(0), Offset(2))], 1).unwrap();
+        assert!(acquired[0].open().is_ok());
+        for error in [decoded.damage.unwrap(), acquired[1].open().unwrap_err()] {
+            assert!(error.to_string().starts_with("cannot read t-4 at offset 2: "), "{error}");
+        }
     }
 }

@@ -39,6 +39,11 @@ impl RetryDelay {
         Self { since: Some(since), ..Self::default() }
     }
 
+    /// Records an attempt without progress that needs no pause. Returns the time since the first one.
+    pub fn stalled(&mut self, now: Instant) -> Duration {
+        now - *self.since.get_or_insert(now)
+    }
+
     /// Handles a failure and schedules the next attempt. `most` is the time limit, if any.
     pub fn failed(&mut self, options: &Options, most: Option<Duration>, now: Instant) -> FailureOutcome {
         let since = *self.since.get_or_insert(now);

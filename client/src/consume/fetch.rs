@@ -32,6 +32,8 @@ pub(crate) struct FetchRange {
     pub place: TopicPartition,
     pub from: Offset,
     pub epoch: Option<LeaderEpoch>,
+    /// Leader epoch of the last batch before the range. With it, the leader detects that its log differs (KIP-595).
+    pub last_epoch: Option<LeaderEpoch>,
 }
 
 /// Response of a leader.
@@ -39,6 +41,8 @@ pub(crate) struct FetchRange {
 pub(crate) struct FetchResult {
     pub partitions: Vec<(TopicPartition, FetchPartitionResponse)>,
     pub endpoints: Vec<Broker>,
+    /// True if the client exceeds a quota. Apache Kafka then sends no partitions.
+    pub is_throttled: bool,
 }
 
 /// Sends a fetch to a leader, without retries.
@@ -105,18 +109,21 @@ pub(crate) async fn fetch(
 /// Groups partitions by topic in the requested order, because the broker fills its response in this order.
 fn by_topic(wanted: &[FetchRange], options: &ConsumerOptions) -> Vec<(Arc<str>, Vec<FetchPartition>)> {
     let mut topics: Vec<(Arc<str>, Vec<FetchPartition>)> = Vec::new();
-    for FetchRange { place, from, epoch } in wanted {
+    let mut positions: BTreeMap<&str, usize> = BTreeMap::new();
+    for FetchRange { place, from, epoch, last_epoch } in wanted {
         let partition = FetchPartition {
             index: place.partition,
             current_leader_epoch: *epoch,
             fetch_offset: *from,
+            last_fetched_epoch: *last_epoch,
             max_bytes: options.partition_max_bytes,
             ..FetchPartition::default()
         };
-        match topics.iter_mut().find(|(topic, _)| *topic == place.topic) {
-            Some((_, partitions)) => partitions.push(partition),
-            None => topics.push((Arc::clone(&place.topic), vec![partition])),
-        }
+        let position = *positions.entry(&place.topic).or_insert_with(|| {
+            topics.push((Arc::clone(&place.topic), Vec::new()));
+            topics.len() - 1
+        });
+        topics[position].1.push(partition);
     }
     topics
 }
@@ -131,6 +138,7 @@ fn by_partition(response: FetchResponse, names: &BTreeMap<TopicRef, Arc<str>>) -
     }
     FetchResult {
         partitions,
+        is_throttled: response.throttle_time_ms > 0,
         endpoints: response.node_endpoints.iter().filter_map(Broker::of_endpoint).collect(),
     }
 }

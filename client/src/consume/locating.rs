@@ -1,15 +1,15 @@
 //! Looks up the start offsets of new partitions. Each leader is asked separately, so that an unavailable partition does
-//! not delay the others.
+//! not delay the others. A requested offset outside the log is replaced, and reported.
 
 use std::collections::BTreeMap;
 
 use kr_wire::error_code::ErrorCode;
-use kr_wire::ids::NodeId;
+use kr_wire::ids::{NodeId, Offset};
 use tokio::time::Instant;
 
 use super::delay::RetryDelay;
-use super::ranges::{OffsetRange, ReadPlan};
-use super::{Consumer, PartitionReader, RequestResult};
+use super::ranges::{LocatedRange, OffsetRange, ReadPlan, StartAt, StopBefore};
+use super::{Consumer, PartitionReader, ReadNotice, RequestResult};
 use crate::admin::{RetryLimit, TopicPartition};
 use crate::error::Error;
 use crate::retry::{self, RetryDecision};
@@ -18,18 +18,92 @@ use crate::retry::{self, RetryDecision};
 #[derive(Debug)]
 pub(super) struct UnlocatedPartition {
     plan: ReadPlan,
+    resume: Option<Resume>,
     is_asking: bool,
     delay: RetryDelay,
+}
+
+/// Offset that replaces the start of a plan if the log contains it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Resume {
+    /// Committed offset of a group.
+    Committed(Offset),
+    /// Position of the reader, for which the leader has returned OFFSET_OUT_OF_RANGE.
+    OutOfRange(Offset),
+}
+
+impl UnlocatedPartition {
+    /// Returns the offsets to read, with a notice if they do not start as requested. Returns `None` if there is no
+    /// sensible offset to start at.
+    fn resolve(&self, located: LocatedRange) -> Option<(OffsetRange, Option<ReadNotice>)> {
+        let LocatedRange { mut range, log_start, log_end: end, .. } = located;
+        let wanted = match (self.resume, self.plan.start) {
+            (Some(Resume::Committed(offset) | Resume::OutOfRange(offset)), _)
+            | (None, StartAt::Offset(offset)) => offset,
+            _ => return Some((range, None)),
+        };
+        let (from, notice) = match self.resume {
+            _ if wanted < log_start => {
+                let deleted = wanted..range.until.map_or(log_start, |until| until.min(log_start));
+                (log_start, (!deleted.is_empty()).then_some(ReadNotice::Deleted(deleted)))
+            }
+            Some(Resume::OutOfRange(_)) if wanted <= end => return None,
+            _ if wanted <= end => (wanted, None),
+            Some(Resume::OutOfRange(_)) => {
+                range.until = range.until.map(|until| until.min(end));
+                (end, Some(ReadNotice::Truncated(end..wanted)))
+            }
+            Some(Resume::Committed(committed)) => {
+                (range.from, Some(ReadNotice::CommitPastEnd { committed, end, from: range.from }))
+            }
+            None if self.plan.to_the_end => (wanted, Some(ReadNotice::StartPastEnd { start: wanted, end })),
+            None => return None,
+        };
+        Some((OffsetRange { from, ..range }, notice))
+    }
 }
 
 impl Consumer {
     /// Adds partitions to read as planned. Their offsets are looked up in the background.
     pub fn add(&mut self, plans: Vec<ReadPlan>) {
-        let now = Instant::now();
-        let locating = |plan: ReadPlan| {
-            (plan.place.clone(), UnlocatedPartition { plan, is_asking: false, delay: RetryDelay::since(now) })
+        for plan in plans {
+            self.add_plan(plan, None);
+        }
+    }
+
+    /// Adds a partition to read from a committed offset. If that is after the end of the log, the start of the plan
+    /// applies, like `auto.offset.reset`.
+    pub(crate) fn add_committed(&mut self, plan: ReadPlan, committed: Option<Offset>) {
+        self.add_plan(plan, committed.map(Resume::Committed));
+    }
+
+    /// Looks up the bounds of a partition whose position is out of range.
+    pub(super) fn locate_again(&mut self, place: &TopicPartition) {
+        let Some(reading) = self.readings.remove(place) else { return };
+        let stop = reading.until.map(StopBefore::Offset);
+        let plan = ReadPlan { place: place.clone(), start: StartAt::Latest, to_the_end: false, stop };
+        self.add_plan(plan, Some(Resume::OutOfRange(reading.next)));
+    }
+
+    fn add_plan(&mut self, plan: ReadPlan, resume: Option<Resume>) {
+        let delay = RetryDelay::since(Instant::now());
+        self.locating
+            .insert(plan.place.clone(), UnlocatedPartition { plan, resume, is_asking: false, delay });
+    }
+
+    fn start_reading(&mut self, locating: &UnlocatedPartition, located: LocatedRange) {
+        let (place, open_transaction) = (&locating.plan.place, located.open_transaction());
+        let bounds = format!("the log starts at {} and ends at {}", located.log_start, located.log_end);
+        let Some((range, notice)) = locating.resolve(located) else {
+            let reason = format!("the offset is out of range: {bounds}");
+            let code = ErrorCode::OFFSET_OUT_OF_RANGE;
+            return self.lose(place, Error::broker(format!("read {place}"), code, Some(&reason)));
         };
-        self.locating.extend(plans.into_iter().map(locating));
+        for notice in notice.into_iter().chain(open_transaction) {
+            self.notify(place, notice);
+        }
+        self.positions.entry(place.clone()).or_insert(range.from);
+        self.readings.insert(place.clone(), PartitionReader::of(range));
     }
 
     /// Requests the missing offsets from the leaders. Returns the time of the next attempt, if there is one.
@@ -56,21 +130,19 @@ impl Consumer {
     }
 
     /// Starts to read the partitions whose offsets were found. The others are retried later.
-    pub(super) fn located(
-        &mut self,
-        found: BTreeMap<TopicPartition, Result<OffsetRange, Error>>,
-    ) -> Result<(), Error> {
+    pub(super) fn located(&mut self, found: BTreeMap<TopicPartition, Result<LocatedRange, Error>>) {
         for (place, found) in found {
             let Some(mut locating) = self.locating.remove(&place) else { continue };
             let error = match found {
-                Ok(span) => {
-                    self.readings.insert(place, PartitionReader::of(span));
+                Ok(located) => {
+                    self.start_reading(&locating, located);
                     continue;
                 }
                 Err(error) => error,
             };
             if retry::after(&error, locating.delay.attempt) == RetryDecision::GiveUp {
-                return Err(error);
+                self.lose(&place, error);
+                continue;
             }
             let options = self.client.options();
             // The caller can start reading again later, and an election takes less than a third of the timeout.
@@ -84,6 +156,47 @@ impl Consumer {
                 self.locating.insert(place, locating);
             }
         }
-        Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use kr_wire::ids::PartitionId;
+
+    use super::*;
+
+    /// Returns the first offset and the notice for a log with the offsets 10 to 19.
+    fn start(start: StartAt, resume: Option<Resume>, to_the_end: bool) -> Option<(i64, Option<ReadNotice>)> {
+        let plan =
+            ReadPlan { place: TopicPartition::new("t", PartitionId(0)), start, to_the_end, stop: None };
+        let located =
+            super::super::ranges::span(&plan, [None, Some(Offset(20)), Some(Offset(10)), None, None]);
+        let locating = UnlocatedPartition { plan, resume, is_asking: false, delay: RetryDelay::default() };
+        locating.resolve(located).map(|(range, notice)| (range.from.0, notice))
+    }
+
+    #[test]
+    fn committed_offset_outside_the_log_is_replaced_and_reported() {
+        let from = |offset, reset| start(reset, Some(Resume::Committed(Offset(offset))), true).unwrap();
+        let past_end =
+            |from| ReadNotice::CommitPastEnd { committed: Offset(50), end: Offset(20), from: Offset(from) };
+        assert_eq!([from(15, StartAt::Latest), from(20, StartAt::Earliest)], [(15, None), (20, None)]);
+        assert_eq!(from(50, StartAt::Earliest), (10, Some(past_end(10))));
+        assert_eq!(from(50, StartAt::Latest), (20, Some(past_end(20))));
+        assert_eq!(from(3, StartAt::Latest), (10, Some(ReadNotice::Deleted(Offset(3)..Offset(10)))));
+    }
+
+    #[test]
+    fn requested_offset_after_the_end_is_reported() {
+        let notice = ReadNotice::StartPastEnd { start: Offset(50), end: Offset(20) };
+        assert_eq!(start(StartAt::Offset(Offset(50)), None, true), Some((50, Some(notice))));
+        assert_eq!(start(StartAt::Offset(Offset(50)), None, false), None);
+    }
+
+    #[test]
+    fn position_after_a_truncated_log_moves_to_its_end() {
+        let from = |offset| start(StartAt::Latest, Some(Resume::OutOfRange(Offset(offset))), false);
+        assert_eq!(from(25), Some((20, Some(ReadNotice::Truncated(Offset(20)..Offset(25))))));
+        assert_eq!(from(15), None);
     }
 }

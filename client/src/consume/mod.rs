@@ -2,7 +2,8 @@
 //!
 //! Each leader receives only one fetch at a time, without a fetch session. The next fetch is sent while the caller
 //! processes the previous records. If the leader of a partition changes, reading continues on the new one. An
-//! unavailable partition does not delay the others and is retried until a time limit ([`delay`]). Offsets are not
+//! unavailable partition does not delay the others and is retried until a time limit ([`delay`]). Records that
+//! are not returned are reported as a [`ReadNotice`] or as a lost partition. Offsets are not
 //! committed here; [`crate::group`] implements group membership.
 
 mod chunk;
@@ -10,20 +11,22 @@ mod decode;
 mod delay;
 pub(crate) mod fetch;
 mod locating;
+mod notice;
 mod ranges;
+mod responses;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
 
 use kr_wire::error_code::ErrorCode;
-use kr_wire::fetch::{FetchPartitionResponse, IsolationLevel};
-use kr_wire::ids::{NodeId, Offset};
+use kr_wire::fetch::IsolationLevel;
+use kr_wire::ids::{LeaderEpoch, NodeId, Offset, TopicId};
 use tokio::task::JoinSet;
 use tokio::time::Instant;
 
 use crate::Client;
-use crate::admin::{OffsetSpec, TopicPartition};
+use crate::admin::TopicPartition;
 use crate::error::Error;
 use crate::retry::{self, RetryDecision};
 use crate::routing::{METADATA_MAX_AGE, Topics};
@@ -33,10 +36,8 @@ use locating::UnlocatedPartition;
 
 pub use chunk::{Chunk, LogMarks, OpenBatch, StoredBatch};
 pub(crate) use decode::decode_ranges;
-pub use ranges::{OffsetRange, ReadPlan, StartAt, StopBefore};
-
-/// Time for which a replica preferred by the leader is used before the leader is asked again, `metadata.max.age.ms`.
-const PREFERRED_FOR: Duration = Duration::from_secs(300);
+pub use notice::ReadNotice;
+pub use ranges::{LocatedRange, OffsetRange, ReadPlan, StartAt, StopBefore};
 
 /// Options of a consumer, named as Kafka's.
 #[derive(Clone, Debug)]
@@ -74,23 +75,36 @@ impl Default for ConsumerOptions {
 /// Partition that is being read.
 #[derive(Debug)]
 struct PartitionReader {
-    name: Arc<str>,
+    /// Id of the topic at the first fetch.
+    topic_id: Option<TopicId>,
     next: Offset,
     until: Option<Offset>,
+    /// Leader epoch of the batch before `next`.
+    last_epoch: Option<LeaderEpoch>,
     is_fetching: bool,
     /// Number of the last fetch that returned records. The partition that has waited longest comes first in the next
     /// fetch.
     served: u64,
     /// Replica to read from instead of the leader, and the end of this preference (KIP-392).
     preferred: Option<(NodeId, Instant)>,
+    /// Time since which an open transaction hides the next record, and true if this has been reported.
+    blocked: Option<(Instant, bool)>,
     delay: RetryDelay,
 }
 
 impl PartitionReader {
     fn of(span: OffsetRange) -> Self {
-        let OffsetRange { place, from, until } = span;
-        let (name, delay) = (place.topic, RetryDelay::default());
-        Self { name, next: from, until, is_fetching: false, served: 0, preferred: None, delay }
+        Self {
+            topic_id: None,
+            next: span.from,
+            until: span.until,
+            last_epoch: None,
+            is_fetching: false,
+            served: 0,
+            preferred: None,
+            blocked: None,
+            delay: RetryDelay::default(),
+        }
     }
 
     fn is_done(&self) -> bool {
@@ -102,7 +116,7 @@ impl PartitionReader {
 #[derive(Debug)]
 enum RequestResult {
     Fetched { leader: NodeId, places: Vec<TopicPartition>, outcome: Result<fetch::FetchResult, Error> },
-    Located(BTreeMap<TopicPartition, Result<OffsetRange, Error>>),
+    Located(BTreeMap<TopicPartition, Result<LocatedRange, Error>>),
 }
 
 /// Event of a reader.
@@ -117,7 +131,23 @@ pub enum ReadEvent {
         /// Description of the error.
         reason: String,
     },
-    /// A partition could not be read within the time limit and is given up.
+    /// Records of a partition are skipped, repeated or not visible.
+    Notice {
+        /// The partition.
+        place: TopicPartition,
+        /// The reason, with the offsets.
+        notice: ReadNotice,
+    },
+    /// A topic of [`Consumer::watch_partitions`] has more partitions. They are read only if the caller adds them.
+    Grown {
+        /// Name of the topic.
+        topic: Arc<str>,
+        /// Number of partitions before the change.
+        before: usize,
+        /// Number of partitions now.
+        count: usize,
+    },
+    /// A partition is given up after a permanent error or the time limit. Its earlier records have been returned.
     Lost {
         /// The partition.
         place: TopicPartition,
@@ -133,11 +163,17 @@ pub struct Consumer {
     options: ConsumerOptions,
     readings: BTreeMap<TopicPartition, PartitionReader>,
     locating: BTreeMap<TopicPartition, UnlocatedPartition>,
-    /// Delayed or lost partitions that have not been reported to the caller yet.
-    troubles: VecDeque<ReadEvent>,
+    /// Offset after the records that the caller has received, for each partition whose start is known.
+    positions: BTreeMap<TopicPartition, Offset>,
+    /// Last known number of partitions of the topics whose growth is reported.
+    watched: BTreeMap<Arc<str>, usize>,
     flights: JoinSet<RequestResult>,
     busy: BTreeSet<NodeId>,
-    ready: VecDeque<Chunk>,
+    /// True if a request has ended since the last fetches were sent.
+    may_fetch: bool,
+    /// Events that the caller has not received yet.
+    events: VecDeque<ReadEvent>,
+    /// Size of the records in `events`.
     ready_bytes: usize,
     served: u64,
     stale_at: Option<Instant>,
@@ -151,10 +187,12 @@ impl Consumer {
             options,
             readings: BTreeMap::new(),
             locating: BTreeMap::new(),
-            troubles: VecDeque::new(),
+            positions: BTreeMap::new(),
+            watched: BTreeMap::new(),
             flights: JoinSet::new(),
             busy: BTreeSet::new(),
-            ready: VecDeque::new(),
+            may_fetch: true,
+            events: VecDeque::new(),
             ready_bytes: 0,
             served: 0,
             stale_at: None,
@@ -165,10 +203,10 @@ impl Consumer {
     pub fn assign(&mut self, spans: Vec<OffsetRange>) {
         self.flights = JoinSet::new();
         self.busy.clear();
-        self.ready.clear();
+        self.events.clear();
         self.ready_bytes = 0;
         self.locating.clear();
-        self.troubles.clear();
+        self.positions = spans.iter().map(|span| (span.place.clone(), span.from)).collect();
         self.readings =
             spans.into_iter().map(|span| (span.place.clone(), PartitionReader::of(span))).collect();
     }
@@ -177,8 +215,24 @@ impl Consumer {
     pub fn finish(&mut self, place: &TopicPartition) {
         self.readings.remove(place);
         self.locating.remove(place);
-        self.ready.retain(|chunk| chunk.place != *place);
-        self.ready_bytes = self.ready.iter().map(Chunk::size).sum();
+        self.events.retain(|event| match event {
+            ReadEvent::Records(chunk) if chunk.place == *place => {
+                self.ready_bytes = self.ready_bytes.saturating_sub(chunk.size());
+                false
+            }
+            ReadEvent::Lost { place: lost, .. } => lost != place,
+            _ => true,
+        });
+    }
+
+    /// Reports when a topic gets more than this number of partitions ([`ReadEvent::Grown`]).
+    pub fn watch_partitions(&mut self, topic: Arc<str>, count: usize) {
+        self.watched.insert(topic, count);
+    }
+
+    /// Returns the offset after the records that the caller has received, for each partition whose start is known.
+    pub(crate) fn positions_mut(&mut self) -> &mut BTreeMap<TopicPartition, Offset> {
+        &mut self.positions
     }
 
     /// Returns the partitions that are being read.
@@ -192,8 +246,8 @@ impl Consumer {
         loop {
             match self.next_event().await? {
                 Some(ReadEvent::Records(chunk)) => return Ok(Some(chunk)),
-                Some(ReadEvent::Delayed { .. }) => {}
                 Some(ReadEvent::Lost { error, .. }) => return Err(error),
+                Some(_) => {}
                 None => return Ok(None),
             }
         }
@@ -202,13 +256,11 @@ impl Consumer {
     /// Returns the next event, or `None` when all partitions have been read to their end or are lost. Cancel safe.
     pub async fn next_event(&mut self) -> Result<Option<ReadEvent>, Error> {
         loop {
-            let wake_at = self.send_fetches();
-            if let Some(trouble) = self.troubles.pop_front() {
-                return Ok(Some(trouble));
-            }
-            if let Some(chunk) = self.ready.pop_front() {
-                self.ready_bytes = self.ready_bytes.saturating_sub(chunk.size());
-                return Ok(Some(ReadEvent::Records(chunk)));
+            // Planning examines all partitions, so it is not repeated for each event of a response.
+            let wake_at = if self.may_fetch || self.events.is_empty() { self.send_fetches() } else { None };
+            if let Some(event) = self.events.pop_front() {
+                self.advance(&event);
+                return Ok(Some(event));
             }
             if self.locating.is_empty() && self.readings.values().all(PartitionReader::is_done) {
                 return Ok(None);
@@ -221,16 +273,58 @@ impl Consumer {
             };
             tokio::select! {
                 Some(landed) = self.flights.join_next() => match landed {
-                    Ok(RequestResult::Located(found)) => self.located(found)?,
+                    Ok(RequestResult::Located(found)) => self.located(found),
                     Ok(RequestResult::Fetched { leader, places, outcome }) => {
-                        self.fetched(leader, &places, outcome).await?;
+                        self.fetched(leader, &places, outcome)?;
                     }
                     // Without this, its partitions would wait forever for a response.
                     Err(lost) if lost.is_panic() => std::panic::resume_unwind(lost.into_panic()),
                     Err(_) => {}
                 },
-                () = sleep => self.refresh().await?,
+                () = sleep => self.refresh().await,
             }
+            self.may_fetch = true;
+        }
+    }
+
+    /// Updates the position of the caller, who is about to receive this event.
+    fn advance(&mut self, event: &ReadEvent) {
+        match event {
+            ReadEvent::Records(chunk) => {
+                self.ready_bytes = self.ready_bytes.saturating_sub(chunk.size());
+                self.positions.insert(chunk.place.clone(), chunk.next);
+            }
+            ReadEvent::Notice { place, notice: ReadNotice::Truncated(lost) } => {
+                self.positions.insert(place.clone(), lost.start);
+            }
+            _ => {}
+        }
+    }
+
+    fn notify(&mut self, place: &TopicPartition, notice: ReadNotice) {
+        self.events.push_back(ReadEvent::Notice { place: place.clone(), notice });
+    }
+
+    /// Gives up a partition after a permanent error.
+    fn lose(&mut self, place: &TopicPartition, error: Error) {
+        self.readings.remove(place);
+        self.events.push_back(ReadEvent::Lost { place: place.clone(), error });
+    }
+
+    /// Gives up the partitions of topics that were deleted and created again. Their offsets mean other records now.
+    fn lose_recreated_topics(&mut self) {
+        let view = self.client.view();
+        let mut recreated = Vec::new();
+        for (place, reading) in self.readings.iter_mut().filter(|(_, reading)| !reading.is_done()) {
+            let Some(id) = view.topic(&place.topic).and_then(|topic| topic.id) else { continue };
+            if *reading.topic_id.get_or_insert(id) != id {
+                recreated.push(place.clone());
+            }
+        }
+        drop(view);
+        for place in recreated {
+            let (code, reason) = (ErrorCode::UNKNOWN_TOPIC_ID, "the topic was deleted and created again");
+            self.lose(&place, Error::broker(format!("read {place}"), code, Some(reason)));
         }
     }
 
@@ -240,12 +334,12 @@ impl Consumer {
         match outcome {
             FailureOutcome::Again => true,
             FailureOutcome::Delayed => {
-                self.troubles.push_back(ReadEvent::Delayed { place, reason: error.to_string() });
+                self.events.push_back(ReadEvent::Delayed { place, reason: error.to_string() });
                 true
             }
             FailureOutcome::Over(after) => {
                 let error = Error::TimedOut { what, after, source: Box::new(error) };
-                self.troubles.push_back(ReadEvent::Lost { place, error });
+                self.events.push_back(ReadEvent::Lost { place, error });
                 false
             }
         }
@@ -258,6 +352,8 @@ impl Consumer {
         if self.ready_bytes >= usize::try_from(self.options.max_bytes).unwrap_or(0) {
             return None;
         }
+        self.may_fetch = false;
+        self.lose_recreated_topics();
         let mut by_leader: BTreeMap<NodeId, Vec<fetch::FetchRange>> = BTreeMap::new();
         let mut open: Vec<(&TopicPartition, &PartitionReader)> =
             self.readings.iter().filter(|(_, r)| !r.is_done() && !r.is_fetching).collect();
@@ -267,7 +363,7 @@ impl Consumer {
                 wake_at = Some(wake_at.map_or(at, |known| known.min(at)));
                 continue;
             }
-            let leader = self.client.view().leader(&reading.name, place.partition);
+            let leader = self.client.view().leader(&place.topic, place.partition);
             let Some((leader, epoch)) = leader else {
                 self.stale_at.get_or_insert(now + self.client.options().retry_backoff);
                 continue;
@@ -275,7 +371,10 @@ impl Consumer {
             let preferred = reading.preferred.filter(|(_, until)| *until > now).map(|(replica, _)| replica);
             let leader = preferred.unwrap_or(leader);
             if !self.busy.contains(&leader) {
-                let wanted = fetch::FetchRange { place: place.clone(), from: reading.next, epoch };
+                // Only another leader can have another log.
+                let last_epoch = reading.last_epoch.filter(|last| preferred.is_none() && Some(*last) < epoch);
+                let wanted =
+                    fetch::FetchRange { place: place.clone(), from: reading.next, epoch, last_epoch };
                 by_leader.entry(leader).or_default().push(wanted);
             }
         }
@@ -298,9 +397,9 @@ impl Consumer {
     }
 
     /// Updates the leaders of the partitions. Gives up partitions that no longer exist.
-    async fn refresh(&mut self) -> Result<(), Error> {
+    async fn refresh(&mut self) {
         if self.stale_at.is_none_or(|at| at > Instant::now()) {
-            return Ok(());
+            return;
         }
         self.stale_at = None;
         let names: BTreeSet<Arc<str>> = self.assignment().map(|place| Arc::clone(&place.topic)).collect();
@@ -311,9 +410,16 @@ impl Consumer {
                 Ok(failed) => failed.into_iter().collect(),
                 Err(error) => {
                     tracing::debug!(%error, "the metadata did not change");
-                    return Ok(());
+                    return;
                 }
             };
+        for (topic, known) in &mut self.watched {
+            let count = self.client.view().topic(topic).map_or(0, |topic| topic.partitions.len());
+            if count > *known {
+                let before = std::mem::replace(known, count);
+                self.events.push_back(ReadEvent::Grown { topic: Arc::clone(topic), before, count });
+            }
+        }
         let is_led =
             |place: &TopicPartition| self.client.view().leader(&place.topic, place.partition).is_some();
         let open = self.readings.iter().filter(|(_, reading)| !reading.is_done());
@@ -323,122 +429,11 @@ impl Consumer {
             let code = failed.get(&*place.topic).copied().unwrap_or(ErrorCode::LEADER_NOT_AVAILABLE);
             let error = Error::broker(format!("read {place}"), code, None);
             let attempt = self.readings.get(&place).map_or(0, |reading| reading.delay.attempt);
-            if retry::after_code(code, attempt) == RetryDecision::GiveUp {
-                return Err(error);
-            }
-            self.postpone(&place, error);
-        }
-        Ok(())
-    }
-
-    /// Processes the response to a fetch.
-    async fn fetched(
-        &mut self,
-        leader: NodeId,
-        places: &[TopicPartition],
-        outcome: Result<fetch::FetchResult, Error>,
-    ) -> Result<(), Error> {
-        self.busy.remove(&leader);
-        for place in places {
-            if let Some(reading) = self.readings.get_mut(place) {
-                reading.is_fetching = false;
+            match retry::after_code(code, attempt) {
+                RetryDecision::GiveUp => self.lose(&place, error),
+                RetryDecision::Again(_) => self.postpone(&place, error),
             }
         }
-        let fetched = match outcome {
-            Ok(fetched) => fetched,
-            Err(error) => {
-                if retry::after(&error, 0) == RetryDecision::GiveUp {
-                    return Err(error);
-                }
-                let reason = error.to_string();
-                for place in places {
-                    let code = error.code().unwrap_or(ErrorCode::NETWORK_EXCEPTION);
-                    self.postpone(place, Error::broker(format!("read {place}"), code, Some(&reason)));
-                }
-                return Ok(());
-            }
-        };
-        for broker in fetched.endpoints {
-            self.client.view().learn_broker(broker);
-        }
-        for (place, answer) in fetched.partitions {
-            if answer.error.is_ok() {
-                self.accept(&place, &answer)?;
-            } else {
-                self.refused(&place, &answer).await?;
-            }
-        }
-        Ok(())
-    }
-
-    /// Extracts the records of a partition.
-    fn accept(&mut self, place: &TopicPartition, answer: &FetchPartitionResponse) -> Result<(), Error> {
-        let Some(reading) = self.readings.get_mut(place) else { return Ok(()) };
-        reading.delay = RetryDelay::default();
-        if let Some(replica) = answer.preferred_read_replica {
-            reading.preferred = Some((replica, Instant::now() + PREFERRED_FOR));
-        }
-        let Some(bytes) = answer.records.as_ref().filter(|bytes| !bytes.is_empty()) else { return Ok(()) };
-        let part = decode::FetchedPart {
-            place,
-            from: reading.next,
-            until: reading.until,
-            aborted: answer.aborted_transactions.as_deref().unwrap_or_default(),
-            batch_max_bytes: self.options.batch_max_bytes,
-        };
-        let decoded = decode::decode(&part, bytes)?;
-        if decoded.next <= reading.next {
-            let what = format!("read {place}");
-            let reason = format!("the batches for offset {} end before it", reading.next);
-            return Err(Error::Records { what, reason });
-        }
-        reading.next = decoded.next;
-        self.served += 1;
-        reading.served = self.served;
-        let marks = LogMarks {
-            start: answer.log_start_offset,
-            last_stable: answer.last_stable_offset,
-            high_watermark: answer.high_watermark,
-        };
-        let chunk = Chunk { place: place.clone(), batches: decoded.batches, next: decoded.next, marks };
-        self.ready_bytes += chunk.size();
-        self.ready.push_back(chunk);
-        Ok(())
-    }
-
-    /// Handles the error of a partition: continues on another replica, retries later, or gives up.
-    async fn refused(
-        &mut self,
-        place: &TopicPartition,
-        answer: &FetchPartitionResponse,
-    ) -> Result<(), Error> {
-        let what = format!("read {place}");
-        let error = Error::broker(what, answer.error, None);
-        if let Some(reading) = self.readings.get_mut(place)
-            && reading.preferred.take().is_some()
-        {
-            // A follower may lag behind or be unavailable, so the leader is asked next.
-            reading.delay.retry_at = None;
-            return Ok(());
-        }
-        if answer.error == ErrorCode::OFFSET_OUT_OF_RANGE {
-            return self.reset(place, error).await;
-        }
-        let attempt = self.readings.get(place).map_or(0, |reading| reading.delay.attempt);
-        let code = match answer.error {
-            // The broker does not know the latest leader epoch yet. This is a temporary error.
-            ErrorCode::UNKNOWN_LEADER_EPOCH => ErrorCode::NOT_LEADER_OR_FOLLOWER,
-            code => code,
-        };
-        if retry::after_code(code, attempt) == RetryDecision::GiveUp {
-            return Err(error);
-        }
-        let named = answer.current_leader;
-        if let (Some(leader), Some(epoch)) = (named.leader, named.epoch) {
-            self.client.view().learn_leader(&place.topic, place.partition, leader, epoch);
-        }
-        self.postpone(place, error);
-        Ok(())
     }
 
     /// Schedules another attempt. A partition with an end position is lost after the timeout of a call. A partition
@@ -454,22 +449,6 @@ impl Consumer {
         self.stale_at = self.stale_at.into_iter().chain(before).min();
         if !self.report_failure(place, outcome, error) {
             self.readings.remove(place);
-        }
-    }
-
-    /// Handles an offset that is out of range. If the records were deleted, continues at the log start offset.
-    async fn reset(&mut self, place: &TopicPartition, error: Error) -> Result<(), Error> {
-        let wanted = [(place.clone(), OffsetSpec::Earliest)];
-        let found = self.client.offsets(&wanted, self.options.isolation).await.remove(place);
-        let start = found.transpose()?.and_then(|found| found.offset);
-        let Some(reading) = self.readings.get_mut(place) else { return Ok(()) };
-        match start {
-            Some(start) if start > reading.next => {
-                tracing::warn!(%place, from = reading.next.0, to = start.0, "records were deleted");
-                reading.next = start;
-                Ok(())
-            }
-            _ => Err(error),
         }
     }
 }

@@ -1,10 +1,12 @@
 //! Start and end positions for reading, and their conversion to offsets.
 
 use std::collections::BTreeMap;
+use std::ops::Range;
 
 use kr_wire::fetch::IsolationLevel;
 use kr_wire::ids::Offset;
 
+use super::ReadNotice;
 use crate::Client;
 use crate::admin::{OffsetSpec, RetryLimit, TopicPartition};
 use crate::error::Error;
@@ -66,19 +68,56 @@ pub struct OffsetRange {
     pub until: Option<Offset>,
 }
 
-/// Positions to look up, in this order.
-const LOOKUPS: [fn(&ReadPlan) -> Option<OffsetSpec>; 4] = [
-    |_| Some(OffsetSpec::Latest),
-    |_| Some(OffsetSpec::Earliest),
-    |plan| match plan.start {
-        StartAt::Timestamp(ms) => Some(OffsetSpec::Timestamp(ms)),
-        _ => None,
-    },
-    |plan| match plan.stop {
-        Some(StopBefore::Timestamp(ms)) => Some(OffsetSpec::Timestamp(ms)),
-        _ => None,
-    },
-];
+/// Part of a partition to read, with the bounds that its log had at the lookup.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct LocatedRange {
+    /// Offsets to read.
+    pub range: OffsetRange,
+    /// Log start offset.
+    pub log_start: Offset,
+    /// High watermark.
+    pub log_end: Offset,
+    /// Requested offsets at which the range ends early, because the transaction at the first one is open.
+    hidden: Range<Offset>,
+}
+
+impl LocatedRange {
+    /// Returns a notice if an open transaction hides requested offsets.
+    pub fn open_transaction(&self) -> Option<ReadNotice> {
+        (!self.hidden.is_empty()).then(|| ReadNotice::BehindTransaction(self.hidden.clone()))
+    }
+}
+
+/// Position to look up for a plan.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Lookup {
+    HighWatermark,
+    /// End for the isolation level of the reader.
+    End,
+    LogStart,
+    StartTime,
+    StopTime,
+}
+
+impl Lookup {
+    /// All lookups, in their order. The high watermark comes before the last stable offset, so that records that arrive
+    /// in between do not look like an open transaction.
+    const ALL: [Self; 5] = [Self::HighWatermark, Self::End, Self::LogStart, Self::StartTime, Self::StopTime];
+
+    /// Returns the position to request, or `None` if the plan does not need it.
+    fn spec(self, plan: &ReadPlan, isolation: IsolationLevel) -> Option<OffsetSpec> {
+        match (self, plan.start, plan.stop) {
+            (Self::HighWatermark, ..) if isolation == IsolationLevel::ReadCommitted => {
+                Some(OffsetSpec::Latest)
+            }
+            (Self::End, ..) => Some(OffsetSpec::Latest),
+            (Self::LogStart, ..) => Some(OffsetSpec::Earliest),
+            (Self::StartTime, StartAt::Timestamp(ms), _)
+            | (Self::StopTime, _, Some(StopBefore::Timestamp(ms))) => Some(OffsetSpec::Timestamp(ms)),
+            _ => None,
+        }
+    }
+}
 
 impl Client {
     /// Looks up the start offsets and, with `to_the_end`, the current end offsets. Fails if one partition is
@@ -97,7 +136,7 @@ impl Client {
         };
         let plans: Vec<ReadPlan> = starts.iter().map(plan).collect();
         let mut found = self.find_spans(&plans, isolation, RetryLimit::Deadline).await;
-        starts.iter().filter_map(|(place, _)| found.remove(place)).collect()
+        starts.iter().filter_map(|(place, _)| found.remove(place)).map(|found| Ok(found?.range)).collect()
     }
 
     /// Looks up start and end offsets without retries. The result contains every partition.
@@ -105,7 +144,7 @@ impl Client {
         &self,
         plans: &[ReadPlan],
         isolation: IsolationLevel,
-    ) -> BTreeMap<TopicPartition, Result<OffsetRange, Error>> {
+    ) -> BTreeMap<TopicPartition, Result<LocatedRange, Error>> {
         self.find_spans(plans, isolation, RetryLimit::None).await
     }
 
@@ -115,16 +154,18 @@ impl Client {
         plans: &[ReadPlan],
         isolation: IsolationLevel,
         limit: RetryLimit,
-    ) -> BTreeMap<TopicPartition, Result<OffsetRange, Error>> {
+    ) -> BTreeMap<TopicPartition, Result<LocatedRange, Error>> {
         let mut failed = BTreeMap::new();
-        let mut answers: [BTreeMap<TopicPartition, Offset>; 4] = Default::default();
-        for (question, answers) in LOOKUPS.iter().zip(&mut answers) {
+        let mut answers: [BTreeMap<TopicPartition, Offset>; 5] = Default::default();
+        for (lookup, answers) in Lookup::ALL.into_iter().zip(&mut answers) {
             let left = plans.iter().filter(|plan| !failed.contains_key(&plan.place));
             let places: Vec<(TopicPartition, OffsetSpec)> =
-                left.filter_map(|plan| Some((plan.place.clone(), question(plan)?))).collect();
+                left.filter_map(|plan| Some((plan.place.clone(), lookup.spec(plan, isolation)?))).collect();
             if places.is_empty() {
                 continue;
             }
+            let isolation =
+                if lookup == Lookup::HighWatermark { IsolationLevel::ReadUncommitted } else { isolation };
             let found = match limit {
                 RetryLimit::Deadline => self.offsets(&places, isolation).await,
                 RetryLimit::None => {
@@ -147,8 +188,11 @@ impl Client {
     }
 }
 
-/// Combines the results of [`LOOKUPS`].
-fn span(plan: &ReadPlan, [end, begin, at_start, at_stop]: [Option<Offset>; 4]) -> OffsetRange {
+/// Combines the results of [`Lookup::ALL`].
+pub(super) fn span(
+    plan: &ReadPlan,
+    [high_watermark, end, begin, at_start, at_stop]: [Option<Offset>; 5],
+) -> LocatedRange {
     let (end, begin) = (end.unwrap_or(Offset::ZERO), begin.unwrap_or(Offset::ZERO));
     let from = match plan.start {
         StartAt::Earliest => begin,
@@ -166,7 +210,10 @@ fn span(plan: &ReadPlan, [end, begin, at_start, at_stop]: [Option<Offset>; 4]) -
         None => None,
     };
     let until = [plan.to_the_end.then_some(end), stop].into_iter().flatten().min();
-    OffsetRange { place: plan.place.clone(), from, until }
+    let log_end = high_watermark.map_or(end, |high_watermark| high_watermark.max(end));
+    let wanted_end = if plan.to_the_end { stop.map_or(log_end, |stop| stop.min(log_end)) } else { end };
+    let range = OffsetRange { place: plan.place.clone(), from, until };
+    LocatedRange { range, log_start: begin, log_end, hidden: end..wanted_end }
 }
 
 #[cfg(test)]
@@ -174,6 +221,22 @@ mod tests {
     use kr_wire::ids::PartitionId;
 
     use super::*;
+
+    #[test]
+    fn open_transaction_is_reported_only_if_it_hides_requested_offsets() {
+        let notice = |high_watermark, to_the_end, stop: Option<i64>| {
+            let (place, stop) =
+                (TopicPartition::new("t", PartitionId(0)), stop.map(Offset).map(StopBefore::Offset));
+            let plan = ReadPlan { place, start: StartAt::Earliest, to_the_end, stop };
+            span(&plan, [Some(Offset(high_watermark)), Some(Offset(4)), None, None, None]).open_transaction()
+        };
+        let hidden = |end| Some(ReadNotice::BehindTransaction(Offset(4)..Offset(end)));
+        assert_eq!([notice(9, true, None), notice(9, true, Some(6))], [hidden(9), hidden(6)]);
+        assert_eq!(
+            [notice(9, true, Some(4)), notice(9, false, None), notice(3, true, None)],
+            [None, None, None]
+        );
+    }
 
     #[test]
     fn reading_stops_at_the_first_of_several_ends() {
@@ -184,8 +247,8 @@ mod tests {
             stop,
         };
         let until = |to_the_end, stop, at_stop: Option<i64>| {
-            let answers = [Some(Offset(20)), Some(Offset(5)), None, at_stop.map(Offset)];
-            let span = span(&plan(to_the_end, stop), answers);
+            let answers = [None, Some(Offset(20)), Some(Offset(5)), None, at_stop.map(Offset)];
+            let span = span(&plan(to_the_end, stop), answers).range;
             assert_eq!(span.from, Offset(17));
             span.until.map(|offset| offset.0)
         };

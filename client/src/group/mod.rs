@@ -5,8 +5,9 @@
 //! join ──> (leader: assign) ──> sync ──> read and heartbeat ──rebalance──> join ...
 //! ```
 //! All partitions are revoked before each rebalance (the eager protocol). Offsets are committed only when the caller
-//! requests it.
+//! requests it. A member that reads without end and has joined once outlasts every temporary failure of its coordinator.
 
+mod assignment;
 pub mod protocol;
 
 use std::collections::BTreeMap;
@@ -28,10 +29,13 @@ use tokio::time::Instant;
 
 use crate::Client;
 use crate::admin::{TopicPartition, topics_of, wire_text};
-use crate::consume::{Consumer, ConsumerOptions, ReadEvent, ReadPlan, StartAt};
+use crate::consume::{Consumer, ConsumerOptions, ReadEvent, StartAt};
 use crate::error::Error;
 use crate::pool::ConnectionUse;
+use crate::retry;
 use crate::routing::{RetryLoop, Route};
+
+use assignment::AssignedTopics;
 
 /// `protocol.type` of consumers.
 const CONSUMER: &str = "consumer";
@@ -43,7 +47,7 @@ pub struct GroupOptions {
     pub group: String,
     /// Topics to read.
     pub topics: Vec<Arc<str>>,
-    /// Start position in partitions without a committed offset.
+    /// Start position in partitions without a committed offset, or with one after their end.
     pub start: StartAt,
     /// True to stop at the end that the partitions have when they are assigned.
     pub to_the_end: bool,
@@ -85,6 +89,8 @@ pub enum GroupEvent {
     Read(ReadEvent),
     /// A rebalance starts. Offsets of processed records can still be committed now.
     Revoking,
+    /// The coordinator is unavailable, or a rebalance does not complete. The member keeps trying.
+    Delayed(Error),
     /// No records arrived during a heartbeat interval. The partitions are still assigned to this member.
     Idle,
 }
@@ -114,17 +120,55 @@ pub struct GroupConsumer {
     member_id: String,
     state: State,
     consumer: Consumer,
+    /// Number of assigned partitions; `None` before the first assignment.
+    assigned: Option<usize>,
+    /// Present if this member has computed the current assignment.
+    as_leader: Option<AssignedTopics>,
+    /// Number of partitions of each topic at the first assignment.
+    first_counts: BTreeMap<Arc<str>, usize>,
+    /// Positions that this member had reached before the last rebalance.
+    resumed: BTreeMap<TopicPartition, Offset>,
+    /// Offsets of the last successful commit.
+    committed: BTreeMap<TopicPartition, Offset>,
 }
 
 impl GroupConsumer {
     /// Creates a member. It joins the group in the first call of [`GroupConsumer::next`].
     pub fn new(client: &Client, options: GroupOptions) -> Self {
         let consumer = Consumer::new(client, options.consumer.clone());
-        Self { client: client.clone(), options, member_id: String::new(), state: State::Outside, consumer }
+        Self {
+            client: client.clone(),
+            options,
+            member_id: String::new(),
+            state: State::Outside,
+            consumer,
+            assigned: None,
+            as_leader: None,
+            first_counts: BTreeMap::new(),
+            resumed: BTreeMap::new(),
+            committed: BTreeMap::new(),
+        }
     }
 
     /// Returns the next event, or `None` when all assigned partitions have been read to their end.
     pub async fn next(&mut self) -> Result<Option<GroupEvent>, Error> {
+        match self.next_or_fail().await {
+            Err(error) if self.outlasts(&error) => Ok(Some(GroupEvent::Delayed(error))),
+            other => other,
+        }
+    }
+
+    /// Returns true if the member continues after this error.
+    fn outlasts(&self, error: &Error) -> bool {
+        !self.options.to_the_end && self.assigned.is_some() && retry::is_temporary(error)
+    }
+
+    /// Stops reading a partition until the next rebalance.
+    pub fn finish(&mut self, place: &TopicPartition) {
+        self.consumer.finish(place);
+    }
+
+    async fn next_or_fail(&mut self) -> Result<Option<GroupEvent>, Error> {
         loop {
             let (generation, heartbeat_at) = match self.state {
                 State::Outside | State::Rejoining { .. } => {
@@ -137,7 +181,7 @@ impl GroupConsumer {
                 State::Member { generation, heartbeat_at } => (generation, heartbeat_at),
             };
             // Without partitions, there is nothing to read until the next rebalance.
-            let has_work = self.options.to_the_end || self.consumer.assignment().next().is_some();
+            let has_work = self.options.to_the_end || self.assigned != Some(0);
             tokio::select! {
                 event = self.consumer.next_event(), if has_work => return Ok(event?.map(GroupEvent::Read)),
                 () = tokio::time::sleep_until(heartbeat_at) => {}
@@ -156,7 +200,10 @@ impl GroupConsumer {
         loop {
             let State::Member { generation, heartbeat_at } = self.state else { return Ok(false) };
             if Instant::now() >= heartbeat_at {
-                self.heartbeat(generation).await?;
+                match self.heartbeat(generation).await {
+                    Err(error) if self.outlasts(&error) => tracing::debug!(%error, "the heartbeat failed"),
+                    other => other?,
+                }
             } else if Instant::now() >= until {
                 return Ok(true);
             } else {
@@ -175,8 +222,6 @@ impl GroupConsumer {
 
     /// Sends a heartbeat and learns about rebalances.
     async fn heartbeat(&mut self, generation: i32) -> Result<(), Error> {
-        let interval = self.heartbeat_interval();
-        self.state = State::Member { generation, heartbeat_at: Instant::now() + interval };
         let group = GroupId(wire_text(&self.options.group));
         let member = wire_text(&self.member_id);
         let instance = self.instance_id();
@@ -187,9 +232,14 @@ impl GroupConsumer {
                 .with_member_id(member.clone())
                 .with_group_instance_id(instance.clone().filter(|_| version >= 3))
         };
-        let code = self.ask("stay in the group", build, |response| response.error_code).await?.0;
-        match code {
-            ErrorCode::NONE => {}
+        let answered = self.ask("stay in the group", build, |response| response.error_code).await;
+        self.state = State::Member { generation, heartbeat_at: Instant::now() + self.heartbeat_interval() };
+        match answered?.0 {
+            ErrorCode::NONE => {
+                if !self.options.to_the_end && self.has_unassigned_partitions().await {
+                    self.state = State::Called { generation };
+                }
+            }
             ErrorCode::REBALANCE_IN_PROGRESS => self.state = State::Called { generation },
             ErrorCode::UNKNOWN_MEMBER_ID => {
                 self.member_id.clear();
@@ -203,7 +253,9 @@ impl GroupConsumer {
 
     /// Joins the group and returns the assigned partitions. Repeats this until a rebalance is complete.
     async fn join(&mut self) -> Result<Vec<TopicPartition>, Error> {
+        self.resumed.append(self.consumer.positions_mut());
         self.consumer.assign(Vec::new());
+        self.as_leader = None;
         let began = Instant::now();
         loop {
             let joined = self.ask_to_join().await?;
@@ -237,8 +289,9 @@ impl GroupConsumer {
             match self.sync(generation, shares).await? {
                 Ok(partitions) => {
                     let heartbeat_at = Instant::now() + self.heartbeat_interval();
-                    self.state = State::Member { generation, heartbeat_at };
                     self.begin(&partitions).await?;
+                    self.state = State::Member { generation, heartbeat_at };
+                    self.assigned = Some(partitions.len());
                     return Ok(partitions);
                 }
                 Err(code) => {
@@ -286,37 +339,6 @@ impl GroupConsumer {
         Ok(self.ask_with_extra_time(&what, extra_time, build, |response| response.error_code).await?.1)
     }
 
-    /// Computes the assignment of all members, as the leader of the group.
-    async fn compute_assignment(
-        &self,
-        joined: &JoinGroupResponse,
-    ) -> Result<Vec<SyncGroupRequestAssignment>, Error> {
-        let mut members = BTreeMap::new();
-        for member in &joined.members {
-            let topics = protocol::decode_subscription(&member.metadata).map_err(|error| Error::Records {
-                what: format!("assign the partitions of group \"{}\"", self.options.group),
-                reason: format!("the subscription of member \"{}\" is invalid: {error}", member.member_id),
-            })?;
-            members.insert(member.member_id.as_str().to_owned(), topics);
-        }
-        let mut names: Vec<&str> = members.values().flatten().map(|name| &**name).collect();
-        names.sort_unstable();
-        names.dedup();
-        let described = self.client.describe_topics(&names).await?;
-        // Topics of other members that do not exist are ignored here.
-        let counted = described.into_iter().filter_map(|(name, topic)| {
-            let count = i32::try_from(topic.ok()?.partitions.len()).ok()?;
-            Some((Arc::from(name), count))
-        });
-        let shares = protocol::range(&members, &counted.collect());
-        let share = |(member, partitions): (String, Vec<TopicPartition>)| {
-            SyncGroupRequestAssignment::default()
-                .with_member_id(wire_text(&member))
-                .with_assignment(protocol::encode_assignment(&partitions).into())
-        };
-        Ok(shares.into_iter().map(share).collect())
-    }
-
     async fn sync(
         &mut self,
         generation: i32,
@@ -355,32 +377,18 @@ impl GroupConsumer {
         Ok(Ok(partitions))
     }
 
-    /// Starts to read at the committed offsets, or at the position in the options.
-    async fn begin(&mut self, partitions: &[TopicPartition]) -> Result<(), Error> {
-        let committed = self.client.stable_offsets(&self.options.group).await?;
-        let plan = |place: &TopicPartition| ReadPlan {
-            place: place.clone(),
-            start: committed.get(place).map_or(self.options.start, |found| StartAt::Offset(found.offset)),
-            to_the_end: self.options.to_the_end,
-            stop: None,
-        };
-        let plans = partitions.iter().map(plan).collect();
-        self.consumer.assign(Vec::new());
-        self.consumer.add(plans);
-        Ok(())
-    }
-
-    /// Commits offsets as a member of the current generation.
+    /// Commits offsets as a member of the current generation. Fails with UNKNOWN_MEMBER_ID while it is outside the group.
     pub async fn commit(&mut self, positions: &BTreeMap<TopicPartition, Offset>) -> Result<(), Error> {
+        if positions.iter().all(|(place, offset)| self.committed.get(place) == Some(offset)) {
+            return Ok(());
+        }
+        let what = format!("commit offsets of group \"{}\"", self.options.group);
         let generation = match self.state {
             State::Member { generation, .. }
             | State::Called { generation }
             | State::Rejoining { generation } => generation,
-            State::Outside => return Ok(()),
+            State::Outside => return Err(Error::broker(what, ErrorCode::UNKNOWN_MEMBER_ID, None)),
         };
-        if positions.is_empty() {
-            return Ok(());
-        }
         let partitions = positions.iter().map(|(place, offset)| {
             let partition = OffsetCommitRequestPartition::default()
                 .with_partition_index(place.partition.0)
@@ -406,13 +414,10 @@ impl GroupConsumer {
             let codes = response.topics.iter().flat_map(|topic| &topic.partitions).map(|p| p.error_code);
             codes.into_iter().find(|code| *code != 0).unwrap_or(0)
         };
-        match self.ask("commit offsets", build, first_error).await?.0 {
-            ErrorCode::NONE => Ok(()),
-            code => {
-                let what = format!("commit offsets of group \"{}\"", self.options.group);
-                Err(Error::broker(what, code, None))
-            }
-        }
+        let (code, _) = self.ask("commit offsets", build, first_error).await?;
+        code.ok().map_err(|code| Error::broker(what, code, None))?;
+        self.committed.clone_from(positions);
+        Ok(())
     }
 
     /// Leaves the group, so that other members get the partitions immediately. Otherwise, they wait for the end of the

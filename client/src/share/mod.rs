@@ -40,6 +40,8 @@ const LEAVE_EPOCH: i32 = -1;
 /// Interval between heartbeats until partitions are assigned, because the coordinator first creates the state of a new
 /// group.
 const UNTIL_ASSIGNED: Duration = Duration::from_millis(250);
+/// Time for reading records between a failed heartbeat and the next one.
+const AFTER_FAILURE: Duration = Duration::from_secs(3);
 
 /// Options of a share group member.
 #[derive(Clone, Debug)]
@@ -48,6 +50,8 @@ pub struct ShareOptions {
     pub group: String,
     /// Topics to read.
     pub topics: Vec<Arc<str>>,
+    /// True if the member keeps trying while its coordinator or a leader is unavailable, once it has partitions.
+    pub follows: bool,
     /// `client.rack`; by default, that of the client.
     pub rack: Option<String>,
     /// `fetch.max.wait.ms`.
@@ -66,6 +70,7 @@ impl ShareOptions {
         Self {
             group: group.into(),
             topics,
+            follows: false,
             rack: None,
             max_wait: Duration::from_millis(500),
             max_bytes: 4 * 1024 * 1024,
@@ -119,6 +124,8 @@ pub enum ShareEvent {
     Records(ShareChunk),
     /// The broker rejected an acknowledgement. The records will be delivered again, to this or another member.
     Lost(Error),
+    /// The coordinator or a leader has been unavailable for the timeout of a call. The member keeps trying.
+    Delayed(Error),
     /// All leaders have responded without records since this time.
     Quiet(Duration),
 }
@@ -133,6 +140,8 @@ pub struct ShareConsumer {
     heartbeat_at: Instant,
     joined_at: Instant,
     assigned: BTreeSet<TopicPartition>,
+    /// True if the member has had partitions at some time.
+    was_assigned: bool,
     sessions: BTreeMap<NodeId, Session>,
     flights: JoinSet<RequestResult>,
     ready: VecDeque<ShareEvent>,
@@ -153,6 +162,7 @@ impl ShareConsumer {
             heartbeat_at: now,
             joined_at: now,
             assigned: BTreeSet::new(),
+            was_assigned: false,
             sessions: BTreeMap::new(),
             flights: JoinSet::new(),
             ready: VecDeque::new(),
@@ -164,10 +174,19 @@ impl ShareConsumer {
     /// Returns the next event. Fails if the member gets no partitions within the timeout of a call.
     pub async fn next(&mut self) -> Result<ShareEvent, Error> {
         loop {
-            if Instant::now() >= self.heartbeat_at
-                && let Some(partitions) = self.heartbeat().await?
-            {
-                return Ok(ShareEvent::Assigned(partitions));
+            if Instant::now() >= self.heartbeat_at {
+                match self.heartbeat().await {
+                    Ok(Some(partitions)) => return Ok(ShareEvent::Assigned(partitions)),
+                    Ok(None) => {}
+                    Err(error)
+                        if self.options.follows && self.was_assigned && retry::is_temporary(&error) =>
+                    {
+                        (self.heartbeat_at, self.joined_at) =
+                            (Instant::now() + AFTER_FAILURE, Instant::now());
+                        return Ok(ShareEvent::Delayed(error));
+                    }
+                    Err(error) => return Err(error),
+                }
             }
             if let Some(event) = self.ready.pop_front() {
                 return Ok(event);
@@ -291,6 +310,7 @@ impl ShareConsumer {
             self.assigned = self.places(assignment).await?;
         }
         if !self.assigned.is_empty() {
+            self.was_assigned = true;
             self.heartbeat_at = now + interval;
         } else if self.joined_at.elapsed() < self.client.options().timeout {
             self.heartbeat_at = now + UNTIL_ASSIGNED;
@@ -388,12 +408,15 @@ impl ShareConsumer {
         let answer = match outcome {
             Ok(answer) => answer,
             Err(error) => {
-                if retry::after(&error, 0) == RetryDecision::GiveUp
-                    || session.has_failed_for(self.client.options())
-                {
+                let has_lasted = session.has_failed_for(self.client.options());
+                if retry::after(&error, 0) == RetryDecision::GiveUp || (has_lasted && !self.options.follows) {
                     return Err(error);
                 }
                 tracing::debug!(%leader, %error, "retry the fetch later");
+                if has_lasted {
+                    *session = Session::default();
+                    self.ready.push_back(ShareEvent::Delayed(error));
+                }
                 session.fail(self.client.options());
                 self.stale_at = Some(Instant::now());
                 return Ok(());

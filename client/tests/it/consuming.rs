@@ -4,13 +4,14 @@ use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
 use kr_client::admin::TopicPartition;
+use kr_client::consume::ReadNotice;
 use kr_client::{
     Chunk, Client, Consumer, ConsumerOptions, Error, ErrorCode, GroupConsumer, GroupEvent, GroupOptions,
     Options, ReadEvent, ReadPlan, StartAt,
 };
 use kr_wire::compression::Codec;
-use kr_wire::fetch::IsolationLevel;
-use kr_wire::ids::{Offset, PartitionId};
+use kr_wire::fetch::{EpochEndOffset, FetchRequest, FetchResponse, IsolationLevel};
+use kr_wire::ids::{LeaderEpoch, Offset, PartitionId};
 use kr_wire::message;
 
 use super::fake::{FakeCluster, Reply, batch};
@@ -74,8 +75,8 @@ async fn read_available(consumer: &mut Consumer) -> (BTreeMap<i32, usize>, Vec<(
             ReadEvent::Records(chunk) => {
                 *read.entry(chunk.place.partition.0).or_default() += chunk.to_records().unwrap().len();
             }
-            ReadEvent::Delayed { .. } => {}
             ReadEvent::Lost { place, error } => lost.push((place, error)),
+            _ => {}
         }
     }
     (read, lost)
@@ -234,7 +235,7 @@ async fn a_leader_that_is_not_listed_is_looked_up_again() {
 }
 
 #[tokio::test]
-async fn consumer_skips_deleted_records() {
+async fn consumer_reports_and_skips_deleted_records() {
     let cluster = cluster_with_records();
     let client = connect(&cluster).await;
     let mut consumer = consumer(&client, &[(place(0), StartAt::Earliest)], true).await;
@@ -244,7 +245,88 @@ async fn consumer_skips_deleted_records() {
         partition.batches.drain(..5);
         partition.start = 10;
     }
+    assert_eq!(next_notice(&mut consumer).await, ReadNotice::Deleted(Offset(0)..Offset(10)));
     assert_eq!(drain(&mut consumer).await.unwrap()[&0], (10..20).collect::<Vec<i64>>());
+}
+
+/// Returns the next notice, and drops the records before it.
+async fn next_notice(consumer: &mut Consumer) -> ReadNotice {
+    loop {
+        match consumer.next_event().await.unwrap().expect("a notice comes before the end") {
+            ReadEvent::Notice { notice, .. } => return notice,
+            ReadEvent::Lost { error, .. } => panic!("{error}"),
+            _ => {}
+        }
+    }
+}
+
+/// The new leader already has other records at the lost offsets, so no offset is out of range.
+#[tokio::test]
+async fn consumer_returns_to_the_offset_at_which_a_new_leader_diverges() {
+    let cluster = cluster_with_records();
+    for stored in &mut cluster.world().partition("t", 0).batches {
+        let mut bytes = stored.to_vec();
+        kr_wire::batch::set_leader_epoch(&mut bytes, LeaderEpoch(2)).unwrap();
+        *stored = bytes.into();
+    }
+    cluster.twist(|seen, frame| {
+        let version = seen.header.api_version;
+        let wanted = || FetchRequest::decode(version, seen.body).unwrap().topics[0].partitions[0];
+        if seen.header.api_key != 1 || wanted().last_fetched_epoch != Some(LeaderEpoch(2)) {
+            return Reply::Raw(frame);
+        }
+        let mut response = FetchResponse::decode(version, &bytes::Bytes::from(frame).slice(9..)).unwrap();
+        let partition = &mut response.topics[0].partitions[0];
+        partition.diverging_epoch = Some(EpochEndOffset { epoch: LeaderEpoch(2), end_offset: Offset(2) });
+        Reply::Raw(response.encode(seen.header.correlation_id, version).unwrap().concat())
+    });
+    let mut consumer = consumer(&connect(&cluster).await, &[(place(0), StartAt::Earliest)], true).await;
+    assert_eq!(next_notice(&mut consumer).await, ReadNotice::Truncated(Offset(2)..Offset(4)));
+    assert_eq!(consumer.next().await.unwrap().unwrap().from, Offset(2));
+}
+
+#[tokio::test]
+async fn partition_whose_fetches_are_all_throttled_is_lost_with_the_quota_as_reason() {
+    let cluster = cluster_with_records();
+    let client = Client::connect(Options { timeout: Duration::from_secs(1), ..options(&cluster) }).await;
+    let mut consumer = consumer(&client.unwrap(), &[(place(0), StartAt::Earliest)], true).await;
+    cluster.script(|seen, _| {
+        let throttled: FetchResponse = FetchResponse { throttle_time_ms: 300, ..FetchResponse::default() };
+        let frame =
+            || throttled.encode(seen.header.correlation_id, seen.header.api_version).unwrap().concat();
+        (seen.header.api_key == 1).then(|| Reply::Raw(frame()))
+    });
+    assert_eq!(drain(&mut consumer).await.unwrap_err().code(), Some(ErrorCode::THROTTLING_QUOTA_EXCEEDED));
+    assert!(cluster.count(1) <= 6, "{} fetches within a second", cluster.count(1));
+}
+
+#[tokio::test]
+async fn topic_that_is_created_again_is_not_read_from_the_old_offset() {
+    let cluster = cluster_with_records();
+    let client = connect(&cluster).await;
+    let mut consumer = consumer(&client, &[(place(0), StartAt::Latest)], false).await;
+    let mut is_first = true;
+    cluster.script(move |seen, world| {
+        if seen.header.api_key == 1 && std::mem::take(&mut is_first) {
+            world.add_topic("t", 1);
+            world.partition("t", 0).append(&batch(&["new"; 30], Codec::None)).unwrap();
+        }
+        None
+    });
+    let error = consumer.next().await.unwrap_err().to_string();
+    assert!(error.contains("deleted and created again"), "{error}");
+}
+
+#[tokio::test]
+async fn following_member_outlasts_an_unavailable_coordinator() {
+    let cluster = cluster_with_records();
+    let client = Client::connect(Options { timeout: Duration::from_secs(1), ..options(&cluster) }).await;
+    let mut member = group(&cluster, &client.unwrap(), false);
+    assert!(matches!(member.next().await.unwrap(), Some(GroupEvent::Assigned(_))));
+    cluster.script(|seen, _| (seen.header.api_key == 12).then_some(Reply::Close));
+    while !matches!(member.next().await.unwrap(), Some(GroupEvent::Delayed(_))) {}
+    cluster.script(|_, _| None);
+    while !matches!(member.next().await.unwrap(), Some(GroupEvent::Idle)) {}
 }
 
 #[tokio::test]
@@ -285,7 +367,7 @@ async fn member_reads_its_assignment_and_commits_only_on_request() {
                 read.extend(records.iter().map(|record| (record.partition.0, record.offset.0)));
                 positions.insert(chunk.place, chunk.next);
             }
-            GroupEvent::Revoking => panic!("unexpected rebalance"),
+            GroupEvent::Revoking | GroupEvent::Delayed(_) => panic!("{event:?}"),
             GroupEvent::Idle => {}
         }
     }
@@ -355,7 +437,7 @@ async fn member_reports_a_rebalance_and_rejoins() {
                 let chunk = chunk_of(event);
                 next.insert(chunk.place, chunk.next);
             }
-            GroupEvent::Idle => {}
+            GroupEvent::Idle | GroupEvent::Delayed(_) => {}
         }
     }
     assert_eq!(history, ["assigned", "revoking", "assigned"]);

@@ -3,10 +3,12 @@
 //!
 //! `-g` joins a group; offsets are committed only with `--commit`. [`place`] parses start and end positions,
 //! [`layout`] selects the text form, [`run`] contains the main loop, and [`newest`] finds the last records of all partitions.
-//! [`share`] supports share groups, whose records are acknowledged individually.
+//! [`partitions`] selects partitions, and [`notices`] says what is left out. [`share`] supports share groups, whose records are acknowledged individually.
 
 mod layout;
 mod newest;
+mod notices;
+mod partitions;
 pub mod place;
 mod run;
 pub mod share;
@@ -15,11 +17,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use jiff::Timestamp;
-use kr_client::admin::{OffsetSpec, TopicPartition};
-use kr_client::produce::partitioner::Partitioner;
-use kr_client::{Consumer, ConsumerOptions, GroupConsumer, GroupOptions, ReadPlan, StartAt, StopBefore};
+use kr_client::admin::OffsetSpec;
+use kr_client::{Consumer, ConsumerOptions, ErrorClass, GroupConsumer, GroupOptions, ReadPlan, StartAt};
 use kr_wire::fetch::IsolationLevel;
-use kr_wire::ids::{Offset, PartitionId};
 
 use super::produce::PartitionerArg;
 use super::topic::partition_set::PartitionSet;
@@ -31,6 +31,7 @@ use kr_records::format as record_format;
 use kr_records::output::{RecordOutput, RecordSelection};
 use kr_records::rate::{Rate, RateLimiter, parse_rate};
 
+use partitions::{PartitionSelection, SizedTopic};
 use place::{PlaceError, Until, Window};
 use run::{EndReason, Run};
 
@@ -94,7 +95,7 @@ pub struct ConsumeArgs {
     /// Only print records with this key; reads only the partition of the key
     #[arg(long, value_name = "KEY")]
     pub(super) key: Option<String>,
-    /// Partitioner of the producer that wrote the --key
+    /// Partitioner of the producer that wrote the --key; random searches all partitions
     #[arg(long, value_enum, value_name = "NAME", default_value_t, requires = "key")]
     pub(super) partitioner: PartitionerArg,
     /// Format of a record; --help lists its tokens
@@ -250,14 +251,14 @@ pub async fn run(args: ConsumeArgs, context: &mut Context) -> Result<Exit, CliEr
     };
     let deadline = deadline(&args, window, now);
     let reading = async {
+        let topics = readable_topics(&client, &topics, &mut run, context).await?;
+        let names = topics.iter().map(|(name, _)| Arc::clone(name)).collect();
         if let Some(group) = &args.share {
-            check_topics(&client, &topics).await?;
-            return share::read_as_share_member(&client, group, topics.clone(), &args, &mut run, context)
-                .await;
+            return share::read_as_share_member(&client, group, names, &args, &mut run, context).await;
         }
         match &args.group {
             Some(group) => {
-                let defaults = GroupOptions::new(group, topics.clone());
+                let defaults = GroupOptions::new(group, names);
                 let options = GroupOptions {
                     join_timeout: context.global.timeout.unwrap_or(defaults.join_timeout),
                     start: window.start,
@@ -266,17 +267,27 @@ pub async fn run(args: ConsumeArgs, context: &mut Context) -> Result<Exit, CliEr
                     consumer: options,
                     ..defaults
                 };
-                check_topics(&client, &topics).await?;
                 run.read_group(GroupConsumer::new(&client, options), args.commit, context).await
             }
-            None => read_without_group(&client, &args, &topics, window, options, &mut run, context).await,
+            None => {
+                let selection = PartitionSelection { args: &args, window, launch: now };
+                if args.follow {
+                    selection.explain_key(&topics, context);
+                }
+                let end =
+                    read_without_group(&client, &selection, &topics, options, &mut run, context).await?;
+                if !args.follow && end == EndReason::Reached && run.output.count() == 0 {
+                    selection.explain_key(&topics, context);
+                }
+                Ok(end)
+            }
         }
     };
     let end = tokio::select! {
         end = reading => end?,
         () = deadline => EndReason::Reached,
     };
-    run.flush(context)?;
+    run.finish(end, context)?;
     if context.io.stdout_is_terminal || context.io.stdin_is_terminal {
         context.note(&format!("{}: {}", counted(run.output.count(), "record"), end.why()));
     }
@@ -304,16 +315,15 @@ async fn topics(args: &ConsumeArgs, context: &mut Context) -> Result<Vec<Arc<str
 /// Reads without a consumer group.
 async fn read_without_group(
     client: &Client,
-    args: &ConsumeArgs,
-    topics: &[Arc<str>],
-    window: Window,
+    selection: &PartitionSelection<'_>,
+    topics: &[SizedTopic],
     options: ConsumerOptions,
     run: &mut Run,
     context: &mut Context,
 ) -> Result<EndReason, CliError> {
-    let places = select_partitions(client, args, topics).await?;
-    check_start(client, args, &places, window.start, options.isolation).await?;
-    let mut plans: Vec<ReadPlan> = places.into_iter().map(|place| plan(place, window, args.follow)).collect();
+    let args = selection.args;
+    let mut plans = selection.plans(topics)?;
+    check_start(client, args, &plans, selection.window.start, options.isolation).await?;
     if let Some(count) = args.tail {
         let found = tokio::select! {
             found = newest::records(client, &plans, count, &options, run.output.selection()) => found?,
@@ -331,6 +341,9 @@ async fn read_without_group(
             return Ok(EndReason::Counted);
         }
         if !args.follow {
+            for (place, notice) in found.notices {
+                run.notice(place, notice, context);
+            }
             return Ok(EndReason::Reached);
         }
         for plan in &mut plans {
@@ -339,14 +352,17 @@ async fn read_without_group(
     }
     let mut consumer = Consumer::new(client, options);
     consumer.add(plans);
-    run.read(consumer, context).await
+    for (name, count) in topics.iter().filter(|_| selection.includes_added()) {
+        consumer.watch_partitions(Arc::clone(name), *count);
+    }
+    run.read(consumer, selection, context).await
 }
 
 /// Rejects an offset that looks like a time in seconds, because it would read nothing.
 async fn check_start(
     client: &Client,
     args: &ConsumeArgs,
-    places: &[TopicPartition],
+    plans: &[ReadPlan],
     start: StartAt,
     isolation: IsolationLevel,
 ) -> Result<(), CliError> {
@@ -355,21 +371,10 @@ async fn check_start(
     if is_explicit || !may_be_time(offset.0) {
         return Ok(());
     }
-    let ends: Vec<_> = places.iter().map(|place| (place.clone(), OffsetSpec::Latest)).collect();
+    let ends: Vec<_> = plans.iter().map(|plan| (plan.place.clone(), OffsetSpec::Latest)).collect();
     let found = client.offsets_now(&ends, isolation).await;
     let ends = found.into_values().filter_map(|found| found.ok()?.offset).map(|end| end.0);
     check_offset(offset.0, ends).map_err(|error| CliError::usage(format!("-o {error}")))
-}
-
-/// Creates the read plan of a partition.
-fn plan(place: TopicPartition, window: Window, follow: bool) -> ReadPlan {
-    let (is_end, stop) = match window.until {
-        None => (false, None),
-        Some(Until::End) => (true, None),
-        Some(Until::Offset(offset)) => (false, Some(StopBefore::Offset(Offset(offset)))),
-        Some(Until::Timestamp(ms)) => (false, Some(StopBefore::Timestamp(ms))),
-    };
-    ReadPlan { place, start: window.start, to_the_end: !follow || is_end, stop }
 }
 
 /// Completes at the time of `--until` if that is in the future, otherwise never.
@@ -383,43 +388,28 @@ async fn deadline(args: &ConsumeArgs, window: Window, now: Timestamp) {
     }
 }
 
-/// Returns the partitions to read: all of the topics, the selected ones, or that of a key.
-async fn select_partitions(
-    client: &Client,
-    args: &ConsumeArgs,
-    topics: &[Arc<str>],
-) -> Result<Vec<TopicPartition>, CliError> {
-    let mut places = Vec::new();
-    for (name, ids) in check_topics(client, topics).await? {
-        let count = i32::try_from(ids.len()).unwrap_or(i32::MAX);
-        let missing = args.partitions.iter().find_map(|set| set.first_from(count));
-        if let Some(missing) = missing {
-            return Err(CliError::failed(format!("topic \"{name}\" has no partition {missing}"))
-                .hint(format!("it has {}, counted from 0", counted(ids.len(), "partition"))));
-        }
-        let partitioner: Partitioner = args.partitioner.into();
-        let of_key = args.key.as_ref().and_then(|key| partitioner.by_key(key.as_bytes(), count));
-        let is_wanted = |id: &PartitionId| match of_key {
-            Some(of_key) if args.partitions.is_empty() => *id == of_key,
-            _ => args.partitions.is_empty() || args.partitions.iter().any(|set| set.contains(*id)),
-        };
-        places.extend(ids.into_iter().filter(is_wanted).map(|id| TopicPartition::new(Arc::clone(&name), id)));
-    }
-    Ok(places)
-}
-
-/// Returns the partitions of topics, which must exist.
-async fn check_topics(
+/// Returns the topics, which must exist, with their sizes. Reports those that the user may not read, and fails if no
+/// other is left.
+async fn readable_topics(
     client: &Client,
     topics: &[Arc<str>],
-) -> Result<Vec<(Arc<str>, Vec<PartitionId>)>, CliError> {
+    run: &mut Run,
+    context: &mut Context,
+) -> Result<Vec<SizedTopic>, CliError> {
     let names: Vec<&str> = topics.iter().map(|name| &**name).collect();
-    let mut checked = Vec::new();
-    for (name, topic) in client.describe_topics(&names).await? {
-        let ids = topic?.partitions.iter().map(|partition| partition.id).collect();
-        checked.push((Arc::from(name), ids));
+    let described = client.describe_topics(&names).await?;
+    let has_readable = described.iter().any(|(_, topic)| topic.is_ok());
+    let mut readable = Vec::new();
+    for (name, topic) in described {
+        match topic {
+            Ok(topic) => readable.push((Arc::from(name), topic.partitions.len())),
+            Err(error) if has_readable && error.class() == ErrorClass::Denied => {
+                run.lose(&name, &error, context)
+            }
+            Err(error) => return Err(error.into()),
+        }
     }
-    Ok(checked)
+    Ok(readable)
 }
 
 impl From<PlaceError> for CliError {

@@ -8,8 +8,10 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BinaryHeap};
 
 use kr_client::admin::TopicPartition;
+use kr_client::consume::ReadNotice;
 use kr_client::{
-    Client, ConsumedRecord, Consumer, ConsumerOptions, Error, OffsetRange, ReadEvent, ReadPlan, StartAt,
+    Chunk, Client, ConsumedRecord, Consumer, ConsumerOptions, Error, OffsetRange, ReadEvent, ReadPlan,
+    StartAt,
 };
 use kr_records::output::RecordSelection;
 use kr_wire::ids::Offset;
@@ -43,6 +45,8 @@ pub struct Newest {
     pub ends: BTreeMap<TopicPartition, Offset>,
     /// Partitions that could not be read.
     pub lost: Vec<(TopicPartition, Error)>,
+    /// Reasons why newer records may exist.
+    pub notices: Vec<(TopicPartition, ReadNotice)>,
 }
 
 /// Returns the newest records of partitions, ignoring the start and end positions of the plans.
@@ -60,7 +64,10 @@ pub async fn records(
     let mut ends = Vec::new();
     for (place, span) in client.spans_now(&whole, options.isolation).await {
         match span {
-            Ok(span) => ends.push(span),
+            Ok(span) => {
+                found.notices.extend(span.open_transaction().map(|notice| (place, notice)));
+                ends.push(span.range);
+            }
             Err(error) => found.lost.push((place, error)),
         }
     }
@@ -81,36 +88,56 @@ pub async fn records(
         let mut consumer = Consumer::new(client, options.clone());
         consumer.assign(windows);
         while let Some(event) = consumer.next_event().await? {
-            let chunk = match event {
-                ReadEvent::Records(chunk) => chunk,
-                ReadEvent::Delayed { .. } => continue,
-                ReadEvent::Lost { place, error } => {
-                    searches.remove(&place);
-                    found.lost.push((place, error));
+            let (place, read) = match event {
+                ReadEvent::Records(chunk) => {
+                    (chunk.place.clone(), add_records(&mut newest, &chunk, count, selection))
+                }
+                ReadEvent::Lost { place, error } => (place, Err(error)),
+                ReadEvent::Notice { place, notice } => {
+                    found.notices.push((place, notice));
                     continue;
                 }
+                ReadEvent::Delayed { .. } | ReadEvent::Grown { .. } => continue,
             };
-            for batch in &chunk.batches {
-                for record in batch.open()?.records() {
-                    let record = record?;
-                    if !selection.matches(&record) {
-                        continue;
-                    }
-                    if let Some(search) = searches.get_mut(&chunk.place) {
-                        search.found += 1;
-                    }
-                    let rank = (record.timestamp_ms.unwrap_or(-1), chunk.place.clone(), record.offset);
-                    let is_old =
-                        newest.len() >= count && newest.peek().is_some_and(|Reverse(old)| rank < old.rank);
-                    if !is_old {
-                        keep(&mut newest, Ranked { rank, record: record.to_record() }, count);
-                    }
+            match read {
+                Ok(matching) => {
+                    searches.get_mut(&place).into_iter().for_each(|search| search.found += matching)
+                }
+                Err(error) => {
+                    searches.remove(&place);
+                    consumer.finish(&place);
+                    found.lost.push((place, error));
                 }
             }
         }
     }
     found.records = newest.into_sorted_vec().into_iter().rev().map(|Reverse(ranked)| ranked.record).collect();
     Ok(found)
+}
+
+/// Adds the selected records of a chunk that are among the newest `count`. Returns the number of selected records.
+fn add_records(
+    newest: &mut BinaryHeap<Reverse<Ranked>>,
+    chunk: &Chunk,
+    count: usize,
+    selection: &RecordSelection,
+) -> Result<usize, Error> {
+    let mut matching = 0;
+    for batch in &chunk.batches {
+        for record in batch.open()?.records() {
+            let record = record?;
+            if !selection.matches(&record) {
+                continue;
+            }
+            matching += 1;
+            let rank = (record.timestamp_ms.unwrap_or(-1), chunk.place.clone(), record.offset);
+            let is_old = newest.len() >= count && newest.peek().is_some_and(|Reverse(old)| rank < old.rank);
+            if !is_old {
+                keep(newest, Ranked { rank, record: record.to_record() }, count);
+            }
+        }
+    }
+    Ok(matching)
 }
 
 /// Adds a record, and drops the oldest one if there are more than `count`.

@@ -1,15 +1,21 @@
 //! Main loop of `kr consume`: prints records until there are enough, and commits offsets if requested.
 
 use std::collections::BTreeMap;
+use std::ops::Range;
 use std::time::{Duration, Instant};
 
 use kr_client::admin::TopicPartition;
-use kr_client::consume::LogMarks;
-use kr_client::{Chunk, ConsumedRecord, Consumer, ErrorClass, GroupConsumer, GroupEvent, ReadEvent};
-use kr_records::output::{BatchCursor, BatchStop, RecordOutput};
+use kr_client::consume::{LogMarks, ReadNotice};
+use kr_client::{
+    Chunk, ConsumedRecord, Consumer, ErrorClass, ErrorCode, GroupConsumer, GroupEvent, ReadEvent,
+};
+use kr_records::output::{BatchCursor, BatchStop, OutputError, RecordOutput};
 use kr_wire::ids::Offset;
 
+use super::notices;
+use super::partitions::PartitionSelection;
 use crate::commands::prelude::*;
+use crate::error::with_causes;
 use crate::signals;
 
 /// Interval between offset commits.
@@ -49,6 +55,8 @@ enum PrintResult {
     Enough,
     /// The remaining records no longer belong to the group member.
     CutShort,
+    /// A batch cannot be read. The partition has been reported as lost.
+    Unreadable,
 }
 
 /// State of a run.
@@ -64,19 +72,49 @@ pub struct Run {
     follows: bool,
     /// Reason why the first failed partition cannot be read.
     lost: Option<Kind>,
+    /// Offsets behind open transactions. They are reported if the run reaches its end.
+    hidden: Vec<(TopicPartition, Range<Offset>)>,
 }
 
 impl Run {
     /// Creates a run that has not read anything.
     pub fn new(output: RecordOutput, follows: bool) -> Self {
-        Self { output, positions: BTreeMap::new(), unflushed: None, follows, lost: None }
+        Self { output, positions: BTreeMap::new(), unflushed: None, follows, lost: None, hidden: Vec::new() }
     }
 
-    /// Reports that a partition can no longer be read. The others continue.
-    pub fn lose(&mut self, place: &TopicPartition, error: &kr_client::Error, context: &mut Context) {
-        let failure = Failure::of(place.to_string(), error);
+    /// Reports that a topic or partition can no longer be read. The others continue.
+    pub fn lose(&mut self, place: &impl ToString, error: &kr_client::Error, context: &mut Context) {
+        let mut failure = Failure::of(place.to_string(), error);
+        if matches!(error, kr_client::Error::Records { .. }) {
+            failure.hint =
+                Some("the rest of this partition was not read; -p and -o start at a later offset".to_owned());
+        }
         self.lost.get_or_insert(failure.kind);
         context.print_failures(&[failure]);
+    }
+
+    /// Reports records of a partition that are skipped, repeated or not visible.
+    pub fn notice(&mut self, place: TopicPartition, notice: ReadNotice, context: &mut Context) {
+        match notice {
+            ReadNotice::BehindTransaction(offsets) if !self.follows => self.hidden.push((place, offsets)),
+            notice => {
+                notices::warn(&place, &notice, context);
+                if let ReadNotice::Truncated(Range { start: from, .. })
+                | ReadNotice::CommitPastEnd { from, .. } = notice
+                {
+                    self.positions.insert(place, from);
+                }
+            }
+        }
+    }
+
+    /// Writes the remaining output, and says if records after the end are hidden.
+    pub fn finish(&mut self, end: EndReason, context: &mut Context) -> Result<(), CliError> {
+        self.flush(context)?;
+        if end == EndReason::Reached {
+            notices::warn_of_transactions(&self.hidden, context);
+        }
+        Ok(())
     }
 
     /// Returns the exit code of a run that was not interrupted: that of the failure, or 1 if records were printed
@@ -96,6 +134,10 @@ impl Run {
             ReadEvent::Delayed { place, reason } => {
                 context.warn(&format!("warning: cannot read {place} yet: {reason}; retrying"));
             }
+            ReadEvent::Notice { place, notice } => self.notice(place, notice, context),
+            ReadEvent::Grown { topic, count, .. } => {
+                context.note(&format!("topic \"{topic}\" now has {count} partitions"));
+            }
             ReadEvent::Lost { place, error } => self.lose(&place, &error, context),
         }
         None
@@ -105,10 +147,11 @@ impl Run {
     pub async fn read(
         &mut self,
         mut consumer: Consumer,
+        selection: &PartitionSelection<'_>,
         context: &mut Context,
     ) -> Result<EndReason, CliError> {
         tokio::select! {
-            end = self.read_all(&mut consumer, context) => end,
+            end = self.read_all(&mut consumer, selection, context) => end,
             () = signals::interrupted() => Ok(EndReason::Interrupted),
         }
     }
@@ -116,15 +159,21 @@ impl Run {
     async fn read_all(
         &mut self,
         consumer: &mut Consumer,
+        selection: &PartitionSelection<'_>,
         context: &mut Context,
     ) -> Result<EndReason, CliError> {
         if self.output.is_complete() || self.output.selection().partition_limit == Some(0) {
             return Ok(EndReason::Counted);
         }
         while let Some(event) = consumer.next_event().await? {
+            if let ReadEvent::Grown { topic, before, count } = &event {
+                selection.extend(consumer, &(topic.clone(), *count), *before);
+            }
             let Some(chunk) = self.records_of(event, context) else { continue };
-            if self.print(&chunk, None, context).await? == PrintResult::Enough {
-                return Ok(EndReason::Counted);
+            match self.print(&chunk, None, context).await? {
+                PrintResult::Enough => return Ok(EndReason::Counted),
+                PrintResult::Unreadable => consumer.finish(&chunk.place),
+                PrintResult::All | PrintResult::CutShort => {}
             }
             if self.output.is_partition_complete(&chunk.place) {
                 consumer.finish(&chunk.place);
@@ -183,7 +232,9 @@ impl Run {
         while let Some(event) = member.next().await? {
             match event {
                 GroupEvent::Assigned(partitions) => {
-                    self.positions.clear();
+                    self.positions.retain(|place, _| member.has_kept(place));
+                    self.hidden.clear();
+                    is_behind = commits;
                     context.note(&format!("joined the group; {}", counted(partitions.len(), "partition")));
                 }
                 GroupEvent::Revoking => {
@@ -195,7 +246,12 @@ impl Run {
                     let Some(chunk) = self.records_of(event, context) else { continue };
                     match self.print(&chunk, Some(&mut *member), context).await? {
                         PrintResult::Enough => return Ok(EndReason::Counted),
-                        PrintResult::CutShort => continue,
+                        PrintResult::CutShort => {
+                            let printed = self.positions.get(&chunk.place).copied();
+                            member.put_back(&chunk, printed.map_or(chunk.from, |next| next.max(chunk.from)));
+                            continue;
+                        }
+                        PrintResult::Unreadable => member.finish(&chunk.place),
                         PrintResult::All => {}
                     }
                     is_behind = commits && committed_at.elapsed() < COMMIT_INTERVAL;
@@ -203,6 +259,9 @@ impl Run {
                         is_behind = !self.commit(member, context).await?;
                         committed_at = Instant::now();
                     }
+                }
+                GroupEvent::Delayed(error) => {
+                    context.warn(&format!("warning: {}; retrying", with_causes(&error)))
                 }
                 GroupEvent::Idle => {
                     // Commit the last printed records even if no others follow.
@@ -221,14 +280,8 @@ impl Run {
     async fn commit(&self, member: &mut GroupConsumer, context: &mut Context) -> Result<bool, CliError> {
         match member.commit(&self.positions).await {
             Ok(()) => Ok(true),
-            Err(error)
-                if self.follows
-                    && matches!(
-                        error.class(),
-                        ErrorClass::Unreachable | ErrorClass::TimedOut | ErrorClass::Temporary
-                    ) =>
-            {
-                context.note(&format!("{}; retrying", crate::error::with_causes(&error)));
+            Err(error) if self.follows && is_temporary(&error) => {
+                context.note(&format!("{}; retrying", with_causes(&error)));
                 Ok(false)
             }
             Err(error) => Err(error.into()),
@@ -255,7 +308,10 @@ impl Run {
         context: &mut Context,
     ) -> Result<PrintResult, CliError> {
         for batch in &chunk.batches {
-            let batch = batch.open()?;
+            let batch = match batch.open() {
+                Ok(batch) => batch,
+                Err(error) => return self.lose_rest(chunk, &error, context),
+            };
             let mut cursor = BatchCursor::new(&batch, &chunk.place, chunk.marks);
             let mut pause = Duration::ZERO;
             loop {
@@ -266,16 +322,30 @@ impl Run {
                 if let Some(next) = cursor.next_offset() {
                     self.unflushed = Some((chunk.place.clone(), next));
                 }
-                pause = match stop? {
-                    BatchStop::End => break,
-                    BatchStop::Limit => return Ok(PrintResult::Enough),
-                    BatchStop::Pause(pause) => pause,
+                pause = match stop {
+                    Ok(BatchStop::End) => break,
+                    Ok(BatchStop::Limit) => return Ok(PrintResult::Enough),
+                    Ok(BatchStop::Pause(pause)) => pause,
+                    Err(OutputError::Batch(error)) => return self.lose_rest(chunk, &error, context),
+                    Err(error) => return Err(error.into()),
                 };
                 self.flush(context)?;
             }
         }
         self.unflushed = Some((chunk.place.clone(), chunk.next));
         Ok(PrintResult::All)
+    }
+
+    /// Writes the records before an unreadable batch, and reports its partition as lost.
+    fn lose_rest(
+        &mut self,
+        chunk: &Chunk,
+        error: &kr_client::Error,
+        context: &mut Context,
+    ) -> Result<PrintResult, CliError> {
+        self.flush(context)?;
+        self.lose(&chunk.place, error, context);
+        Ok(PrintResult::Unreadable)
     }
 
     /// Prints the newest records, which were searched before. Returns true if there are enough.
@@ -311,6 +381,19 @@ impl Run {
         self.positions.extend(position);
         Ok(())
     }
+}
+
+/// Returns true if a commit may succeed later, at the latest after the member has joined its group again.
+fn is_temporary(error: &kr_client::Error) -> bool {
+    matches!(error.class(), ErrorClass::Unreachable | ErrorClass::TimedOut | ErrorClass::Temporary)
+        || matches!(
+            error.code(),
+            Some(
+                ErrorCode::REBALANCE_IN_PROGRESS
+                    | ErrorCode::ILLEGAL_GENERATION
+                    | ErrorCode::UNKNOWN_MEMBER_ID
+            )
+        )
 }
 
 /// Returns the error for an interrupted member whose group did not respond.

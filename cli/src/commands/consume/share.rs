@@ -63,7 +63,8 @@ pub async fn read_as_share_member(
     if run.output.is_complete() {
         return Ok(EndReason::Counted);
     }
-    let mut options = ShareOptions { rack: args.rack.clone(), ..ShareOptions::new(group, topics) };
+    let mut options =
+        ShareOptions { rack: args.rack.clone(), follows: args.follow, ..ShareOptions::new(group, topics) };
     if let Some(count) = args.count.and_then(|count| i32::try_from(count).ok()) {
         options.max_records = options.max_records.min(count);
     }
@@ -128,6 +129,9 @@ impl Work {
                 ShareEvent::Lost(error) => {
                     context.warn(&format!("warning: {error}: the records will be delivered again"));
                 }
+                ShareEvent::Delayed(error) => {
+                    context.warn(&format!("warning: {}; retrying", crate::error::with_causes(&error)));
+                }
                 ShareEvent::Quiet(since) if !follows && since >= QUIET => return Ok(EndReason::Quiet),
                 ShareEvent::Quiet(_) => {}
             }
@@ -137,29 +141,19 @@ impl Work {
     /// Prints records and records their acknowledgement. Returns true if there are enough.
     fn print(&mut self, chunk: ShareChunk, run: &mut Run, context: &mut Context) -> Result<bool, CliError> {
         let mut printed = None;
-        'records: for batch in &chunk.batches {
-            let batch = batch.open()?;
-            for record in batch.records() {
-                if run.output.is_complete() {
-                    break 'records;
-                }
-                let record = record?;
-                run.output.append(&record, LogMarks::default())?;
-                printed = Some(record.offset);
-            }
-        }
+        let appended = append_records(&chunk, run, &mut printed);
         run.flush(context)?;
         let is_enough = run.output.is_complete();
         // The acquired range may end with offsets without records, such as transaction markers. They are acknowledged
         // as well.
         let last = chunk.acquired.last().map(|range| range.last);
-        let up_to = if is_enough { printed } else { last };
+        let up_to = if is_enough || appended.is_err() { printed } else { last };
         match up_to {
             Some(up_to) if self.ack == Ack::Release => self.kept.push((chunk, up_to)),
             Some(up_to) => self.member.acknowledge(&chunk, up_to, self.ack.into()),
             None => {}
         }
-        Ok(is_enough)
+        appended.map(|()| is_enough)
     }
 
     async fn close(mut self) -> Result<(), kr_client::Error> {
@@ -168,6 +162,21 @@ impl Work {
         }
         self.member.close().await
     }
+}
+
+/// Appends records to the output until there are enough, and stores the offset of the last one.
+fn append_records(chunk: &ShareChunk, run: &mut Run, last: &mut Option<Offset>) -> Result<(), CliError> {
+    for batch in &chunk.batches {
+        for record in batch.open()?.records() {
+            let record = record?;
+            run.output.append(&record, LogMarks::default())?;
+            *last = Some(record.offset);
+            if run.output.is_complete() {
+                return Ok(());
+            }
+        }
+    }
+    Ok(())
 }
 
 /// Adds a hint if the cluster supports share groups but has not enabled them.

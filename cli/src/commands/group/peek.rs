@@ -5,7 +5,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use kr_client::admin::{ConsumedPartitions, GroupType, TopicPartition};
-use kr_client::{Consumer, ConsumerOptions, OffsetRange};
+use kr_client::{Consumer, ConsumerOptions, OffsetRange, ReadEvent};
 use kr_wire::fetch::IsolationLevel;
 use kr_wire::ids::Offset;
 
@@ -108,13 +108,19 @@ pub async fn run(args: &PeekArgs, context: &mut Context) -> Result<Exit, CliErro
             report.failures.push(Failure::of(place.to_string(), &error));
             continue;
         };
+        if !(start.0..=end.0).contains(&at) {
+            context.warn(&format!(
+                "warning: the committed offset {at} of {place} is outside its log, which starts at {start} and ends at \
+                {end}; auto.offset.reset decides where the group continues"
+            ));
+        }
         let from = at.saturating_sub(args.before.into()).max(start.0);
         let until = at.saturating_add(args.after.into()).min(end.0);
         if from < until {
             spans.push(OffsetRange { place, from: Offset(from), until: Some(Offset(until)) });
         }
     }
-    report.items = rows(&client, spans, &committed).await?;
+    report.items = rows(&client, spans, &committed, &mut report.failures).await?;
     context.show(&report)
 }
 
@@ -146,15 +152,26 @@ async fn rows(
     client: &Client,
     spans: Vec<OffsetRange>,
     committed: &BTreeMap<TopicPartition, i64>,
+    failures: &mut Vec<Failure>,
 ) -> Result<Vec<NextRecordRow>, CliError> {
     let options =
         ConsumerOptions { isolation: IsolationLevel::ReadUncommitted, ..ConsumerOptions::default() };
     let mut consumer = Consumer::new(client, options);
     consumer.assign(spans);
     let mut rows = Vec::new();
-    while let Some(chunk) = consumer.next().await? {
-        let at = committed.get(&chunk.place).copied().unwrap_or(0);
-        for record in chunk.to_records()? {
+    while let Some(event) = consumer.next_event().await? {
+        let (place, records) = match event {
+            ReadEvent::Records(chunk) => (chunk.place.clone(), chunk.to_records()),
+            ReadEvent::Lost { place, error } => (place, Err(error)),
+            _ => continue,
+        };
+        let records = records.unwrap_or_else(|error| {
+            failures.push(Failure::of(place.to_string(), &error));
+            consumer.finish(&place);
+            Vec::new()
+        });
+        let at = committed.get(&place).copied().unwrap_or(0);
+        for record in records {
             rows.push(NextRecordRow {
                 topic: record.topic.to_string(),
                 partition: record.partition.0,

@@ -1,0 +1,175 @@
+//! Handles the result of a fetch: stores its records, retries its partitions, or gives them up.
+
+use std::time::Duration;
+
+use bytes::Bytes;
+use kr_wire::error_code::ErrorCode;
+use kr_wire::fetch::{FetchPartitionResponse, IsolationLevel};
+use kr_wire::ids::{NodeId, Offset};
+use tokio::time::Instant;
+
+use super::delay::RetryDelay;
+use super::fetch::FetchResult;
+use super::{Chunk, Consumer, LogMarks, ReadEvent, ReadNotice, decode};
+use crate::admin::TopicPartition;
+use crate::error::Error;
+use crate::retry::{self, RetryDecision};
+
+/// Time for which a replica preferred by the leader is used before the leader is asked again, `metadata.max.age.ms`.
+const PREFERRED_FOR: Duration = Duration::from_secs(300);
+
+/// Time for which a reader without an end waits at an open transaction before it reports it. Most transactions are
+/// much shorter.
+const OPEN_TRANSACTION_AFTER: Duration = Duration::from_secs(5);
+
+/// Reason for a series of throttled fetches without records. A broker withholds a response that exceeds the quota.
+const ONLY_THROTTLED: &str = "the broker throttles every fetch and sends no records; \
+    consumer_byte_rate is too low for the next batch, or other clients use it up";
+
+impl Consumer {
+    /// Processes the response to a fetch. Fails if the error concerns the whole client, such as its credentials.
+    pub(super) fn fetched(
+        &mut self,
+        leader: NodeId,
+        places: &[TopicPartition],
+        outcome: Result<FetchResult, Error>,
+    ) -> Result<(), Error> {
+        self.busy.remove(&leader);
+        for place in places {
+            if let Some(reading) = self.readings.get_mut(place) {
+                reading.is_fetching = false;
+            }
+        }
+        let fetched = match outcome {
+            Ok(fetched) => fetched,
+            Err(error) if retry::after(&error, 0) == RetryDecision::GiveUp => return Err(error),
+            Err(error) => {
+                let (code, reason) =
+                    (error.code().unwrap_or(ErrorCode::NETWORK_EXCEPTION), error.to_string());
+                for place in places {
+                    self.postpone(place, Error::broker(format!("read {place}"), code, Some(&reason)));
+                }
+                return Ok(());
+            }
+        };
+        for broker in fetched.endpoints {
+            self.client.view().learn_broker(broker);
+        }
+        if fetched.is_throttled && fetched.partitions.is_empty() {
+            places.iter().for_each(|place| self.withheld(place));
+        }
+        for (place, answer) in fetched.partitions {
+            if answer.error.is_ok() {
+                self.accept(&place, &answer);
+            } else {
+                self.refused(&place, &answer);
+            }
+        }
+        Ok(())
+    }
+
+    /// Handles a fetch that a quota has left without records. This is a failure only if it lasts.
+    fn withheld(&mut self, place: &TopicPartition) {
+        let Some(reading) = self.readings.get_mut(place) else { return };
+        if reading.delay.stalled(Instant::now()) >= self.client.options().timeout {
+            let code = ErrorCode::THROTTLING_QUOTA_EXCEEDED;
+            self.postpone(place, Error::broker(format!("read {place}"), code, Some(ONLY_THROTTLED)));
+        }
+    }
+
+    /// Handles a response without an error.
+    fn accept(&mut self, place: &TopicPartition, answer: &FetchPartitionResponse) {
+        let Some(reading) = self.readings.get_mut(place) else { return };
+        reading.delay = RetryDelay::default();
+        if let Some(replica) = answer.preferred_read_replica {
+            reading.preferred = Some((replica, Instant::now() + PREFERRED_FOR));
+        }
+        if let Some(diverging) = answer.diverging_epoch {
+            reading.last_epoch = None;
+            let lost = diverging.end_offset..reading.next;
+            if lost.start >= Offset::ZERO && !lost.is_empty() {
+                reading.next = lost.start;
+                reading.until = reading.until.map(|until| until.min(answer.high_watermark.unwrap_or(until)));
+                self.notify(place, ReadNotice::Truncated(lost));
+            }
+            return;
+        }
+        match answer.records.as_ref().filter(|bytes| !bytes.is_empty()) {
+            Some(bytes) => self.store_records(place, answer, bytes),
+            None => self.check_for_open_transaction(place, answer),
+        }
+    }
+
+    /// Reports once that a partition has been waiting for the same transaction for a while.
+    fn check_for_open_transaction(&mut self, place: &TopicPartition, answer: &FetchPartitionResponse) {
+        let Some(reading) = self.readings.get_mut(place) else { return };
+        let (Some(stable), Some(end)) = (answer.last_stable_offset, answer.high_watermark) else { return };
+        if self.options.isolation != IsolationLevel::ReadCommitted || !(stable..end).contains(&reading.next) {
+            return;
+        }
+        let (since, is_reported) = reading.blocked.get_or_insert((Instant::now(), false));
+        if since.elapsed() >= OPEN_TRANSACTION_AFTER && !std::mem::replace(is_reported, true) {
+            self.notify(place, ReadNotice::BehindTransaction(stable..end));
+        }
+    }
+
+    /// Stores the sound batches of a response. A damaged one ends the partition after them.
+    fn store_records(&mut self, place: &TopicPartition, answer: &FetchPartitionResponse, bytes: &Bytes) {
+        let Some(reading) = self.readings.get_mut(place) else { return };
+        let from = reading.next;
+        let part = decode::FetchedPart {
+            place,
+            from,
+            until: reading.until,
+            aborted: answer.aborted_transactions.as_deref().unwrap_or_default(),
+            batch_max_bytes: self.options.batch_max_bytes,
+        };
+        let decode::DecodedPart { batches, next, last_epoch, mut damage } = decode::decode(&part, bytes);
+        if next > from {
+            self.served += 1;
+            (reading.next, reading.last_epoch) = (next, last_epoch);
+            (reading.served, reading.blocked) = (self.served, None);
+            let marks = LogMarks {
+                start: answer.log_start_offset,
+                last_stable: answer.last_stable_offset,
+                high_watermark: answer.high_watermark,
+            };
+            let chunk = Chunk { place: place.clone(), batches, from, next, marks };
+            self.ready_bytes += chunk.size();
+            self.events.push_back(ReadEvent::Records(chunk));
+        } else {
+            let reason = format!("the batches for offset {from} end before it");
+            damage.get_or_insert(Error::Records { what: format!("read {place}"), reason });
+        }
+        if let Some(error) = damage {
+            self.lose(place, error);
+        }
+    }
+
+    /// Handles the error of a partition: continues on another replica, retries later, or gives up.
+    fn refused(&mut self, place: &TopicPartition, answer: &FetchPartitionResponse) {
+        let Some(reading) = self.readings.get_mut(place) else { return };
+        if reading.preferred.take().is_some() {
+            // A follower may lag behind or be unavailable, so the leader is asked next.
+            reading.delay.retry_at = None;
+            return;
+        }
+        let code = match answer.error {
+            // A leader also returns this if it does not know the epoch of the last batch.
+            ErrorCode::OFFSET_OUT_OF_RANGE if reading.last_epoch.take().is_some() => return,
+            ErrorCode::OFFSET_OUT_OF_RANGE => return self.locate_again(place),
+            // The broker does not know the latest leader epoch yet. This is a temporary error.
+            ErrorCode::UNKNOWN_LEADER_EPOCH => ErrorCode::NOT_LEADER_OR_FOLLOWER,
+            code => code,
+        };
+        let error = Error::broker(format!("read {place}"), answer.error, None);
+        if retry::after_code(code, reading.delay.attempt) == RetryDecision::GiveUp {
+            return self.lose(place, error);
+        }
+        let named = answer.current_leader;
+        if let (Some(leader), Some(epoch)) = (named.leader, named.epoch) {
+            self.client.view().learn_leader(&place.topic, place.partition, leader, epoch);
+        }
+        self.postpone(place, error);
+    }
+}

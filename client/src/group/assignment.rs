@@ -1,0 +1,113 @@
+//! Assignment of a group member: computing it as the leader, noticing added partitions, and the start positions after a
+//! rebalance.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use kr_wire::ids::Offset;
+use kr_wire::messages::JoinGroupResponse;
+use kr_wire::messages::sync_group_request::SyncGroupRequestAssignment;
+use tokio::time::Instant;
+
+use super::{GroupConsumer, protocol};
+use crate::admin::{TopicPartition, wire_text};
+use crate::consume::{Chunk, ReadPlan, StartAt};
+use crate::error::Error;
+use crate::routing::{METADATA_MAX_AGE, Topics};
+
+/// Number of partitions that the leader of a group has assigned, for each topic that a member subscribes to.
+#[derive(Debug)]
+pub(super) struct AssignedTopics {
+    counts: BTreeMap<Arc<str>, i32>,
+    checked_at: Instant,
+}
+
+impl GroupConsumer {
+    /// Computes the assignment of all members, as the leader of the group.
+    pub(super) async fn compute_assignment(
+        &mut self,
+        joined: &JoinGroupResponse,
+    ) -> Result<Vec<SyncGroupRequestAssignment>, Error> {
+        let mut members = BTreeMap::new();
+        for member in &joined.members {
+            let topics = protocol::decode_subscription(&member.metadata).map_err(|error| Error::Records {
+                what: format!("assign the partitions of group \"{}\"", self.options.group),
+                reason: format!("the subscription of member \"{}\" is invalid: {error}", member.member_id),
+            })?;
+            members.insert(member.member_id.as_str().to_owned(), topics);
+        }
+        let mut names: Vec<&str> = members.values().flatten().map(|name| &**name).collect();
+        names.sort_unstable();
+        names.dedup();
+        let described = self.client.describe_topics(&names).await?;
+        // Topics of other members that do not exist have no partitions.
+        let counted = described.into_iter().map(|(name, topic)| {
+            (Arc::from(name), topic.map_or(0, |topic| i32::try_from(topic.partitions.len()).unwrap_or(0)))
+        });
+        let counts = counted.collect();
+        let shares = protocol::range(&members, &counts);
+        self.as_leader = Some(AssignedTopics { counts, checked_at: Instant::now() });
+        let share = |(member, partitions): (String, Vec<TopicPartition>)| {
+            SyncGroupRequestAssignment::default()
+                .with_member_id(wire_text(&member))
+                .with_assignment(protocol::encode_assignment(&partitions).into())
+        };
+        Ok(shares.into_iter().map(share).collect())
+    }
+
+    /// Returns true if this member leads the group and a topic has partitions that it has not assigned. The coordinator
+    /// does not notice this in the classic protocol.
+    pub(super) async fn has_unassigned_partitions(&mut self) -> bool {
+        let is_due = |assigned: &&mut AssignedTopics| assigned.checked_at.elapsed() >= METADATA_MAX_AGE;
+        let Some(assigned) = self.as_leader.as_mut().filter(is_due) else { return false };
+        assigned.checked_at = Instant::now();
+        let names: Vec<&str> = assigned.counts.keys().map(|name| &**name).collect();
+        if let Err(error) =
+            self.client.refresh(Topics::Named(&names), self.client.options().request_timeout).await
+        {
+            tracing::debug!(%error, "the metadata did not change");
+        }
+        let view = self.client.view();
+        assigned.counts.iter().any(|(name, count)| {
+            view.topic(name)
+                .is_some_and(|topic| topic.partitions.len() > usize::try_from(*count).unwrap_or(0))
+        })
+    }
+
+    /// Starts to read at the committed offsets, or at the position in the options. A partition that this member had
+    /// before the rebalance continues at its position, unless the committed offset is later.
+    pub(super) async fn begin(&mut self, partitions: &[TopicPartition]) -> Result<(), Error> {
+        let committed = self.client.stable_offsets(&self.options.group).await?;
+        let committed = |place: &TopicPartition| committed.get(place).map(|found| found.offset);
+        self.resumed
+            .retain(|place, own| partitions.binary_search(place).is_ok() && committed(place) <= Some(*own));
+        for topic in &self.options.topics {
+            let count = self.client.view().topic(topic).map(|topic| topic.partitions.len());
+            if let Some(count) = count {
+                self.first_counts.entry(Arc::clone(topic)).or_insert(count);
+            }
+        }
+        for place in partitions {
+            // All records of an added partition are new, so none of them is before the start position.
+            let is_added =
+                self.first_counts.get(&place.topic).copied().zip(usize::try_from(place.partition.0).ok());
+            let is_added = is_added.is_some_and(|(count, index)| index >= count);
+            let start = if is_added { StartAt::Earliest } else { self.options.start };
+            let plan =
+                ReadPlan { place: place.clone(), start, to_the_end: self.options.to_the_end, stop: None };
+            self.consumer.add_committed(plan, self.resumed.get(place).copied().or(committed(place)));
+        }
+        Ok(())
+    }
+
+    /// Returns true if the last rebalance has left the partition with this member, at its own position.
+    pub fn has_kept(&self, place: &TopicPartition) -> bool {
+        self.resumed.contains_key(place)
+    }
+
+    /// Takes back the records of the last chunk from an offset on, after [`GroupConsumer::rest`] has returned false.
+    /// They are returned again if this member keeps the partition.
+    pub fn put_back(&mut self, chunk: &Chunk, from: Offset) {
+        self.consumer.positions_mut().insert(chunk.place.clone(), from);
+    }
+}
