@@ -10,6 +10,7 @@ use std::time::Duration;
 use kr_client::admin::ConfigTarget;
 use kr_client::consume::LogMarks;
 use kr_client::{AcknowledgeType, Error, ErrorCode, ShareChunk, ShareConsumer, ShareEvent, ShareOptions};
+use kr_text::shell::operand;
 use kr_wire::ids::Offset;
 
 use super::ConsumeArgs;
@@ -90,7 +91,8 @@ pub async fn read_as_share_member(
     if end == EndReason::Quiet && run.output.count() == 0 && !starts_at_the_beginning(client, group).await {
         context.note(&format!(
             "hint: a new share group starts at the end of the topics; to read existing records, first run \
-        `kr group config set {group} {OFFSET_RESET}=earliest`"
+        `kr group config set {} {OFFSET_RESET}=earliest`",
+            operand(group)
         ));
     }
     Ok(end)
@@ -186,9 +188,10 @@ fn with_hint(error: CliError, group: &str) -> CliError {
         Some(ErrorCode::UNSUPPORTED_VERSION) => {
             error.hint("enable share groups with `kr feature upgrade share.version=1` (Kafka 4.1 and newer)")
         }
-        Some(ErrorCode::GROUP_ID_NOT_FOUND | ErrorCode::INCONSISTENT_GROUP_PROTOCOL) => {
-            error.hint(format!("the type of a group cannot be changed; see `kr group describe {group}`"))
-        }
+        Some(ErrorCode::GROUP_ID_NOT_FOUND | ErrorCode::INCONSISTENT_GROUP_PROTOCOL) => error.hint(format!(
+            "the type of a group cannot be changed; see `kr group describe {}`",
+            operand(group)
+        )),
         _ => error,
     }
 }
