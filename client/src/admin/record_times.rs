@@ -82,6 +82,7 @@ impl Client {
             let reason = format!("no record within {ROUNDS} fetches");
             times.insert(place, Err(Error::Records { what, reason }));
         }
+        self.note_denials("timestamps of records", times.values());
         times
     }
 
