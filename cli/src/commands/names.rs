@@ -102,6 +102,6 @@ fn read_decoded(
     if path == "-" {
         return context.io.read_decoded(decode);
     }
-    let read = std::fs::read(path).and_then(|bytes| Ok(decode(bytes)?));
+    let read = file::read_bytes(path.as_ref()).and_then(|bytes| Ok(decode(bytes)?));
     read.map_err(|error| CliError::usage(format!("cannot read {path}")).caused_by(error))
 }

@@ -5,8 +5,15 @@
 
 use clap::builder::{EnumValueParser, PossibleValue, TypedValueParser};
 use clap::{ArgMatches, Args, FromArgMatches, ValueEnum};
+use kr_text::nesting;
 
 use crate::args::innermost;
+
+/// Maximum length of a JSONPath expression or a template. Long chains of operators are compiled recursively.
+const EXPRESSION_MAX_BYTES: usize = 4096;
+
+/// Maximum depth of brackets in JSONPath. The time of its parser is exponential in this number.
+const PATH_MAX_DEPTH: usize = 12;
 
 /// Heading of these options in the help text.
 pub(crate) const HEADING: &str = "Output options";
@@ -55,6 +62,21 @@ pub struct FormatArg {
     pub text: String,
 }
 
+impl FormatArg {
+    /// Describes the limit that the expression exceeds. The libraries that evaluate it do not check these.
+    fn exceeded_limit(&self) -> Option<String> {
+        if self.text.len() > EXPRESSION_MAX_BYTES {
+            return Some(format!(
+                "the expression of -o is too long: the limit is {EXPRESSION_MAX_BYTES} bytes"
+            ));
+        }
+        let is_too_deep =
+            self.format == Format::JsonPath && nesting::depth(&self.text, "[(", "])") > PATH_MAX_DEPTH;
+        is_too_deep
+            .then(|| format!("-o jsonpath is nested too deeply: the limit is {PATH_MAX_DEPTH} brackets"))
+    }
+}
+
 /// Parses the value of `-o`.
 #[derive(Clone, Debug)]
 struct FormatArgParser;
@@ -77,7 +99,13 @@ impl TypedValueParser for FormatArgParser {
             Some(FormatArg { format, text: text.to_owned() })
         });
         match with_text {
-            Some(form) if !form.text.is_empty() => Ok(form),
+            Some(form) if !form.text.is_empty() => {
+                match form.exceeded_limit() {
+                    Some(why) => Err(clap::Error::raw(clap::error::ErrorKind::ValueValidation, why + "\n")
+                        .with_cmd(command)),
+                    None => Ok(form),
+                }
+            }
             _ => EnumValueParser::<Format>::new()
                 .parse_ref(command, arg, value)
                 .map(|format| FormatArg { format, text: String::new() }),
@@ -238,5 +266,14 @@ mod tests {
         let wanted = ViewOptions { columns, sort, no_headers: true, ..ViewOptions::default() };
         assert_eq!(view, wanted);
         assert!(self::view(&["--sort-by", "lag:down"]).is_err());
+    }
+
+    #[test]
+    fn long_and_deeply_nested_expressions_are_rejected_before_the_command_runs() {
+        let nested = |depth| format!("jsonpath=${}.a{}", "[?@".repeat(depth), "]".repeat(depth));
+        assert!(view(&["-o", &nested(PATH_MAX_DEPTH)]).is_ok());
+        for wrong in [nested(PATH_MAX_DEPTH + 1), format!("template={{{{1{}}}}}", "+1".repeat(50_000))] {
+            assert!(view(&["-o", &wrong]).unwrap_err().to_string().contains("the limit is"));
+        }
     }
 }

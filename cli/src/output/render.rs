@@ -185,14 +185,45 @@ fn template(fields: &ItemFields, text: &str) -> Result<Vec<u8>, CliError> {
             .hint(format!("available fields: {}", fields.names.join(", ")))
     };
     let template = environment.template_from_str(text).map_err(wrong)?;
-    let mut printed = String::new();
+    let mut printed = TemplateOutput::default();
     for item in &fields.items {
-        printed.push_str(&template.render(minijinja::value::Serde(item)).map_err(wrong)?);
-        if !printed.ends_with('\n') {
-            printed.push('\n');
+        printed.item_start = printed.bytes.len();
+        template.render_captured_to(minijinja::value::Serde(item), &mut printed).map_err(|error| {
+            if error.kind() != minijinja::ErrorKind::WriteFailure {
+                return wrong(error);
+            }
+            let limit = TEMPLATE_MAX_BYTES >> 20;
+            CliError::usage(format!("-o template prints too much: the limit is {limit} MiB per item"))
+        })?;
+        if !printed.bytes.ends_with(b"\n") {
+            printed.bytes.push(b'\n');
         }
     }
-    Ok(printed.into_bytes())
+    Ok(printed.bytes)
+}
+
+/// Maximum output of a template for one item.
+const TEMPLATE_MAX_BYTES: usize = 32 * 1024 * 1024;
+
+/// Output of a template. Writing fails at the limit, which ends its loops.
+#[derive(Default)]
+struct TemplateOutput {
+    bytes: Vec<u8>,
+    item_start: usize,
+}
+
+impl std::io::Write for TemplateOutput {
+    fn write(&mut self, bytes: &[u8]) -> std::io::Result<usize> {
+        if self.bytes.len() - self.item_start + bytes.len() > TEMPLATE_MAX_BYTES {
+            return Err(std::io::ErrorKind::FileTooLarge.into());
+        }
+        self.bytes.extend_from_slice(bytes);
+        Ok(bytes.len())
+    }
+
+    fn flush(&mut self) -> std::io::Result<()> {
+        Ok(())
+    }
 }
 
 #[cfg(test)]
@@ -379,5 +410,15 @@ mod tests {
             "[1,2] 2\n[1,2] 2\n"
         );
         assert_eq!(made("{{ nope }}").unwrap_err().kind, crate::error::Kind::Usage);
+    }
+
+    #[test]
+    fn template_with_endless_output_is_stopped() {
+        let text = format!(
+            "{{% for i in range(9999) %}}{{% for j in range(9999) %}}{}{{% endfor %}}{{% endfor %}}",
+            "x".repeat(999)
+        );
+        let error = shown(Format::Template, &ViewOptions { text, ..ViewOptions::default() }).unwrap_err();
+        assert!(format!("{error:?}").contains("prints too much"), "{error:?}");
     }
 }

@@ -19,6 +19,7 @@ fn variants(text: &str) -> Vec<(&'static str, Vec<u8>)> {
         ("CRLF", windows.clone().into()),
         ("UTF-16", utf16(&format!("\u{feff}{windows}"), u16::to_le_bytes)),
         ("big-endian UTF-16", utf16(&marked, u16::to_be_bytes)),
+        ("UTF-16 without a mark", utf16(text, u16::to_le_bytes)),
         ("blank lines at the end", format!("{text}\n\n").into()),
     ]
 }

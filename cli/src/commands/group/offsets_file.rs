@@ -15,7 +15,7 @@ use kr_wire::ids::PartitionId;
 use serde::Deserialize;
 
 use kr_text::whole::Whole;
-use kr_text::{names, spreadsheet};
+use kr_text::{document, names, spreadsheet};
 
 use crate::output::render::quote_style;
 
@@ -67,21 +67,26 @@ pub fn read(text: &str) -> Result<FileOffsets, FileError> {
     let offsets = if text.trim_start().starts_with('{') {
         of_entries(read_json(text)?)?
     } else if is_yaml {
-        let document: Document =
-            serde_norway::from_str(text).map_err(|error| FileError::Document(error.to_string()))?;
-        of_entries(document.items)?
+        let documents: Vec<Document> =
+            document::yaml(text).map_err(|error| FileError::Document(error.to_string()))?;
+        of_entries(items(documents))?
     } else {
         read_table(text)?
     };
     if offsets.is_empty() { Err(FileError::Empty) } else { Ok(offsets) }
 }
 
-/// Reads a single JSON document, or one JSON object per line.
+/// Reads JSON documents, or one JSON object per line.
 fn read_json(text: &str) -> Result<Vec<Entry>, FileError> {
-    serde_json::from_str(text).map(|document: Document| document.items).or_else(|error| {
-        let lines = serde_json::Deserializer::from_str(text).into_iter::<Entry>();
-        lines.collect::<Result<_, _>>().map_err(|_| FileError::Document(error.to_string()))
-    })
+    let entries = document::json_sequence(text).map(items).or_else(|error| {
+        let has_items = text.contains("\"items\"");
+        document::json_sequence(text).map_err(|of_lines| if has_items { error } else { of_lines })
+    });
+    entries.map_err(|error| FileError::Document(error.to_string()))
+}
+
+fn items(documents: Vec<Document>) -> Vec<Entry> {
+    documents.into_iter().flat_map(|document| document.items).collect()
 }
 
 fn of_entries(entries: Vec<Entry>) -> Result<FileOffsets, FileError> {
@@ -95,7 +100,9 @@ fn of_entries(entries: Vec<Entry>) -> Result<FileOffsets, FileError> {
             return Err(wrong(NO_GROUP.to_owned()));
         }
         let place = TopicPartition::new(topic.trim(), PartitionId(index));
-        offsets.entry(group).or_default().insert(place, offset);
+        if offsets.entry(group).or_default().insert(place.clone(), offset).is_some() {
+            return Err(FileError::Document(format!("duplicate entry for {place}")));
+        }
     }
     Ok(offsets)
 }
@@ -344,5 +351,16 @@ mod tests {
         assert_eq!(wrong(""), "the file contains no offsets");
         assert_eq!(wrong("group,topic,partition,offset\ng,t,0,1\n,t,1,1\n"), "line 3: it has no group");
         assert_eq!(wrong(r#"{"group":"","topic":"t","partition":0,"offset":1}"#), "t-0: it has no group");
+    }
+
+    #[test]
+    fn documents_are_combined_and_a_partition_given_twice_is_an_error() {
+        let yaml = |partition| format!("---\nitems:\n- {{topic: a, partition: {partition}, offset: 5}}\n");
+        let line = |partition| format!("{{\"topic\": \"a\", \"partition\": {partition}, \"offset\": 5}}\n");
+        let json = |partition| format!("{{\"items\": [{}]}}", line(partition));
+        for form in [&yaml as &dyn Fn(i32) -> String, &line, &json] {
+            assert_eq!(read(&(form(0) + &form(1))).unwrap()[&None].len(), 2);
+            assert_eq!(read(&(form(0) + &form(0))).unwrap_err().to_string(), "duplicate entry for a-0");
+        }
     }
 }
