@@ -8,6 +8,7 @@ use bytes::Bytes;
 use crate::ids::{LeaderEpoch, NodeId};
 use crate::message::StrBytes;
 use crate::primitives::{Decoded, Reader, Tags, Writer};
+use crate::text::shared_text;
 
 /// Leader known to the responding node. Not sent if neither id nor epoch is known.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -53,9 +54,9 @@ impl NodeEndpoint {
         reader.array(|reader| {
             let endpoint = Self {
                 node: NodeId(reader.i32()?),
-                host: StrBytes::shared(frame, reader.string()?),
+                host: shared_text(frame, reader.string()?),
                 port: reader.i32()?,
-                rack: reader.nullable_string()?.map(|rack| StrBytes::shared(frame, rack)),
+                rack: reader.nullable_string()?.map(|rack| shared_text(frame, rack)),
             };
             reader.skip_tags()?;
             Ok(endpoint)

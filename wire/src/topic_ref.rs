@@ -9,6 +9,7 @@ use bytes::Bytes;
 use crate::ids::TopicId;
 use crate::message::{EncodeError, StrBytes};
 use crate::primitives::{Decoded, Reader, Writer};
+use crate::text::shared_text;
 
 /// Reference to a topic.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -24,7 +25,7 @@ impl TopicRef {
         if by_id {
             Ok(Self::Id(TopicId(reader.uuid()?)))
         } else {
-            Ok(Self::Name(StrBytes::shared(frame, reader.string()?)))
+            Ok(Self::Name(shared_text(frame, reader.string()?)))
         }
     }
 

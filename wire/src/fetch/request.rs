@@ -9,6 +9,7 @@ use crate::header::RequestHeader;
 use crate::ids::{BrokerEpoch, DirectoryId, LeaderEpoch, NodeId, Offset, PartitionId};
 use crate::message::{EncodeError, StrBytes};
 use crate::primitives::{DecodeError, Decoded, Reader, Tags, Writer};
+use crate::text::shared_text;
 use crate::topic_ref::TopicRef;
 
 /// Request for record batches. Fields that the version does not have are left out.
@@ -138,11 +139,11 @@ impl FetchRequest {
             request.forgotten = reader.array(|reader| ForgottenTopic::decode(version, body, reader))?;
         }
         if version >= 11 {
-            request.rack = StrBytes::shared(body, reader.string()?);
+            request.rack = shared_text(body, reader.string()?);
         }
         reader.tags(|tag, field| {
             match tag {
-                0 => request.cluster_id = field.nullable_string()?.map(|id| StrBytes::shared(body, id)),
+                0 => request.cluster_id = field.nullable_string()?.map(|id| shared_text(body, id)),
                 1 if version >= 15 => request.replica = FetchReplica::decode(field)?,
                 _ => return Ok(false),
             }

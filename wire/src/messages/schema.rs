@@ -12,9 +12,9 @@ use std::mem::size_of;
 use bytes::Bytes;
 use uuid::Uuid;
 
-use super::entities::{BrokerId, GroupId, ProducerId, TopicName, TransactionalId};
+use super::{BrokerId, GroupId, ProducerId, TopicName, TransactionalId};
 use crate::primitives::{DecodeError, Decoded, Reader, Writer};
-use crate::text::StrBytes;
+use crate::text::{StrBytes, shared_text};
 
 /// Versions, tag and default of a field.
 #[derive(Clone, Copy, Debug)]
@@ -196,7 +196,7 @@ required! {
 impl Value for StrBytes {
     fn read_nullable(input: &mut Input<'_, '_>) -> Decoded<Option<Self>> {
         let text = input.reader.nullable_string()?;
-        Ok(text.map(|text| Self::shared(input.frame, text)))
+        Ok(text.map(|text| shared_text(input.frame, text)))
     }
 
     fn write_nullable(value: Option<&Self>, output: &mut Output) {
@@ -560,7 +560,7 @@ pub mod types {
     pub use uuid::Uuid;
 
     pub use super::{FieldSpec, Fields, Input, Struct, read_fields};
-    pub use crate::messages::entities::*;
+    pub use crate::messages::*;
     pub use crate::primitives::Decoded;
     pub use crate::text::StrBytes;
 }

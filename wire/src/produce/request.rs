@@ -9,6 +9,7 @@ use crate::header::RequestHeader;
 use crate::ids::PartitionId;
 use crate::message::{EncodeError, StrBytes};
 use crate::primitives::{Decoded, Reader};
+use crate::text::shared_text;
 use crate::topic_ref::TopicRef;
 
 /// Request to append record batches to several partitions.
@@ -49,7 +50,7 @@ impl ProduceRequest {
         let row = api::row_of_version(KEY, version)?;
         let mut reader = Reader::new(body, row.is_flexible(version));
         let request = Self {
-            transactional_id: reader.nullable_string()?.map(|id| StrBytes::shared(body, id)),
+            transactional_id: reader.nullable_string()?.map(|id| shared_text(body, id)),
             acks: reader.i16()?,
             timeout_ms: reader.i32()?,
             topics: reader.array(|reader| ProduceTopic::decode(version, body, reader))?,

@@ -11,6 +11,7 @@ use crate::ids::{Offset, PartitionId};
 use crate::leader_hint::{CurrentLeader, NodeEndpoint};
 use crate::message::{EncodeError, StrBytes};
 use crate::primitives::{Decoded, Reader, Tags, Writer};
+use crate::text::shared_text;
 use crate::topic_ref::TopicRef;
 
 /// Result of a Produce request.
@@ -150,11 +151,11 @@ impl ProducePartitionResponse {
         if version >= 8 {
             partition.record_errors = reader.array(|reader| {
                 let batch_index = reader.i32()?;
-                let message = reader.nullable_string()?.map(|text| StrBytes::shared(frame, text));
+                let message = reader.nullable_string()?.map(|text| shared_text(frame, text));
                 reader.skip_tags()?;
                 Ok(RecordError { batch_index, message })
             })?;
-            partition.error_message = reader.nullable_string()?.map(|text| StrBytes::shared(frame, text));
+            partition.error_message = reader.nullable_string()?.map(|text| shared_text(frame, text));
         }
         reader.tags(|tag, field| {
             if tag != 0 || version < 10 {
