@@ -70,7 +70,9 @@ pub struct Partition {
 impl Topic {
     /// Finds a partition.
     pub fn partition(&self, id: PartitionId) -> Option<&Partition> {
-        self.partitions.iter().find(|partition| partition.id == id)
+        // Unless there are gaps, the number is the index.
+        let at_index = usize::try_from(id.0).ok().and_then(|index| self.partitions.get(index));
+        at_index.into_iter().chain(&self.partitions).find(|partition| partition.id == id)
     }
 
     /// Converts a topic of a Metadata response. Returns `None` if it has no name.

@@ -12,6 +12,9 @@ use crate::Client;
 use crate::error::Error;
 use crate::routing::Route;
 
+/// Maximum number of edits per request. A controller rejects requests that need more than 10,000 metadata records.
+const EDITS_PER_REQUEST: usize = 5_000;
+
 /// Change of a key (`AlterConfigOp.OpType`).
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ConfigOp {
@@ -104,7 +107,7 @@ impl Client {
     /// atomically.
     ///
     /// Changes of a broker's configs and loggers are sent to the broker itself, because only it can check them. All
-    /// others are sent to the controller in one request.
+    /// others are sent to the controller together.
     pub async fn alter_configs(
         &self,
         changes: &[(ConfigTarget, Vec<ConfigEdit>)],
@@ -129,8 +132,9 @@ impl Client {
                 }
             }
         }
-        let place = |target: &ConfigTarget| changes.iter().position(|(wanted, _)| wanted == target);
-        results.sort_by_key(|(target, _)| place(target));
+        let places: BTreeMap<&ConfigTarget, usize> =
+            changes.iter().map(|(target, _)| target).zip(0..).collect();
+        results.sort_by_cached_key(|(target, _)| places.get(target).copied());
         Ok(results)
     }
 
@@ -161,19 +165,14 @@ impl Client {
         };
         let route = broker.map_or(Route::Controller, Route::Broker);
         let answer = self.ask(route, &what, build).await?;
-        let mut responses = answer.response.responses;
+        let responses = answer.response.responses.iter();
+        let responses: BTreeMap<_, _> =
+            responses.map(|r| ((r.resource_type, r.resource_name.as_str()), r)).collect();
         let result = |(target, _): &(ConfigTarget, Vec<ConfigEdit>)| {
             let (kind, name) = target.resource();
             let what = target.attempt("change the configs of");
-            let is_its =
-                |r: &kr_wire::messages::incremental_alter_configs_response::AlterConfigsResourceResponse| {
-                    r.resource_type == kind && r.resource_name.as_str() == name
-                };
-            let result = match responses.iter().position(is_its) {
-                Some(place) => {
-                    let response = responses.swap_remove(place);
-                    check_code(what, response.error_code, response.error_message.as_ref())
-                }
+            let result = match responses.get(&(kind, name.as_str())) {
+                Some(response) => check_code(what, response.error_code, response.error_message.as_ref()),
                 None => Err(missing_in_response(what.to_string())),
             };
             (target.clone(), result)
@@ -182,19 +181,27 @@ impl Client {
     }
 }
 
-/// Groups the changes by the node that must receive them.
-fn by_receiver(
-    changes: &[(ConfigTarget, Vec<ConfigEdit>)],
-) -> BTreeMap<Option<NodeId>, Vec<(ConfigTarget, Vec<ConfigEdit>)>> {
-    let mut groups = BTreeMap::<Option<NodeId>, Vec<_>>::new();
+/// Edits of several resources.
+type Changes = Vec<(ConfigTarget, Vec<ConfigEdit>)>;
+
+/// Groups the changes into requests, by the node that must receive them.
+fn by_receiver(changes: &[(ConfigTarget, Vec<ConfigEdit>)]) -> Vec<(Option<NodeId>, Changes)> {
+    let mut open = BTreeMap::<Option<NodeId>, (usize, Changes)>::new();
+    let mut full = Vec::new();
     for (target, edits) in changes {
         let broker = match target {
             ConfigTarget::Broker(id) | ConfigTarget::BrokerLogger(id) => Some(*id),
             _ => None,
         };
-        groups.entry(broker).or_default().push((target.clone(), edits.clone()));
+        let (count, request) = open.entry(broker).or_default();
+        if *count > 0 && *count + edits.len() > EDITS_PER_REQUEST {
+            full.push((broker, std::mem::take(request)));
+            *count = 0;
+        }
+        *count += edits.len();
+        request.push((target.clone(), edits.clone()));
     }
-    groups
+    full.into_iter().chain(open.into_iter().map(|(broker, (_, request))| (broker, request))).collect()
 }
 
 #[cfg(test)]
@@ -212,5 +219,14 @@ mod tests {
         // The request contains no spaces, because a controller would treat them as part of the item.
         let edit = ConfigEdit { name: "k".to_owned(), op: append };
         assert_eq!(edit.to_wire().value.map(|value| value.to_string()).as_deref(), Some("b,c"));
+    }
+
+    #[test]
+    fn many_edits_are_split_into_requests_that_a_controller_accepts() {
+        let edits = vec![ConfigEdit::unset("a"), ConfigEdit::unset("b")];
+        let changes: Changes =
+            (0..6_000).map(|n| (ConfigTarget::Topic(n.to_string()), edits.clone())).collect();
+        let sizes: Vec<usize> = by_receiver(&changes).iter().map(|(_, request)| request.len()).collect();
+        assert_eq!(sizes, [2_500, 2_500, 1_000]);
     }
 }

@@ -18,6 +18,9 @@ use crate::attempt::Attempt;
 use crate::error::Error;
 use crate::routing::Route;
 
+/// Maximum number of resources per request. With synonyms and documentation, a topic adds about 20 KB to the response.
+const RESOURCES_PER_REQUEST: usize = 500;
+
 /// Resource with configs.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum ConfigTarget {
@@ -158,7 +161,7 @@ impl Client {
 
     /// Returns the configs of several resources in the given order, each ascending by name.
     ///
-    /// Everything that any broker can answer is requested at once. Configs of a broker are requested from that broker.
+    /// Resources that any broker can describe are requested together. Configs of a broker are requested from that broker.
     pub async fn describe_all_configs(
         &self,
         targets: &[ConfigTarget],
@@ -191,9 +194,10 @@ impl Client {
                 }
                 (answered, _) => answered?,
             };
+            let asked: BTreeMap<_, _> = targets.iter().map(|target| (target.resource(), *target)).collect();
             for result in answer.response.results {
                 let key = (result.resource_type, result.resource_name.as_str().to_owned());
-                let Some(target) = targets.iter().find(|target| target.resource() == key) else { continue };
+                let Some(target) = asked.get(&key) else { continue };
                 described.insert((*target).clone(), entries(target, result));
             }
         }
@@ -206,14 +210,14 @@ impl Client {
     }
 }
 
-/// Groups the resources by the node that must answer.
+/// Groups the resources into requests, by the node that must answer.
 fn by_route(targets: &[ConfigTarget]) -> Vec<(Route<'static>, Vec<&ConfigTarget>)> {
     let mut routes: Vec<(Route<'static>, Vec<&ConfigTarget>)> = Vec::new();
     for target in targets {
         let route = target.route();
-        match routes.iter_mut().find(|(known, _)| *known == route) {
-            Some((_, targets)) => targets.push(target),
-            None => routes.push((route, vec![target])),
+        match routes.iter_mut().rfind(|(known, _)| *known == route) {
+            Some((_, targets)) if targets.len() < RESOURCES_PER_REQUEST => targets.push(target),
+            _ => routes.push((route, vec![target])),
         }
     }
     routes

@@ -6,6 +6,7 @@ mod acl_mistakes;
 mod acl_rules;
 mod acls;
 mod alter_configs;
+mod authorized;
 mod catch_up;
 mod client_metrics;
 mod cluster;
@@ -48,6 +49,7 @@ pub use acls::{
     ResourceType,
 };
 pub use alter_configs::{AlteredConfigs, ConfigEdit, ConfigOp, list_items};
+pub use authorized::AuthorizedOperations;
 pub use cluster::{ClusterInfo, ClusterNode};
 pub use configs::{ConfigDetail, ConfigEntry, ConfigResult, ConfigSource, ConfigSynonym, ConfigTarget};
 pub use epoch_history::{EpochEnd, EpochHistory, EpochStep, EpochWalk};

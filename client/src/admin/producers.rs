@@ -8,9 +8,9 @@ use kr_wire::messages::DescribeProducersRequest;
 use kr_wire::messages::describe_producers_request::TopicRequest;
 use kr_wire::messages::describe_producers_response::ProducerState;
 
-use super::groups::TopicPartition;
+use super::groups::{TopicPartition, repeat};
 use super::partitions::PartitionResult;
-use super::{by_partition, check_code, topics_of};
+use super::{by_partition, check_code, missing_in_response, topics_of};
 use crate::Client;
 use crate::error::Error;
 use crate::routing::Route;
@@ -41,13 +41,15 @@ impl Client {
         broker: Option<NodeId>,
     ) -> PartitionResult<Vec<ActiveProducer>> {
         let places = partitions.iter().map(|place| (place.clone(), ()));
-        if let Some(broker) = broker.filter(|_| !partitions.is_empty()) {
-            return self.clone().producers_on(broker, places.collect()).await;
-        }
         let no_leader = |place: &TopicPartition| {
             Error::broker(error_subject(place), ErrorCode::LEADER_NOT_AVAILABLE, None)
         };
-        self.ask_each_leader(places, no_leader, Self::producers_on).await
+        let results = match broker.filter(|_| !partitions.is_empty()) {
+            Some(broker) => self.clone().producers_on(broker, places.collect()).await,
+            None => self.ask_each_leader(places, no_leader, Self::producers_on).await,
+        };
+        self.note_denials("producers", results.values());
+        results
     }
 
     async fn producers_on(
@@ -63,7 +65,7 @@ impl Client {
         let call = format!("list the producers of partitions on broker {broker}");
         let answered = self.ask(Route::Broker(broker), &call, build).await;
         let mut results = PartitionResult::new();
-        let reason = match answered {
+        let failure = match answered {
             Ok(answer) => {
                 let topics = answer.response.topics;
                 let found = by_partition(topics, |t| (t.name, t.partitions), |p| p.partition_index);
@@ -74,13 +76,16 @@ impl Client {
                     producers.sort_by_key(|producer| producer.id);
                     (place, checked.map(|()| producers))
                 }));
-                "the response does not contain it".to_owned()
+                None
             }
-            Err(error) => error.to_string(),
+            Err(error) => Some(error),
         };
         for (place, ()) in places {
-            let refusal = Error::Records { what: error_subject(&place), reason: reason.clone() };
-            results.entry(place).or_insert(Err(refusal));
+            let what = error_subject(&place);
+            results.entry(place).or_insert_with(|| match &failure {
+                Some(error) => Err(repeat(error, &what)),
+                None => Err(missing_in_response(what)),
+            });
         }
         results
     }

@@ -1,6 +1,6 @@
 //! Topics: list, describe, create, delete.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::{NodeId, PartitionId, TopicId};
@@ -24,6 +24,15 @@ use crate::pool::ConnectionUse;
 use crate::retry::{self, RetryDecision, StaleCache};
 use crate::routing::{RetryLoop, Route, Topics};
 
+/// Maximum number of metadata records that a controller writes for one request.
+const RECORDS_PER_REQUEST: usize = 10_000;
+
+/// Maximum number of topics in a request that changes them.
+const TOPICS_PER_REQUEST: usize = 1_000;
+
+/// Assumed number of partitions of a topic that leaves it to the cluster.
+const ASSUMED_PARTITIONS: usize = 50;
+
 /// A topic to create.
 #[derive(Clone, Debug, Default)]
 pub struct NewTopic {
@@ -37,6 +46,17 @@ pub struct NewTopic {
     pub assignments: Vec<Vec<NodeId>>,
     /// Configs by name.
     pub configs: BTreeMap<String, String>,
+}
+
+impl NewTopic {
+    /// Returns the number of metadata records that create the topic.
+    fn records(&self) -> usize {
+        let partitions = match self.partitions.and_then(|count| usize::try_from(count).ok()) {
+            _ if !self.assignments.is_empty() => self.assignments.len(),
+            count => count.unwrap_or(ASSUMED_PARTITIONS),
+        };
+        1 + partitions + self.configs.len()
+    }
 }
 
 /// Topic that was created, or would be created with `validate_only`.
@@ -141,11 +161,14 @@ impl Client {
     ) -> Result<TopicResult<CreatedTopic>, Error> {
         let what = if validate_only { "try to create topics" } else { "create topics" };
         let timeout_ms = i32::try_from(self.options().request_timeout.as_millis()).unwrap_or(i32::MAX);
+        let by_name: BTreeMap<&String, &NewTopic> = topics.iter().map(|topic| (&topic.name, topic)).collect();
+        let largest = topics.iter().map(NewTopic::records).max().unwrap_or(1);
         self.change_topics(
             what,
             topics.iter().map(|topic| topic.name.clone()).collect(),
+            largest,
             async |names, wait| {
-                let wanted = topics.iter().filter(|topic| names.contains(&topic.name));
+                let wanted = names.iter().filter_map(|name| by_name.get(name).copied());
                 let wanted: Vec<CreatableTopic> = wanted.map(creatable).collect();
                 let build = |_| {
                     CreateTopicsRequest::default()
@@ -175,7 +198,7 @@ impl Client {
     ) -> Result<TopicResult<()>, Error> {
         let timeout_ms = i32::try_from(self.options().request_timeout.as_millis()).unwrap_or(i32::MAX);
         let names = topics.iter().map(|topic| topic.name.clone()).collect();
-        self.change_topics("add partitions", names, async |names, wait| {
+        self.change_topics("add partitions", names, RECORDS_PER_REQUEST, async |names, wait| {
             let wanted = topics.iter().filter(|topic| names.contains(&topic.name));
             let wanted: Vec<CreatePartitionsTopic> = wanted.map(NewPartitions::to_wire).collect();
             let build = |_| {
@@ -223,7 +246,7 @@ impl Client {
     pub async fn delete_topics(&self, names: &[&str]) -> Result<TopicResult<()>, Error> {
         let timeout_ms = i32::try_from(self.options().request_timeout.as_millis()).unwrap_or(i32::MAX);
         let all = names.iter().map(|name| (*name).to_owned()).collect();
-        self.change_topics("delete topics", all, async |names, wait| {
+        self.change_topics("delete topics", all, 1, async |names, wait| {
             let build = |version| {
                 let request = DeleteTopicsRequest::default().with_timeout_ms(timeout_ms);
                 let names = names.iter().map(|name| TopicName(wire_text(name)));
@@ -245,12 +268,34 @@ impl Client {
         .await
     }
 
-    /// Repeats a change until every topic has succeeded or has a permanent error.
+    /// Changes topics in requests that a controller accepts, if a topic needs up to `records` metadata records.
     async fn change_topics<T>(
         &self,
         what: &str,
         names: Vec<String>,
+        records: usize,
         ask: impl AsyncFn(&[String], std::time::Duration) -> Result<Vec<(String, Result<T, Error>)>, Error>,
+    ) -> Result<TopicResult<T>, Error> {
+        let mut results = TopicResult::new();
+        for part in names.chunks((RECORDS_PER_REQUEST / records).clamp(1, TOPICS_PER_REQUEST)) {
+            match self.change_some_topics(what, part.to_vec(), &ask).await {
+                Ok(more) => results.extend(more),
+                Err(error) if results.is_empty() => return Err(error),
+                Err(error) => {
+                    results.extend(failed_together(what, names[results.len()..].to_vec(), &error));
+                    break;
+                }
+            }
+        }
+        Ok(results)
+    }
+
+    /// Repeats a change until every topic has succeeded or has a permanent error.
+    async fn change_some_topics<T>(
+        &self,
+        what: &str,
+        names: Vec<String>,
+        ask: &impl AsyncFn(&[String], std::time::Duration) -> Result<Vec<(String, Result<T, Error>)>, Error>,
     ) -> Result<TopicResult<T>, Error> {
         let mut tries = RetryLoop::new(self, what);
         let mut left = names.clone();
@@ -260,7 +305,8 @@ impl Client {
             let mut moment = None;
             match ask(&left, tries.wait()).await {
                 Ok(results) => {
-                    for (name, result) in results.into_iter().filter(|(name, _)| left.contains(name)) {
+                    let asked: BTreeSet<&String> = left.iter().collect();
+                    for (name, result) in results.into_iter().filter(|(name, _)| asked.contains(name)) {
                         match result {
                             Err(error) if is_temporary(&error, attempt) => moment = Some(error),
                             Err(error) if attempt > 0 => {
@@ -285,16 +331,21 @@ impl Client {
                 if done.is_empty() {
                     return Err(error);
                 }
-                let reason = error.to_string();
-                done.extend(left.into_iter().map(|name| {
-                    let what = format!("{what}: {name}");
-                    (name, Err(Error::Records { what, reason: reason.clone() }))
-                }));
+                done.extend(failed_together(what, left, &error));
                 break;
             }
         }
         Ok(names.into_iter().filter_map(|name| done.remove(&name).map(|result| (name, result))).collect())
     }
+}
+
+/// Returns the results of topics whose request failed as a whole.
+fn failed_together<T>(what: &str, names: Vec<String>, error: &Error) -> TopicResult<T> {
+    let failed = |name: String| {
+        let error = Error::Records { what: format!("{what}: {name}"), reason: error.to_string() };
+        (name, Err(error))
+    };
+    names.into_iter().map(failed).collect()
 }
 
 /// Returns true for temporary errors. An unknown topic is a permanent error here.

@@ -1,6 +1,7 @@
 //! SCRAM credentials of users (KIP-554; Kafka 2.7 and newer). Passwords are salted and hashed here, so brokers never
 //! receive them.
 
+use std::collections::BTreeMap;
 use std::num::NonZeroU32;
 
 use bytes::Bytes;
@@ -81,9 +82,11 @@ impl Client {
         names: Option<&[String]>,
     ) -> Result<UserResults<Vec<ScramCredential>>, Error> {
         let what = "describe users";
-        let wanted: Option<Vec<UserName>> = names
-            .map(|names| names.iter().map(|name| UserName::default().with_name(wire_text(name))).collect());
-        let build = |_| DescribeUserScramCredentialsRequest::default().with_users(wanted.clone());
+        // An empty list means all users, like no list. Kafka never answers a denied request without a list.
+        let names = names.unwrap_or_default().iter();
+        let wanted: Vec<UserName> =
+            names.map(|name| UserName::default().with_name(wire_text(name))).collect();
+        let build = |_| DescribeUserScramCredentialsRequest::default().with_users(Some(wanted.clone()));
         // KRaft brokers forward changes to the controller and may lag behind it, but they answer this request from
         // their own metadata.
         let answer = self.ask(Route::Controller, what, build).await?;
@@ -118,22 +121,14 @@ impl Client {
         &self,
         changes: &[(String, CredentialChange)],
     ) -> Result<UserResults<()>, Error> {
-        let mut results = UserResults::new();
-        for round in rounds(changes) {
-            let has_failed =
-                |name: &String| results.iter().any(|(user, result)| user == name && result.is_err());
-            let round: Vec<_> = round.into_iter().filter(|(name, _)| !has_failed(name)).collect();
-            if round.is_empty() {
-                continue;
-            }
-            for (name, result) in self.alter_each_user(&round).await? {
-                match results.iter_mut().find(|(user, _)| *user == name) {
-                    Some((_, known)) => *known = result,
-                    None => results.push((name, result)),
-                }
+        let mut results: BTreeMap<String, Result<(), Error>> = BTreeMap::new();
+        for mut round in rounds(changes) {
+            round.retain(|(name, _)| results.get(name).is_none_or(Result::is_ok));
+            if !round.is_empty() {
+                results.extend(self.alter_each_user(&round).await?);
             }
         }
-        Ok(results)
+        Ok(results.into_iter().collect())
     }
 
     /// Changes one credential per user.
@@ -183,8 +178,10 @@ impl Client {
 /// Distributes the changes among as few requests as possible, so that each contains a user only once.
 fn rounds(changes: &[(String, CredentialChange)]) -> Vec<Vec<&(String, CredentialChange)>> {
     let mut rounds: Vec<Vec<&(String, CredentialChange)>> = Vec::new();
+    let mut counts: BTreeMap<&str, usize> = BTreeMap::new();
     for change in changes {
-        match rounds.iter_mut().find(|round| round.iter().all(|(name, _)| *name != change.0)) {
+        let earlier = *counts.entry(&change.0).and_modify(|count| *count += 1).or_default();
+        match rounds.get_mut(earlier) {
             Some(round) => round.push(change),
             None => rounds.push(vec![change]),
         }

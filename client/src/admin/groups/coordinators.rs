@@ -34,7 +34,7 @@ pub(super) type PerGroup<T> = BTreeMap<String, Result<T, Error>>;
 impl Client {
     /// Sends requests to the coordinators until every group has a result or a permanent error, or the deadline has
     /// passed. `ask` sends one request for some groups to one broker.
-    pub(super) async fn ask_coordinators<T, F>(
+    pub(in super::super) async fn ask_coordinators<T, F>(
         &self,
         groups: &[String],
         what: &str,
@@ -232,8 +232,8 @@ fn record_response<T>(outcomes: &mut PerGroup<T>, answered: Option<CoordinatorRe
     }
 }
 
-/// Creates a copy of an error for another group.
-pub(super) fn repeat(error: &Error, what: &str) -> Error {
+/// Creates a copy of an error for another item of the same request.
+pub(in super::super) fn repeat(error: &Error, what: &str) -> Error {
     match error {
         Error::Refused(refusal) => Error::Refused(*refusal),
         Error::Unsupported { address, api, ours } => {

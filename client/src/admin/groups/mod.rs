@@ -26,6 +26,7 @@ use crate::error::Error;
 
 pub use commit::NewOffset;
 pub use committed::{CommittedOffset, Offsets};
+pub(super) use coordinators::repeat;
 pub use describe::{
     GroupDescription, GroupMember, GroupType, StreamsMemberTasks, Subtopology, TaskId, Tasks, Topology,
 };
