@@ -1,6 +1,7 @@
 //! Plans for brokers: remove all replicas from a broker, fill a new broker, or balance all brokers.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
 
 use kr_client::admin::TopicPartition;
 use kr_wire::ids::NodeId;
@@ -86,16 +87,14 @@ fn even_out(
     // Very small partitions are not moved, because this would hardly change the balance.
     let weights = || plan_cluster.partitions.values().map(|partition| load.weight(partition));
     let small = weights().sum::<u64>() / u64::try_from(weights().count().max(1)).unwrap_or(u64::MAX) / 10;
-    let order: Vec<TopicPartition> = heaviest_first(plan_cluster, only, &load)
-        .into_iter()
-        .filter(|(_, partition)| load.weight(partition) >= small)
-        .map(|(name, _)| name.clone())
-        .collect();
+    let mut order = heaviest_first(plan_cluster, only, &load);
+    order.retain(|(_, partition)| load.weight(partition) >= small);
+    let mut candidates =
+        Candidates { plan_cluster, is_moved: vec![false; order.len()], order, skipped: BTreeMap::new() };
     let members: BTreeSet<NodeId> = givers.union(takers).copied().collect();
     let sum: u64 = members.iter().map(|node| load.of(*node)).sum();
     let mean = sum / u64::try_from(members.len().max(1)).unwrap_or(u64::MAX);
     // Each round reduces the differences, so the loop ends. A partition is moved at most once.
-    let mut moved: BTreeSet<TopicPartition> = BTreeSet::new();
     loop {
         let mut pairs: Vec<(NodeId, NodeId)> = Vec::new();
         for giver in by_load(givers, &load).into_iter().rev().filter(|node| load.of(*node) > mean) {
@@ -103,24 +102,53 @@ fn even_out(
                 pairs.push((giver, taker));
             }
         }
-        let step = pairs.into_iter().find_map(|(giver, taker)| {
-            let place = order.iter().find(|name| {
-                !moved.contains(*name)
-                    && may_move(plan_cluster, &lists[*name], giver, taker)
-                    && evens_out(&load, giver, taker, &plan_cluster.partitions[*name])
-            })?;
-            Some((giver, taker, place.clone()))
-        });
-        let Some((giver, taker, name)) = step else { break };
-        let partition = &plan_cluster.partitions[&name];
+        let step = pairs
+            .into_iter()
+            .find_map(|(giver, taker)| Some((giver, taker, candidates.take(giver, taker, &load)?)));
+        let Some((giver, taker, (name, partition))) = step else { break };
         load.take(giver, partition);
         load.add(taker, partition);
-        if let Some(list) = lists.get_mut(&name) {
+        if let Some(list) = lists.get_mut(name) {
             list.iter_mut().filter(|node| **node == giver).for_each(|node| *node = taker);
         }
-        moved.insert(name);
     }
     moves(plan_cluster, lists)
+}
+
+/// Partitions that may be moved to balance brokers.
+struct Candidates<'a> {
+    plan_cluster: &'a PlanCluster,
+    /// Partitions, the heaviest first.
+    order: Vec<(&'a TopicPartition, &'a PlanPartition)>,
+    /// True for each partition that is already part of the plan.
+    is_moved: Vec<bool>,
+    /// Positions in the order that can never move from one broker to another, so that searches need not repeat.
+    skipped: BTreeMap<(NodeId, NodeId), Range<usize>>,
+}
+
+impl<'a> Candidates<'a> {
+    /// Removes and returns the heaviest partition whose move reduces the difference between two brokers.
+    fn take(
+        &mut self,
+        giver: NodeId,
+        taker: NodeId,
+        load: &Load,
+    ) -> Option<(&'a TopicPartition, &'a PlanPartition)> {
+        let first = self.order.partition_point(|(_, partition)| !evens_out(load, giver, taker, partition));
+        let skipped = self.skipped.entry((giver, taker)).or_insert(first..first);
+        if !(skipped.start..=skipped.end).contains(&first) {
+            *skipped = first..first;
+        }
+        while let Some(&(name, partition)) = self.order.get(skipped.end) {
+            let is_moved = &mut self.is_moved[skipped.end];
+            skipped.end += 1;
+            if !*is_moved && may_move(self.plan_cluster, &partition.replicas, giver, taker) {
+                *is_moved = true;
+                return Some((name, partition));
+            }
+        }
+        None
+    }
 }
 
 /// Returns true if moving the partition reduces the load difference between the two brokers.

@@ -1,5 +1,6 @@
 //! Plans for balancing preferred leaders. Only the order of replicas changes, no data is moved.
 
+use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 use kr_client::admin::TopicPartition;
@@ -23,29 +24,46 @@ pub fn leaders(plan_cluster: &PlanCluster, only: Option<&BTreeSet<String>>) -> V
         }
     }
     let usable = plan_cluster.usable();
+    let mut lists: Vec<(TopicPartition, Vec<NodeId>)> = lists.into_iter().collect();
+    // Possible changes by the old and new leader: the position of the new one among the replicas, and the partition.
+    let mut swaps: BTreeMap<(NodeId, NodeId), BTreeSet<(usize, usize)>> = BTreeMap::new();
+    for (index, (_, replicas)) in lists.iter().enumerate() {
+        for (pair, place) in swaps_of(replicas, &usable) {
+            swaps.entry(pair).or_default().insert((place, index));
+        }
+    }
     loop {
-        let candidates = lists.iter().flat_map(|(name, replicas)| {
-            let others = replicas.iter().enumerate().skip(1).filter(|(_, node)| usable.contains(node));
-            others.map(move |(place, node)| (name, replicas[0], place, *node))
-        });
         let gain = |from: NodeId, to: NodeId| {
             let of = |node| led.get(&node).copied().unwrap_or(0);
             of(from).saturating_sub(of(to))
         };
-        let best = candidates
-            .filter(|(_, from, _, to)| gain(*from, *to) >= 2 || !usable.contains(from))
-            .max_by_key(|(name, from, place, to)| {
-                (gain(*from, *to), std::cmp::Reverse(*place), std::cmp::Reverse((*name).clone()))
-            })
-            .map(|(name, from, place, to)| (name.clone(), from, place, to));
-        let Some((name, from, place, to)) = best else { break };
-        if let Some(list) = lists.get_mut(&name) {
-            list.swap(0, place);
+        let best = swaps
+            .iter()
+            .filter_map(|(&(from, to), swaps)| Some((from, to, *swaps.first()?)))
+            .filter(|(from, to, _)| gain(*from, *to) >= 2 || !usable.contains(from))
+            .max_by_key(|(from, to, swap)| (gain(*from, *to), Reverse(*swap)));
+        let Some((from, to, (place, index))) = best else { break };
+        let replicas = &mut lists[index].1;
+        for (pair, place) in swaps_of(replicas, &usable) {
+            swaps.entry(pair).or_default().remove(&(place, index));
+        }
+        replicas.swap(0, place);
+        for (pair, place) in swaps_of(replicas, &usable) {
+            swaps.entry(pair).or_default().insert((place, index));
         }
         if let Some(count) = led.get_mut(&from) {
             *count = count.saturating_sub(1);
         }
         *led.entry(to).or_default() += 1;
     }
-    moves(plan_cluster, lists)
+    moves(plan_cluster, lists.into_iter().collect())
+}
+
+/// Returns the replicas that can become the preferred leader: the old and the new leader, and the position of the new one.
+fn swaps_of(
+    replicas: &[NodeId],
+    usable: &BTreeSet<NodeId>,
+) -> impl Iterator<Item = ((NodeId, NodeId), usize)> {
+    let others = replicas.iter().enumerate().skip(1).filter(|(_, node)| usable.contains(node));
+    others.map(|(place, node)| ((replicas[0], *node), place))
 }

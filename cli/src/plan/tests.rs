@@ -264,3 +264,11 @@ proptest! {
         prop_assert_eq!(racks(&after, None, BalanceMeasure::Count), []);
     }
 }
+
+/// Searching all partitions for each move would take hundreds of millions of steps at this size.
+#[test]
+fn large_cluster_is_balanced() {
+    let plan_cluster = plan_cluster(&[(1, "-"), (2, "-"), (3, "-"), (4, "-")], &vec![&[1, 2][..]; 20_000]);
+    assert_eq!(rebalance(&plan_cluster, None, BalanceMeasure::Count).len(), 20_000);
+    assert_eq!(leaders(&plan_cluster, None).len(), 10_000);
+}

@@ -1,6 +1,6 @@
 //! Events for `-w -o jsonl`: items that were added, changed or removed since the previous run.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::{Value, json};
 
@@ -30,8 +30,8 @@ impl PreviousItems {
             lines.extend(event.map_err(CliError::json)?);
             Ok(())
         };
-        let is_left = |key: &(String, usize)| found.iter().any(|(found, _)| found == key);
-        for item in self.known.iter().filter(|(key, _)| !is_left(key)).map(|(_, item)| item) {
+        let left: BTreeSet<&(String, usize)> = found.iter().map(|(key, _)| key).collect();
+        for item in self.known.iter().filter(|(key, _)| !left.contains(key)).map(|(_, item)| item) {
             line("removed", item)?;
         }
         for (key, item) in &found {

@@ -33,10 +33,11 @@ impl Screen {
         let lines: Vec<&str> = text.lines().collect();
         let mut rows = vec![format!("{SAME}{title}")];
         let mut left: Vec<Option<&String>> = self.last.iter().flatten().map(Some).collect();
-        for line in &lines {
+        // Comparing a line takes a pass over the previous run, so only visible lines are compared.
+        for (line, row) in lines.iter().zip(0_usize..) {
             rows.push(match &self.last {
-                None => format!("{SAME}{line}"),
-                Some(_) => marked(line, &mut left, coloured),
+                Some(_) if row < usize::from(size.rows) => marked(line, &mut left, coloured),
+                _ => format!("{SAME}{line}"),
             });
         }
         // The cursor needs its own row below the output.
