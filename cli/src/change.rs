@@ -3,20 +3,23 @@
 //! the report. [`carry_out`] does the same without printing.
 //!
 //! ```text
-//! let plan = Plan { action, operations: &[Operation::TOPIC_DELETE], risk: Risk::Lossy, effects, targets };
+//! let plan = Plan { action, operations: &[Operation::TOPIC_DELETE], risk, effects, targets, partitions: 0 };
 //! let report = Report::of(rows);             // the planned changes
 //! change::make(context, &plan, &args.change, report, async |_, report| {
-//!     for (name, result) in client.delete_topics(&names).await? {
-//!         if let Err(error) = result {
-//!             report.fail(&name, &error, |row| row.name == name);      // the failed ones
-//!         }
-//!     }
+//!     report.record(client.delete_topics(&names).await?, |row| row.name.clone());      // the failed ones
 //!     Ok(undo)
 //! })
 //! .await
 //! ```
 //! A command that bypasses these functions cannot change anything, because the client rejects operations that were not
 //! permitted ([`kr_client::safety`]).
+//!
+//! A dry run fails where the real run is known to fail. This module checks the limits of the context, the support of
+//! the requests and the rights on the cluster. Commands check the rights on topics and groups with [`denied`].
+
+pub mod denied;
+
+use std::collections::BTreeSet;
 
 use jiff::Timestamp;
 use kr_client::journal::{ChangeEnd, ChangeStart, Journal, Outcome};
@@ -53,6 +56,43 @@ pub struct Plan<'a> {
     pub effects: Vec<String>,
     /// Names of the changed objects.
     pub targets: Vec<String>,
+    /// Number of changed partitions, for commands that change them one by one. `max_blast` limits it like the targets.
+    pub partitions: usize,
+}
+
+impl<T> Report<T> {
+    /// Adds the errors among the results of a change to the failures, and removes their items. `target_of` returns the
+    /// target that an item belongs to.
+    pub fn record<K: Ord + ToString>(
+        &mut self,
+        results: impl IntoIterator<Item = (K, Result<(), kr_client::Error>)>,
+        target_of: impl Fn(&T) -> K,
+    ) {
+        let mut failed = BTreeSet::new();
+        for (target, result) in results {
+            if let Err(error) = result {
+                self.failures.push(Failure::of(target.to_string(), &error));
+                failed.insert(target);
+            }
+        }
+        self.items.retain(|item| !failed.contains(&target_of(item)));
+    }
+}
+
+/// Maximum number of warnings of one kind.
+const WARNINGS_MAX: usize = 10;
+
+/// Prints warnings of one kind about a planned change. Unlike the effects of a plan, they also appear in dry runs and
+/// with `--yes`.
+pub fn warn(context: &mut Context, warnings: impl IntoIterator<Item = String>) {
+    let mut warnings = warnings.into_iter();
+    for warning in warnings.by_ref().take(WARNINGS_MAX) {
+        context.warn(&format!("warning: {warning}"));
+    }
+    let more = warnings.count();
+    if more > 0 {
+        context.warn(&format!("warning: and {more} more of this kind"));
+    }
 }
 
 /// Added to errors that leave open whether the cluster made the change.
@@ -99,7 +139,7 @@ pub async fn make_or_validate<T: Item>(
 /// data for an undo. If `send` returns an error, the change is recorded as failed.
 ///
 /// Returns the errors of `send`. It also fails with exit code 6 if the context is read-only, the cluster is not the
-/// expected one, the user declines, or a confirmation is required without a terminal.
+/// expected one, the change exceeds `max_blast`, the user declines, or a confirmation is required without a terminal.
 pub async fn carry_out<T>(
     context: &mut Context,
     plan: &Plan<'_>,
@@ -204,42 +244,49 @@ async fn check_and_confirm(
     change: &ChangeArgs,
 ) -> Result<Option<PermittedChange>, CliError> {
     let client = context.client().await?;
-    if change.dry_run {
-        client.options().guard.begin_dry_run();
-        return Ok(None);
-    }
-    let safety = context.config.safety.clone();
-    if safety.read_only {
+    if context.config.safety.read_only && !change.dry_run {
         let name = context.config.context_name().unwrap_or_default();
         let message = format!("did not {}: context \"{name}\" is read-only", plan.action);
         return Err(CliError::new(Kind::Refused, message)
             .hint("use --dry-run to see what it would do, or select another context"));
     }
     let cluster_id = client.view().cluster_id.clone();
-    if let Some(expected) = &safety.expect_cluster_id
-        && cluster_id.as_deref() != Some(expected)
-    {
-        let found = cluster_id.as_deref().unwrap_or("unknown");
-        let message = format!(
-            "did not {}: connected to cluster {found}, but the context expects {expected}",
-            plan.action
-        );
-        return Err(CliError::new(Kind::Refused, message)
-            .hint("the configured addresses now belong to another cluster; check bootstrap_servers"));
+    check_limits(context, plan, cluster_id.as_deref())?;
+    if change.dry_run {
+        client.options().guard.begin_dry_run();
+        client.check_operations(plan.operations).await?;
+        return Ok(None);
     }
-    if let Some(most) = safety.max_blast.filter(|most| plan.targets.len() > *most) {
-        let message = format!(
-            "did not {}: it has {} targets, but the context allows only {most} per command (max_blast)",
-            plan.action,
-            plan.targets.len()
-        );
-        return Err(CliError::new(Kind::Refused, message).hint("run it in smaller steps"));
-    }
+    // The user should know what the preview could not see before answering.
+    context.print_incomplete();
     ask_if_required(context, plan, change, cluster_id.as_deref())?;
     for operation in plan.operations {
         client.options().guard.consent(*operation);
     }
     Ok(Some(PermittedChange { cluster_id }))
+}
+
+/// Returns an error if the context expects another cluster, or allows only smaller changes.
+fn check_limits(context: &Context, plan: &Plan<'_>, cluster_id: Option<&str>) -> Result<(), CliError> {
+    let safety = &context.config.safety;
+    let refused = |why: String| CliError::new(Kind::Refused, format!("did not {}: {why}", plan.action));
+    if let Some(expected) = &safety.expect_cluster_id
+        && cluster_id != Some(expected.as_str())
+    {
+        let found = cluster_id.unwrap_or("unknown");
+        return Err(refused(format!("connected to cluster {found}, but the context expects {expected}"))
+            .hint("the configured addresses now belong to another cluster; check bootstrap_servers"));
+    }
+    let Some(most) = safety.max_blast else { return Ok(()) };
+    let size = if plan.partitions > most {
+        format!("changes {} partitions", plan.partitions)
+    } else if plan.targets.len() > most {
+        format!("has {} targets", plan.targets.len())
+    } else {
+        return Ok(());
+    };
+    Err(refused(format!("it {size}, but the context allows only {most} per command (max_blast)"))
+        .hint("run it in smaller steps, or select a context with a higher limit"))
 }
 
 /// Derives the journal outcome from a report.

@@ -190,6 +190,14 @@ impl Context {
         Ok(client)
     }
 
+    /// Warns if the command line selects a cluster, for a command whose result is the same for all clusters.
+    pub fn warn_of_unused_cluster(&mut self) {
+        let GlobalArgs { bootstrap, bootstrap_controllers, context, .. } = &self.global;
+        if !bootstrap.is_empty() || !bootstrap_controllers.is_empty() || context.is_some() {
+            self.note("warning: the selected cluster is not used: this command needs no connection");
+        }
+    }
+
     /// Returns the journal, or `None` without a home directory.
     pub fn journal(&self) -> Option<Journal> {
         Some(Journal::at(self.environment.state_dir()?.join("journal.jsonl")))

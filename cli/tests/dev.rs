@@ -397,6 +397,15 @@ fn down_removes_the_files_of_a_killed_ephemeral_cluster() {
     assert_eq!(user.fails(&["dev", "status"]).0, 1, "the cluster is gone");
 }
 
+#[test]
+fn share_group_is_created_with_its_start_offsets() {
+    let user = User::new();
+    user.done(&["dev", "up", "-d", "-n", "1", "--port", "0", "--topic", "jobs:1:1"]);
+    user.produce("jobs", 0..3);
+    user.done(&["group", "create", "packers", "--type", "share", "--topic", "jobs", "--to", "1"]);
+    assert_eq!(user.done(&["consume", "jobs", "--share", "packers", "-f", "%o "]).trim(), "1 2");
+}
+
 /// Runs group commands against a real group coordinator: reset, export, clone and delete.
 #[test]
 fn groups_are_reset_exported_cloned_and_deleted() {

@@ -1,4 +1,4 @@
-//! `kr journal`: lists the changes that were made from this machine, newest last.
+//! `kr journal`: lists the changes that were made from this machine, newest last. `-c` and `-b` select a cluster.
 
 use kr_client::journal::{JournalEntry, Outcome};
 use kr_client::undo::UndoData;
@@ -112,11 +112,37 @@ fn first_names(names: &[String]) -> String {
 
 /// Runs `kr journal`.
 pub fn run(args: &JournalArgs, context: &mut Context) -> Result<Exit, CliError> {
-    let mut entries = entries(context)?;
+    let mut entries = selected_entries(context)?;
     if !args.all {
         entries.drain(..entries.len().saturating_sub(args.limit));
     }
     context.show(&Report::of(entries.into_iter().map(ChangeRow::from).collect()))
+}
+
+/// Returns the changes of the cluster that `-c` or `-b` selects, or all changes without these options.
+pub fn selected_entries(context: &mut Context) -> Result<Vec<JournalEntry>, CliError> {
+    let mut entries = entries(context)?;
+    let global = &context.global;
+    if !global.bootstrap_controllers.is_empty() {
+        return Err(
+            CliError::usage("the journal does not record controllers").hint("select a cluster with -c or -b")
+        );
+    }
+    if global.context.is_none() && global.bootstrap.is_empty() {
+        return Ok(entries);
+    }
+    context.config.check_context()?;
+    let name = global.context.as_ref().filter(|_| global.bootstrap.is_empty());
+    let all = entries.len();
+    entries.retain(|entry| {
+        name.is_some() && entry.begun.context.as_ref() == name
+            || entry.begun.bootstrap.iter().any(|server| context.config.bootstrap.value.contains(server))
+    });
+    if entries.len() < all {
+        let others = counted(all - entries.len(), "change");
+        context.note(&format!("not shown: {others} made with other contexts and addresses"));
+    }
+    Ok(entries)
 }
 
 /// Returns all changes in the journal, oldest first.

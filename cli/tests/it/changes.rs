@@ -1,6 +1,10 @@
 //! Tests of changes to a cluster: read-only and protected contexts, unexpected clusters, dry runs, confirmation,
 //! journal and undo.
 
+mod dry_runs;
+mod same_risk;
+mod scale;
+
 use kr_wire::compression::Codec;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::messages::AlterPartitionReassignmentsResponse;
@@ -34,6 +38,31 @@ impl Fixture {
 
     fn kr(&self, args: &[&str]) -> Ran {
         self.run(Setting::clean(), args)
+    }
+
+    /// Runs a command whose words are separated by spaces.
+    fn line(&self, line: &str) -> Ran {
+        self.kr(&line.split(' ').collect::<Vec<_>>())
+    }
+
+    /// Writes a plan that gives partitions of `orders` these replicas, and returns its path.
+    fn plan(&self, partitions: std::ops::Range<i32>, replicas: &str) -> String {
+        let file = self.home.path().join("plan.json");
+        let line = |index| format!(r#"{{"topic":"orders","partition":{index},"replicas":{replicas}}}"#);
+        let lines: Vec<String> = partitions.map(line).collect();
+        std::fs::write(&file, format!(r#"{{"version":1,"partitions":[{}]}}"#, lines.join(","))).unwrap();
+        file.display().to_string()
+    }
+
+    /// Commits an offset in a partition for a group without members.
+    fn commit(&self, group: &str, topic: &str, partition: i32, offset: i64) {
+        let mut world = self.cluster.world();
+        world
+            .groups
+            .entry(group.to_owned())
+            .or_default()
+            .committed
+            .insert((topic.to_owned(), partition), offset);
     }
 
     /// Runs a command in a terminal with these lines as answers.
@@ -313,9 +342,7 @@ fn every_command_that_edits_configs_asks_when_records_are_lost() {
 #[test]
 fn partly_failed_change_can_be_undone() {
     let desk = Fixture::with("");
-    let plan = desk.home.path().join("plan.json");
-    let moves = [0, 1].map(|index| format!(r#"{{"topic":"orders","partition":{index},"replicas":[1,2]}}"#));
-    std::fs::write(&plan, format!(r#"{{"version":1,"partitions":[{}]}}"#, moves.join(","))).unwrap();
+    let plan = desk.plan(0..2, "[1,2]");
     let mut waves = 0;
     desk.cluster.script(move |seen, _| {
         waves += i32::from(seen.header.api_key == 45);
@@ -324,8 +351,7 @@ fn partly_failed_change_can_be_undone() {
             .with_error_message(None);
         (seen.header.api_key == 45 && waves == 2).then(|| respond(seen, refused.into()))
     });
-    let plan = plan.to_str().unwrap();
-    let ran = desk.kr(&["reassign", "run", plan, "--wave", "1", "--yes", "--interval", "1ms"]);
+    let ran = desk.kr(&["reassign", "run", &plan, "--wave", "1", "--yes", "--interval", "1ms"]);
     assert_eq!(ran.code, 5, "{}", ran.page());
     let entry: serde_json::Value = serde_json::from_str(&desk.kr(&["journal", "-o", "json"]).stdout).unwrap();
     let entry = &entry["items"][0];
@@ -334,4 +360,19 @@ fn partly_failed_change_can_be_undone() {
     assert_eq!(ran.code, 0, "{}", ran.page());
     let mut world = desk.cluster.world();
     assert_eq!([0, 1].map(|index| world.partition("orders", index).replicas.clone()), [[1, 2, 3]; 2]);
+}
+
+#[test]
+fn journal_lists_only_the_changes_of_the_selected_cluster() {
+    let (desk, other) = (Fixture::with(""), FakeCluster::start(1));
+    let other = other.bootstrap().join(",");
+    assert_eq!(desk.line("topic create here").code, 0);
+    assert_eq!(desk.line(&format!("-b {other} topic create there")).code, 0);
+    let listed = |line: &str| {
+        let stdout = desk.line(line).stdout;
+        [" here ", " there "].map(|topic| stdout.contains(topic))
+    };
+    assert_eq!(listed("journal"), [true, true]);
+    assert_eq!(listed("-c prod journal"), [true, false]);
+    assert_eq!(listed(&format!("-b {other} undo list")), [false, true]);
 }

@@ -60,6 +60,7 @@ fn controllers(port: u16) -> DescribeClusterResponse {
 
 fn kraft() -> (FakeCluster, RecordedRequests) {
     let cluster = cluster_with(&[80, 81]);
+    cluster.world().features.push(("kraft.version", 1, 0, 1));
     let port: u16 = cluster.bootstrap()[0].rsplit_once(':').unwrap().1.parse().unwrap();
     let caught = RecordedRequests::default();
     let seen_by_us = Arc::clone(&caught);
@@ -166,7 +167,7 @@ fn users() -> (FakeCluster, RecordedRequests) {
                     result.with_error_code(91)
                 }
             };
-            let results = match asked.users {
+            let results = match asked.users.filter(|users| !users.is_empty()) {
                 Some(users) => users.iter().map(|user| result(&user.name)).collect(),
                 None => vec![result("bot")],
             };

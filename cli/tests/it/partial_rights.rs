@@ -12,14 +12,14 @@ use super::kr_on;
 
 /// Rights of the user. The cluster has an ACL that allows another user to read the topic "secret".
 #[derive(Clone, Copy)]
-struct Rights {
-    describes_cluster: bool,
-    describes_configs: bool,
-    describes_transactional_ids: bool,
-    describes_topic: fn(&str) -> bool,
+pub struct Rights {
+    pub describes_cluster: bool,
+    pub describes_configs: bool,
+    pub describes_transactional_ids: bool,
+    pub describes_topic: fn(&str) -> bool,
 }
 
-const ALL: Rights = Rights {
+pub const ALL: Rights = Rights {
     describes_cluster: true,
     describes_configs: true,
     describes_transactional_ids: true,
@@ -44,7 +44,7 @@ fn cluster(rights: Rights) -> FakeCluster {
     cluster
 }
 
-fn answer(request: &RequestKind, rights: Rights) -> Option<ResponseKind> {
+pub fn answer(request: &RequestKind, rights: Rights) -> Option<ResponseKind> {
     Some(match request {
         RequestKind::DescribeAcls(_) => acls(rights).into(),
         RequestKind::Metadata(asked) => {
@@ -223,4 +223,31 @@ fn denial_names_the_right_instead_of_the_request() {
     [stderr]
     error: cannot list ACLs: this user needs Describe on the cluster (CLUSTER_AUTHORIZATION_FAILED)
     ");
+}
+
+#[test]
+fn deletion_does_not_claim_that_no_other_group_reads_a_topic() {
+    for (describes_cluster, is_complete) in [(true, true), (false, false)] {
+        let cluster = cluster(Rights { describes_cluster, ..ALL });
+        let ran = kr_on(&cluster, &["topic", "delete", "orders", "--dry-run", "-o", "json"]);
+        let document: Value = serde_json::from_str(&ran.stdout).unwrap();
+        let item = &document["items"][0];
+        assert_eq!((&item["groups"], &item["groups_complete"]), (&json!(["billing"]), &json!(is_complete)));
+    }
+}
+
+#[test]
+fn broker_that_may_have_hidden_replicas_is_not_drained() {
+    let cluster = cluster(Rights { describes_cluster: false, ..ALL });
+    // DescribeLogDirs, which would list the replicas of hidden topics.
+    cluster.world().apis.remove(&35);
+    let ran = kr_on(&cluster, &["reassign", "plan", "drain", "1"]);
+    assert!(ran.code == 6 && ran.stderr.contains("needs Describe on the cluster"), "{}", ran.page());
+}
+
+#[test]
+fn hidden_topic_of_a_plan_is_not_called_missing() {
+    let cluster = cluster(Rights { describes_topic: |name| name == "orders", ..ALL });
+    let ran = kr_on(&cluster, &["reassign", "plan", "set-rf", "1", "-t", "secret"]);
+    assert!(ran.code == 5 && ran.stderr.contains("needs Describe on the topic"), "{}", ran.page());
 }

@@ -154,7 +154,8 @@ fn dead_and_silent_brokers_do_not_delay_reassignments() {
         32 if seen.node == 3 => Some(Reply::Silence),
         44 => {
             let RequestKind::IncrementalAlterConfigs(request) = request(seen) else { unreachable!() };
-            let resource = request.resources.into_iter().find(|resource| resource.resource_type == 4)?;
+            let mut changed = request.resources.into_iter().filter(|_| !request.validate_only);
+            let resource = changed.find(|resource| resource.resource_type == 4)?;
             seen_throttled.lock().unwrap().insert(resource.resource_name.to_string());
             let result = incremental_alter_configs_response::AlterConfigsResourceResponse::default()
                 .with_error_message(None)

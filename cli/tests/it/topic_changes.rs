@@ -112,21 +112,25 @@ fn config_set_changes_single_keys_and_verifies_them() {
     let own = [("segment.bytes".to_owned(), "7".to_owned())];
     cluster.world().topics.get_mut("orders").unwrap().configs = own.into();
     let change = |args: &[&str]| kr_on(&cluster, &[&["topic", "config"], args].concat());
-    insta::assert_snapshot!(change(&["append", "orders", "cleanup.policy=compact", "--yes"]).page(), @"
+    insta::assert_snapshot!(change(&["append", "orders", "cleanup.policy=compact", "--yes"]).page(), @r#"
     [exit 0]
     TOPIC   CONFIG          OLD               NEW             OUTCOME
     orders  cleanup.policy  delete (default)  delete,compact  changed
-    ");
+    [stderr]
+    warning: cleanup.policy of topic "orders": older records will be deleted
+    "#);
     insta::assert_snapshot!(change(&["subtract", "orders", "cleanup.policy=delete"]).page(), @"
     [exit 0]
     TOPIC   CONFIG          OLD             NEW      OUTCOME
     orders  cleanup.policy  delete,compact  compact  changed
     ");
-    insta::assert_snapshot!(change(&["unset", "orders", "cleanup.policy", "--yes"]).page(), @"
+    insta::assert_snapshot!(change(&["unset", "orders", "cleanup.policy", "--yes"]).page(), @r#"
     [exit 0]
     TOPIC   CONFIG          OLD      NEW               OUTCOME
     orders  cleanup.policy  compact  delete (default)  changed
-    ");
+    [stderr]
+    warning: cleanup.policy of topic "orders": older records will be deleted
+    "#);
     assert_eq!(cluster.world().topics["orders"].configs["segment.bytes"], "7");
     assert_eq!((cluster.count(INCREMENTAL_ALTER_CONFIGS), cluster.count(ALTER_CONFIGS)), (3, 0));
     insta::assert_snapshot!(change(&["append", "orders", "cleanup.policy=delete"]).page(), @"
@@ -145,11 +149,13 @@ fn config_that_deletes_records_requires_yes() {
     };
     assert_eq!(set(&[]).code, 6);
     let ran = set(&["--dry-run"]);
-    insta::assert_snapshot!(ran.page(), @"
+    insta::assert_snapshot!(ran.page(), @r#"
     [exit 0]
     TOPIC   CONFIG        OLD            NEW  OUTCOME
     orders  retention.ms  100 (default)  5    would be changed
-    ");
+    [stderr]
+    warning: retention.ms of topic "orders": older records will be deleted
+    "#);
     assert!(cluster.world().topics["orders"].configs.is_empty());
     assert_eq!(set(&["--yes"]).code, 0);
     assert_eq!(cluster.world().topics["orders"].configs["retention.ms"], "5");
@@ -192,7 +198,7 @@ fn set_rf_drops_dead_replicas_first() {
     ");
     let ran = kr_on(&cluster, &["topic", "set-rf", "orders", "1", "--dry-run"]);
     assert_eq!(ran.code, 0);
-    assert!(ran.stderr.contains("has min.insync.replicas=2, more than 1"), "{}", ran.stderr);
+    assert!(ran.stderr.contains("1 replica, fewer than min.insync.replicas=2"), "{}", ran.stderr);
     assert_eq!(cluster.world().partition("orders", 0).replicas, [1, 2]);
 }
 

@@ -116,6 +116,7 @@ fn plan(fresh: &[Acl], known: &[Acl]) -> Plan<'static> {
     Plan {
         action: format!("add {count}"),
         operations: &[Operation::ACL_ADD],
+        partitions: 0,
         risk: if denies || !first.is_empty() { Risk::Careful } else { Risk::Routine },
         effects,
         targets: fresh.iter().map(|acl| AclRow::of(acl).name()).collect(),

@@ -80,6 +80,7 @@ fn plan(found: &[Acl]) -> Plan<'static> {
     Plan {
         action: format!("remove {count}"),
         operations: &[Operation::ACL_REMOVE],
+        partitions: 0,
         risk: Risk::Lossy,
         effects: found.iter().map(Acl::to_string).collect(),
         targets: found.iter().map(|acl| AclRow::of(acl).name()).collect(),

@@ -101,7 +101,7 @@ pub async fn run(command: ConfigCommand, context: &mut Context) -> Result<Exit, 
             let (target, given) = target(&args.given, args.all_brokers.default)?;
             let pairs: Result<Vec<(String, String)>, String> =
                 given.iter().map(|text| key_value(text)).collect();
-            let edits = edits(&pairs.map_err(CliError::usage)?, ConfigOp::Set);
+            let edits = edits(&pairs.map_err(CliError::usage)?, ConfigOp::Set)?;
             set::run(vec![(target, edits)], Vec::new(), args.change, context).await
         }
         ConfigCommand::Unset(args) => {
@@ -116,6 +116,9 @@ pub async fn run(command: ConfigCommand, context: &mut Context) -> Result<Exit, 
 /// Returns the broker and the remaining arguments.
 fn target(given: &[String], is_default: bool) -> Result<(ConfigTarget, &[String]), CliError> {
     let (target, rest) = match given {
+        [id, ..] if is_default && id.parse::<i32>().is_ok() => {
+            return Err(CliError::usage("use either a broker id or --default"));
+        }
         rest if is_default => (ConfigTarget::BrokerDefault, rest),
         [id, rest @ ..] => {
             let id = id.parse().map_err(|_| {

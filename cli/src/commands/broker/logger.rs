@@ -77,7 +77,7 @@ pub async fn run(command: LoggerCommand, context: &mut Context) -> Result<Exit, 
             get::run(&[target(args.broker)], &select, Vec::new(), context).await
         }
         LoggerCommand::Set(args) => {
-            let edits = edits(&args.levels, ConfigOp::Set);
+            let edits = edits(&args.levels, ConfigOp::Set)?;
             set::run(vec![(target(args.broker), edits)], Vec::new(), args.change, context).await
         }
         LoggerCommand::Reset(args) => {

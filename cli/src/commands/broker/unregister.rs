@@ -3,9 +3,10 @@
 //! The controller does not reassign the broker's replicas. If it still has some, `--yes` is required. An active broker
 //! is rejected.
 
+use kr_client::admin::Listing;
 use kr_wire::ids::NodeId;
 
-use super::list::{Load, loads};
+use super::list::loads;
 use crate::commands::prelude::*;
 
 /// Arguments of `kr broker unregister`.
@@ -54,23 +55,35 @@ pub async fn run(args: &UnregisterArgs, context: &mut Context) -> Result<Exit, C
         return Err(CliError::new(Kind::Refused, format!("did not unregister broker {id}: it is running"))
             .hint("stop it first, or use --even-active"));
     }
+    let lists_fenced = cluster.brokers.iter().any(|broker| broker.is_fenced.is_some());
+    if args.change.dry_run && node.is_none() && lists_fenced {
+        let code = kr_client::ErrorCode::BROKER_ID_NOT_REGISTERED;
+        return Err(kr_client::Error::broker(format!("unregister broker {id}"), code, None).into());
+    }
     let load = loads(&client.list_topics().await?).remove(&id).unwrap_or_default();
     let row = BrokerUnregisterRow { id: id.0, fenced, replicas: load.replicas };
-    let (plan, send) = (plan(id, load), client.unregister_broker(id));
+    if load.replicas > 0 {
+        let replicas = counted(load.replicas, "replica");
+        context.warn(&format!(
+            "warning: {replicas} still assigned to broker {id}: see `kr reassign plan drain {id}`"
+        ));
+    }
+    if client.hidden(Listing::Topics).await.is_some() {
+        context.warn(&format!(
+            "warning: broker {id} may have replicas of topics that this user may not describe"
+        ));
+    }
+    let (plan, send) = (plan(id), client.unregister_broker(id));
     change::make_one(context, &plan, &args.change, row, id.to_string(), send).await
 }
 
-fn plan(id: NodeId, load: Load) -> Plan<'static> {
-    let mut effects = vec!["its registration is removed; it registers again at its next start".to_owned()];
-    if load.replicas > 0 {
-        effects
-            .push(format!("{} still assigned to it: use `kr reassign`", counted(load.replicas, "replica")));
-    }
+fn plan(id: NodeId) -> Plan<'static> {
     Plan {
         action: format!("unregister broker {id}"),
         operations: &[Operation::BROKER_UNREGISTER],
+        partitions: 0,
         risk: Risk::Lossy,
-        effects,
+        effects: vec!["its registration is removed; it registers again at its next start".to_owned()],
         targets: vec![format!("broker/{id}")],
     }
 }

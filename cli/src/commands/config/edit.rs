@@ -4,7 +4,7 @@
 //! Only IncrementalAlterConfigs is used (KIP-339). Brokers before 2.3 do not support it and are rejected. The older
 //! AlterConfigs replaces all configs at once, and would revert changes that others made in the meantime.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
 use kr_client::Route;
@@ -13,10 +13,12 @@ use kr_client::admin::{
 };
 use kr_client::calls::Call;
 use kr_client::undo::{ConfigsBefore, UndoData};
+use kr_text::shell;
 use kr_wire::messages::IncrementalAlterConfigsRequest;
 
 use super::entity::name_of;
 use super::key_change::{KeyChange, add_fallback, lacks_fallback};
+use super::warnings;
 use crate::commands::prelude::*;
 use crate::commands::reassign::throttle::{DIRECTORY_RATE, RATES};
 
@@ -56,8 +58,9 @@ pub async fn run<R: ConfigChangeRow>(
     add_expected_effects::<R>(&client, edits, &mut report, context).await?;
     let pending = to_send(&report.items);
     if !pending.is_empty() {
-        warn_of_min_isr(&client, &report.items, context).await;
-        let plan = plan::<R>(&report.items);
+        let risk = warnings::review(&client, &report.items, context).await;
+        let operations = operations(pending.iter().map(|(target, _)| target));
+        let plan = plan::<R>(&report.items, &operations, risk);
         let is_made = change::carry_out(context, &plan, change, &mut report, async |context, report| {
             drop_failed::<R>(client.alter_configs(&pending, false).await?, report);
             change::record_completed_part(context, undo(&report.items));
@@ -95,6 +98,7 @@ async fn add_expected_effects<R: ConfigChangeRow>(
     let mut routes: Vec<Route<'_>> = targets.iter().map(ConfigTarget::route).collect();
     routes.dedup();
     client.catch_up(&routes).await;
+    let mut unknown = Vec::new();
     for ((target, edits), (_, configs)) in edits.iter().zip(describe(client, &targets).await?) {
         let configs = match configs {
             Ok(configs) => configs,
@@ -114,13 +118,14 @@ async fn add_expected_effects<R: ConfigChangeRow>(
                 // Brokers accept unknown configs for plugins. They list throttles only if they are set.
                 (ConfigTarget::Broker(_), false) if is_throttle(&edit.name) => {}
                 (ConfigTarget::Topic(_) | ConfigTarget::Broker(_), false) => {
-                    context.warn(&format!("warning: {target} has no config \"{}\" yet", edit.name));
+                    unknown.push(format!("{target} has no config \"{}\" yet", edit.name));
                 }
                 _ => {}
             }
             report.items.push(change);
         }
     }
+    change::warn(context, unknown);
     Ok(())
 }
 
@@ -169,31 +174,36 @@ fn is_throttle(key: &str) -> bool {
 
 fn unknown_key(name: String, target: &ConfigTarget, key: &str) -> Failure {
     Failure::new("UNKNOWN_CONFIG", name, format!("{target} has no config \"{key}\""))
-        .hint(format!("list them with `kr config get {} --all`", name_of(target)))
+        .hint(format!("list them with `kr config get {} --all`", shell::word(&name_of(target))))
 }
 
 /// Returns the edits that change something, by resource.
 fn to_send(changes: &[KeyChange]) -> Edits {
-    let mut pending = Edits::new();
-    for change in changes.iter().filter(|change| !change.is_idle()) {
-        match pending.iter_mut().find(|(target, _)| *target == change.target) {
-            Some((_, edits)) => edits.push(change.edit.clone()),
-            None => pending.push((change.target.clone(), vec![change.edit.clone()])),
-        }
+    let changing = changes.iter().filter(|change| !change.is_idle());
+    by_target(changing.map(|change| (change.target.clone(), change.edit.clone())))
+}
+
+/// Groups edits by their resource.
+pub fn by_target(edits: impl Iterator<Item = (ConfigTarget, ConfigEdit)>) -> Edits {
+    let mut grouped = Edits::new();
+    let mut places = BTreeMap::new();
+    for (target, edit) in edits {
+        let place = *places.entry(target.clone()).or_insert_with(|| {
+            grouped.push((target, Vec::new()));
+            grouped.len() - 1
+        });
+        grouped[place].1.push(edit);
     }
-    pending
+    grouped
 }
 
 /// Moves failed resources to the failures. The edits of a resource are applied completely or not at all.
 fn drop_failed<R: ConfigChangeRow>(results: AlteredConfigs, report: &mut Report<KeyChange>) {
-    for (target, result) in results {
-        if let Err(error) = result {
-            report.fail(R::name_of(&target), &error, |change| change.target == target);
-        }
-    }
+    let results = results.into_iter().map(|(target, result)| (R::name_of(&target), result));
+    report.record(results, |change| R::name_of(&change.target));
 }
 
-fn plan<R: ConfigChangeRow>(changes: &[KeyChange]) -> Plan<'static> {
+fn plan<'a, R: ConfigChangeRow>(changes: &[KeyChange], operations: &'a [Operation], risk: Risk) -> Plan<'a> {
     let changing: Vec<&KeyChange> = changes.iter().filter(|change| !change.is_idle()).collect();
     let effect = |change: &&KeyChange| {
         let (old, new) = match change.is_sensitive {
@@ -203,8 +213,8 @@ fn plan<R: ConfigChangeRow>(changes: &[KeyChange]) -> Plan<'static> {
                 format_value(change.after.as_ref(), change.own_after.is_none()),
             ),
         };
-        let loss = change.loses_data().map(|loss| format!("; {loss}")).unwrap_or_default();
-        format!("{}: {}: {old} -> {new}{loss}", R::name_of(&change.target), change.key)
+        let reload = if change.reloads_file() { "; the broker loads the file again" } else { "" };
+        format!("{}: {}: {old} -> {new}{reload}", R::name_of(&change.target), change.key)
     };
     let mut targets: Vec<String> = changing.iter().map(|change| R::name_of(&change.target)).collect();
     targets.dedup();
@@ -214,31 +224,24 @@ fn plan<R: ConfigChangeRow>(changes: &[KeyChange]) -> Plan<'static> {
     };
     Plan {
         action: format!("change {} of {of}", counted(changing.len(), "config")),
-        operations: operations(&changing),
-        risk: if changing.iter().any(|change| change.loses_data().is_some()) {
-            Risk::Lossy
-        } else {
-            Risk::Careful
-        },
+        operations,
+        partitions: 0,
+        risk,
         effects: changing.iter().map(effect).collect(),
         targets,
     }
 }
 
-/// Returns the operations that the edits require. Only `throttle clear` changes topics and brokers in one run.
-fn operations(changing: &[&KeyChange]) -> &'static [Operation] {
-    let is_topic = |change: &&&KeyChange| matches!(change.target, ConfigTarget::Topic(_));
-    let topics = changing.iter().filter(is_topic).count();
-    if topics > 0 && topics < changing.len() {
-        return &[Operation::TOPIC_CONFIG, Operation::BROKER_CONFIG];
-    }
-    match changing.first().map(|change| &change.target) {
-        Some(ConfigTarget::Topic(_)) => &[Operation::TOPIC_CONFIG],
-        Some(ConfigTarget::BrokerLogger(_)) => &[Operation::BROKER_LOGGER],
-        Some(ConfigTarget::ClientMetrics(_)) => &[Operation::CLIENT_METRICS],
-        Some(ConfigTarget::Group(_)) => &[Operation::GROUP_CONFIG],
-        Some(ConfigTarget::Broker(_) | ConfigTarget::BrokerDefault) | None => &[Operation::BROKER_CONFIG],
-    }
+/// Returns the operations that change the configs of these resources, each once.
+pub fn operations<'a>(targets: impl Iterator<Item = &'a ConfigTarget>) -> Vec<Operation> {
+    let operations = targets.map(|target| match target {
+        ConfigTarget::Topic(_) => Operation::TOPIC_CONFIG,
+        ConfigTarget::BrokerLogger(_) => Operation::BROKER_LOGGER,
+        ConfigTarget::ClientMetrics(_) => Operation::CLIENT_METRICS,
+        ConfigTarget::Group(_) => Operation::GROUP_CONFIG,
+        ConfigTarget::Broker(_) | ConfigTarget::BrokerDefault => Operation::BROKER_CONFIG,
+    });
+    operations.collect::<BTreeSet<_>>().into_iter().collect()
 }
 
 /// Formats a value and marks defaults.
@@ -250,34 +253,6 @@ pub fn format_value(value: Option<&String>, is_default: bool) -> String {
         // Some defaults depend on several broker configs and are not reported.
         (None, true) => "the default".to_owned(),
         (None, false) => "unknown".to_owned(),
-    }
-}
-
-/// Warns if `min.insync.replicas` exceeds the number of replicas. Older brokers then reject all writes with acks=all,
-/// newer ones require fewer replicas than configured.
-async fn warn_of_min_isr(client: &Client, changes: &[KeyChange], context: &mut Context) {
-    let wanted: BTreeMap<&str, usize> = changes
-        .iter()
-        .filter(|change| change.key == "min.insync.replicas")
-        .filter_map(|change| match &change.target {
-            ConfigTarget::Topic(name) => Some((name.as_str(), change.after.as_ref()?.parse().ok()?)),
-            _ => None,
-        })
-        .collect();
-    if wanted.is_empty() {
-        return;
-    }
-    let names: Vec<&str> = wanted.keys().copied().collect();
-    for (name, topic) in client.describe_topics(&names).await.unwrap_or_default() {
-        let Ok(topic) = topic else { continue };
-        let replicas = topic.partitions.iter().map(|partition| partition.replicas.len()).min().unwrap_or(0);
-        if let Some(wanted) = wanted.get(name.as_str()).filter(|wanted| **wanted > replicas) {
-            context.warn(&format!(
-                "warning: topic \"{name}\" has {}, fewer than min.insync.replicas={wanted}: Kafka \
-        before 3.7 rejects writes with acks=all, newer versions require only {replicas}",
-                counted(replicas, "replica")
-            ));
-        }
     }
 }
 
@@ -320,17 +295,14 @@ async fn read_back(client: &Client, report: &mut Report<KeyChange>, context: &mu
 
 /// Returns the data for an undo. Secret values cannot be restored, because they cannot be read.
 fn undo(changes: &[KeyChange]) -> UndoData {
-    let mut resources: Vec<ConfigsBefore> = Vec::new();
+    let mut resources: BTreeMap<&ConfigTarget, ConfigsBefore> = BTreeMap::new();
     for change in changes.iter().filter(|change| !change.is_idle() && !change.is_sensitive) {
-        let (resource_type, name) = change.target.resource();
-        let is_its = |known: &ConfigsBefore| (known.resource_type, &known.name) == (resource_type, &name);
-        let place = resources.iter().position(is_its).unwrap_or_else(|| {
-            let (before, after) = (BTreeMap::new(), BTreeMap::new());
-            resources.push(ConfigsBefore { resource_type, name, before, after });
-            resources.len() - 1
+        let resource = resources.entry(&change.target).or_insert_with(|| {
+            let (resource_type, name) = change.target.resource();
+            ConfigsBefore { resource_type, name, before: BTreeMap::new(), after: BTreeMap::new() }
         });
-        resources[place].before.insert(change.key.clone(), change.own_before.clone());
-        resources[place].after.insert(change.key.clone(), change.own_after.clone());
+        resource.before.insert(change.key.clone(), change.own_before.clone());
+        resource.after.insert(change.key.clone(), change.own_after.clone());
     }
-    UndoData::Configs { resources }
+    UndoData::Configs { resources: resources.into_values().collect() }
 }

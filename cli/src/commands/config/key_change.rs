@@ -10,6 +10,7 @@ use kr_client::admin::{
     ConfigEdit, ConfigEntry, ConfigOp, ConfigSource, ConfigSynonym, ConfigTarget, list_items,
 };
 use kr_client::undo::ConfigsBefore;
+use kr_migrate::secrets::is_secret;
 use kr_wire::ids::NodeId;
 
 use super::get::own_source;
@@ -45,7 +46,7 @@ impl KeyChange {
         let entry = configs.iter().find(|entry| entry.name == edit.name);
         let own = own_source(target);
         let own_before = entry.and_then(|entry| own_value(entry, own));
-        let is_sensitive = entry.is_some_and(|entry| entry.is_sensitive);
+        let is_sensitive = entry.map_or_else(|| is_secret(&edit.name), |entry| entry.is_sensitive);
         let base = match &own_before {
             Some(value) => value.clone(),
             None => entry.and_then(built_in_default),
@@ -66,15 +67,23 @@ impl KeyChange {
         }
     }
 
-    /// Returns true if neither the value nor its source changes.
+    /// Returns true if the edit has no effect: neither the value nor its source changes, and no file is loaded.
     pub fn is_idle(&self) -> bool {
         let is_list = matches!(self.edit.op, ConfigOp::Append(_) | ConfigOp::Subtract(_));
         match (self.is_set, &self.own_after) {
             (false, None) => true,
             // The current value is secret, so it is unknown whether it changes.
-            _ if self.is_sensitive => false,
+            _ if self.is_sensitive || self.reloads_file() => false,
             _ => self.own_before == self.own_after || is_list && self.before == self.own_after,
         }
+    }
+
+    /// Returns true if the edit sets a keystore or truststore to its current path, which makes the broker load the file
+    /// again (KIP-226).
+    pub fn reloads_file(&self) -> bool {
+        matches!(self.target, ConfigTarget::Broker(_) | ConfigTarget::BrokerDefault)
+            && ["ssl.keystore.location", "ssl.truststore.location"].iter().any(|key| self.key.ends_with(key))
+            && matches!(&self.edit.op, ConfigOp::Set(path) if self.before.as_ref() == Some(path))
     }
 
     /// Describes the data that the change loses or endangers; `None` if there is none.
@@ -362,5 +371,23 @@ mod tests {
         assert!(change.observe(&[entry("retention.ms", &[("retention.ms", "9", ConfigSource::Topic)])]));
         assert!(!change.observe(&[entry("retention.ms", &[("retention.ms", "8", ConfigSource::Topic)])]));
         assert_eq!(change.after.as_deref(), Some("8"));
+    }
+
+    #[test]
+    fn store_with_its_current_path_is_loaded_again() {
+        let broker = ConfigTarget::Broker(NodeId(1));
+        let is_idle = |key: &str| {
+            let own = entry(key, &[(key, "/etc/kafka/store", ConfigSource::Broker)]);
+            KeyChange::of(&broker, &ConfigEdit::set(key, "/etc/kafka/store"), &[own]).is_idle()
+        };
+        assert!(!is_idle("listener.name.external.ssl.keystore.location"));
+        assert!(!is_idle("listener.name.external.ssl.truststore.location"));
+        assert!(is_idle("some.other.location"));
+    }
+
+    #[test]
+    fn password_is_secret_before_the_broker_knows_its_key() {
+        let edit = ConfigEdit::set("listener.name.external.ssl.keystore.password", "new");
+        assert!(KeyChange::of(&ConfigTarget::Broker(NodeId(1)), &edit, &[]).is_sensitive);
     }
 }

@@ -7,6 +7,9 @@ pub mod get;
 pub mod key_change;
 pub mod set;
 pub mod value;
+pub mod warnings;
+
+use std::collections::{BTreeMap, BTreeSet};
 
 use kr_client::admin::{ConfigEdit, ConfigOp, ConfigTarget};
 
@@ -87,14 +90,28 @@ pub fn key_value(text: &str) -> Result<(String, String), String> {
     Ok((key.to_owned(), value.to_owned()))
 }
 
-/// Converts pairs to edits of one kind. If a key occurs several times, the last one applies.
-pub fn edits(pairs: &[(String, String)], op: impl Fn(String) -> ConfigOp) -> Vec<ConfigEdit> {
-    let mut edits: Vec<ConfigEdit> = Vec::new();
-    for (key, value) in pairs {
-        edits.retain(|edit| edit.name != *key);
-        edits.push(ConfigEdit { name: key.clone(), op: op(value::in_kafkas_unit(key, value)) });
+/// Returns an error if a key is given twice with different values.
+pub fn refuse_conflicts<T: PartialEq>(pairs: &[(String, T)]) -> Result<(), CliError> {
+    let mut values = BTreeMap::new();
+    match pairs.iter().find(|(key, value)| values.insert(key, value).is_some_and(|other| other != value)) {
+        Some((key, _)) => Err(CliError::usage(format!("{key} is given twice with different values"))
+            .hint("give each key once; separate the items of a list with commas")),
+        None => Ok(()),
     }
-    edits
+}
+
+/// Converts pairs to edits of one kind, one per key.
+pub fn edits(
+    pairs: &[(String, String)],
+    op: impl Fn(String) -> ConfigOp,
+) -> Result<Vec<ConfigEdit>, CliError> {
+    refuse_conflicts(pairs)?;
+    let mut seen = BTreeSet::new();
+    let edit = |(key, value): &(String, String)| ConfigEdit {
+        name: key.clone(),
+        op: op(value::in_kafkas_unit(key, value)),
+    };
+    Ok(pairs.iter().filter(|(key, _)| seen.insert(key)).map(edit).collect())
 }
 
 /// Runs a subcommand of `kr config`.
@@ -117,10 +134,11 @@ pub async fn run(command: ConfigCommand, context: &mut Context) -> Result<Exit, 
         None => Vec::new(),
     };
     // Arguments take precedence over the file.
+    pairs.retain(|(key, _)| args.pairs.iter().all(|(given, _)| given != key));
     pairs.extend(args.pairs);
     if pairs.is_empty() {
         return Err(CliError::usage("the file contains no configs").hint("write KEY=VALUE lines"));
     }
-    let edits = edits(&pairs, op);
+    let edits = edits(&pairs, op)?;
     set::run(vec![(args.entity.0, edits)], Vec::new(), args.change, context).await
 }

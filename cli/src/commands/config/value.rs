@@ -1,7 +1,25 @@
 //! Config values with units. Kafka only accepts numbers of milliseconds and bytes; users can write `7d` and `1Gi`.
+//! Lists may be in the square brackets that `kafka-configs` requires.
 
 use crate::sizes::parse_bytes;
 use crate::spans::parse_duration;
+
+/// Last words of the configs whose values are lists. In other values, such as passwords, brackets are kept.
+const LISTS: [&str; 13] = [
+    "classes",
+    "dirs",
+    "listeners",
+    "map",
+    "match",
+    "mechanisms",
+    "metrics",
+    "overrides",
+    "policy",
+    "protocols",
+    "replicas",
+    "reporters",
+    "suites",
+];
 
 /// Converts a value to Kafka's unit: `7d` for `retention.ms` becomes `604800000`. Other text is not changed; brokers
 /// report invalid values.
@@ -11,6 +29,9 @@ pub fn in_kafkas_unit(key: &str, value: &str) -> String {
         _ if is_number => None,
         Some("ms") => parse_duration(value).ok().map(|duration| duration.as_millis().to_string()),
         Some("bytes") => parse_bytes(value).ok().map(|bytes| bytes.to_string()),
+        Some(word) if LISTS.contains(&word) => {
+            value.strip_prefix('[').and_then(|list| list.strip_suffix(']')).map(str::to_owned)
+        }
         _ => None,
     };
     converted.unwrap_or_else(|| value.to_owned())
@@ -33,5 +54,12 @@ mod tests {
         ] {
             assert_eq!(in_kafkas_unit(key, value), wanted, "{key}={value}");
         }
+    }
+
+    #[test]
+    fn brackets_are_removed_only_around_lists() {
+        assert_eq!(in_kafkas_unit("cleanup.policy", "[compact,delete]"), "compact,delete");
+        assert_eq!(in_kafkas_unit("leader.replication.throttled.replicas", "[0:1,1:2]"), "0:1,1:2");
+        assert_eq!(in_kafkas_unit("ssl.key.password", "[abc]"), "[abc]");
     }
 }

@@ -84,6 +84,7 @@ fn plan(id: NodeId) -> Plan<'static> {
     Plan {
         action: format!("unregister controller {id}"),
         operations: &[Operation::CONTROLLER_UNREGISTER],
+        partitions: 0,
         risk: Risk::Lossy,
         effects: vec!["its registration is removed; it registers again at its next start".to_owned()],
         targets: vec![format!("controller/{id}")],

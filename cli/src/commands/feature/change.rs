@@ -7,6 +7,7 @@ use kr_client::Route;
 use kr_client::admin::{METADATA_VERSION, UpgradeType, changes_metadata, dependencies, mapping};
 
 use super::{feature_level, format_level, release};
+use crate::commands::config::refuse_conflicts;
 use crate::commands::prelude::*;
 
 /// Feature that is changed only if it is named explicitly, because it converts a static quorum into a dynamic one.
@@ -98,6 +99,7 @@ async fn run(
         Some(release) => of_release(release, &levels, kind),
         None => wanted.features.clone(),
     };
+    refuse_conflicts(&wanted)?;
     let rows = rows(&wanted, &levels, kind)?;
     let plan = plan(&rows, kind);
     let report = Report { applied: Some(!change.dry_run), ..Report::of(rows) };
@@ -200,6 +202,7 @@ fn plan(rows: &[FeatureChangeRow], kind: UpgradeType) -> Plan<'static> {
     Plan {
         action: format!("{verb} {count}"),
         operations: &[Operation::FEATURE_UPDATE],
+        partitions: 0,
         risk: if is_lossy { Risk::Lossy } else { Risk::Careful },
         effects,
         targets: rows.iter().map(|row| format!("feature/{}", row.name)).collect(),

@@ -83,6 +83,7 @@ published!(Dependencies, "feature deps");
 
 /// Runs `kr feature mapping`.
 pub fn mapping(args: &MappingArgs, context: &mut Context) -> Result<Exit, CliError> {
+    context.warn_of_unused_cluster();
     let levels = admin::mapping(args.release);
     let rows = levels.into_iter().map(|(name, level)| Level::of(name, level)).collect();
     context.show(&Report::of(rows))
@@ -90,6 +91,7 @@ pub fn mapping(args: &MappingArgs, context: &mut Context) -> Result<Exit, CliErr
 
 /// Runs `kr feature deps`.
 pub fn deps(args: &DepsArgs, context: &mut Context) -> Result<Exit, CliError> {
+    context.warn_of_unused_cluster();
     let mut rows = Vec::new();
     for (name, level) in &args.features {
         if !admin::is_known_feature(name) {

@@ -1,11 +1,11 @@
 //! `kr group config`: configs of single groups, such as `consumer.session.timeout.ms` (KIP-848 and KIP-932, since Kafka
 //! 4.0). Classic groups have none, because their members define these settings.
 
-use kr_client::admin::{ConfigEdit, ConfigEntry, ConfigTarget};
+use kr_client::admin::{ConfigEdit, ConfigEntry, ConfigOp, ConfigTarget};
 
 use crate::commands::config::edit::{self, ConfigChangeRow};
 use crate::commands::config::key_change::KeyChange;
-use crate::commands::config::key_value;
+use crate::commands::config::{edits, key_value};
 use crate::commands::prelude::*;
 
 /// Verbs of `kr group config`.
@@ -127,8 +127,8 @@ pub async fn run(command: &ConfigCommand, context: &mut Context) -> Result<Exit,
     match command {
         ConfigCommand::Get(args) => get(args, context).await,
         ConfigCommand::Set(args) => {
-            let edits = args.configs.iter().map(|text| set(text)).collect::<Result<Vec<_>, _>>()?;
-            let edits = vec![(ConfigTarget::Group(args.group.clone()), edits)];
+            let pairs = args.configs.iter().map(|text| pair(text)).collect::<Result<Vec<_>, _>>()?;
+            let edits = vec![(ConfigTarget::Group(args.group.clone()), edits(&pairs, ConfigOp::Set)?)];
             edit::run::<GroupConfigChangeRow>(edits, Vec::new(), &args.change, context).await
         }
         ConfigCommand::Unset(args) => {
@@ -139,11 +139,11 @@ pub async fn run(command: &ConfigCommand, context: &mut Context) -> Result<Exit,
     }
 }
 
-fn set(text: &str) -> Result<ConfigEdit, CliError> {
+fn pair(text: &str) -> Result<(String, String), CliError> {
     let (key, value) = key_value(text).map_err(CliError::usage)?;
     match key.trim() {
         "" => Err(CliError::usage(format!("`{text}` has no key"))),
-        key => Ok(ConfigEdit::set(key, value.trim())),
+        key => Ok((key.to_owned(), value.trim().to_owned())),
     }
 }
 

@@ -48,6 +48,7 @@ pub async fn run(args: &CloneArgs, context: &mut Context) -> Result<Exit, CliErr
     }
     let client = context.client().await?;
     let mut copied = offsets_of_other(&client, &args.from).await?;
+    topics::check_choices(&args.topics, copied.keys(), &format!("group \"{}\"", args.from))?;
     copied
         .retain(|place, _| args.topics.is_empty() || args.topics.iter().any(|choice| choice.includes(place)));
     let (found, mut failures) = changeable::find_changeable_groups(
@@ -62,7 +63,7 @@ pub async fn run(args: &CloneArgs, context: &mut Context) -> Result<Exit, CliErr
     let mut wanted = BTreeMap::new();
     let mut risk = Risk::Routine;
     for (group, standing) in found {
-        let offsets = offsets.remove(&group).unwrap_or_default();
+        let Some(offsets) = offsets.remove(&group) else { continue };
         if standing.state.is_some() {
             risk = Risk::Lossy;
         }

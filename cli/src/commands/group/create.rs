@@ -1,20 +1,23 @@
 //! `kr group create`: creates a group with the given offsets. Kafka has no request for this; a group exists as soon as
-//! an offset is committed.
+//! an offset is committed, or the start offset of a share group is set.
 
 use std::collections::BTreeMap;
+
+use kr_client::admin::GroupType;
 
 use super::changeable;
 use super::reset::apply::{self, Words};
 use super::reset::changes::{self, RequestedPositions};
 use super::reset::offset_change::CreateRow;
-use super::reset::positions_for_target;
+use super::reset::{check_position, positions_for_target};
 use super::topics::{self, TopicChoice};
 use crate::commands::prelude::*;
 
 const EXAMPLES: &str = "\
 Examples:
   kr group create billing --topic orders --to latest
-  kr group create billing --topic orders:0,1 --topic refunds --to -1h";
+  kr group create billing --topic orders:0,1 --topic refunds --to -1h
+  kr group create packers --type share --topic jobs --to earliest";
 
 /// Arguments of `kr group create`.
 #[derive(Debug, Args)]
@@ -30,18 +33,38 @@ pub struct CreateArgs {
     /// Position to start at: earliest, latest, OFFSET, TIME, -DURATION
     #[arg(long, value_name = "POSITION", allow_hyphen_values = true)]
     to: String,
+    /// Type of the group that will use the offsets
+    #[arg(long = "type", value_name = "TYPE", value_enum, default_value_t, ignore_case = true)]
+    group_type: NewGroupType,
     #[command(flatten)]
     change: ChangeArgs,
+}
+
+/// Type of a group without members.
+#[derive(Clone, Copy, Debug, Default, ValueEnum)]
+enum NewGroupType {
+    /// Committed offsets for consumers of any protocol and for Kafka Streams
+    #[default]
+    #[value(aliases = ["consumer", "streams"])]
+    Classic,
+    /// Start offsets of a share group (Kafka 4.2 and newer)
+    Share,
 }
 
 /// Runs `kr group create`.
 pub async fn run(args: &CreateArgs, context: &mut Context) -> Result<Exit, CliError> {
     let client = context.client().await?;
+    if let NewGroupType::Share = args.group_type {
+        client.check_share_offsets().await?;
+    }
     let names = [args.name.clone()];
     let (mut found, mut failures) = changeable::find_changeable_groups(&client, &names, "create", None).await;
     let mut wanted = BTreeMap::new();
     match found.remove(&args.name) {
-        Some(standing) if standing.state.is_none() => {
+        Some(mut standing) if standing.state.is_none() => {
+            if let NewGroupType::Share = args.group_type {
+                standing.group_type = GroupType::Share;
+            }
             let (places, more) = topics::resolve(&client, &args.topics).await?;
             failures.extend(more);
             let (positions, more) = positions_for_target(&client, &args.to, &places).await?;
@@ -56,6 +79,7 @@ pub async fn run(args: &CreateArgs, context: &mut Context) -> Result<Exit, CliEr
     }
     let (changes, more) = changes::plan(&client, wanted).await;
     failures.extend(more);
+    check_position(&args.to, &changes)?;
     let words = Words { action: "create", risk: Risk::Routine };
     apply::run::<CreateRow>(context, &words, changes, failures, &args.change).await
 }

@@ -3,13 +3,14 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use kr_client::admin::{GroupType, Offsets};
+use kr_client::admin::{AclOperation, GroupType, Listing, Offsets};
 use kr_client::undo::UndoData;
 use kr_client::{Error, ErrorCode};
 
 use super::changeable;
 use super::reset::{apply, changes};
 use super::select::GroupSelection;
+use crate::change::denied;
 use crate::commands::prelude::*;
 use crate::spans::parse_duration;
 
@@ -69,6 +70,8 @@ pub async fn run(args: &DeleteArgs, context: &mut Context) -> Result<Exit, CliEr
     report.failures.extend(more);
     for (group, standing) in &standing {
         match &standing.state {
+            // Without its offsets, the deletion could not be undone. The failure is already in the report.
+            Some(_) if !offsets.contains_key(group) => {}
             Some(state) => report.items.push(GroupDeleteRow {
                 group: group.clone(),
                 group_type: standing.group_type.name(),
@@ -84,13 +87,17 @@ pub async fn run(args: &DeleteArgs, context: &mut Context) -> Result<Exit, CliEr
         }
     }
     let plan = plan(&report.items);
+    if !report.items.is_empty() && client.hidden(Listing::CommittedOffsets).await.is_some() {
+        context.warn("warning: offsets in topics that this user may not describe are deleted too, and cannot be restored");
+    }
+    let wanted: Vec<String> = report.items.iter().map(|row| row.group.clone()).collect();
+    if args.change.dry_run {
+        report.record(denied::groups(&client, &wanted, AclOperation::Delete, "delete").await, |row| {
+            row.group.clone()
+        });
+    }
     change::make(context, &plan, &args.change, report, async |_, report| {
-        let wanted: Vec<String> = report.items.iter().map(|row| row.group.clone()).collect();
-        for (group, outcome) in client.delete_groups(&wanted).await {
-            if let Err(error) = outcome {
-                report.fail(&group, &error, |row| row.group == group);
-            }
-        }
+        report.record(client.delete_groups(&wanted).await, |row| row.group.clone());
         Ok(undo_data(&report.items, &offsets))
     })
     .await
@@ -110,6 +117,7 @@ fn plan(rows: &[GroupDeleteRow]) -> Plan<'static> {
     Plan {
         action: format!("delete {count}"),
         operations: &[Operation::GROUP_DELETE],
+        partitions: 0,
         risk: Risk::Lossy,
         effects: rows.iter().map(effect).collect(),
         targets: rows.iter().map(|row| row.group.clone()).collect(),

@@ -62,6 +62,9 @@ pub async fn run(command: InternalTopicsCommand, context: &mut Context) -> Resul
     if !args.topics.is_empty() {
         found.retain(|topic| args.topics.contains(topic));
     }
+    if found.is_empty() {
+        return Err(CliError::failed(format!("found no internal topics of {}", groups.join(", "))));
+    }
     let deletion = delete::DeleteArgs::of(found.into_iter().collect(), args.change);
     Box::pin(delete::run(&deletion, context)).await
 }
@@ -78,9 +81,15 @@ async fn internal_topics(client: &Client, group: &str) -> Result<Vec<String>, Cl
         |part: &Subtopology| [part.changelog_topics.clone(), part.repartition_source_topics.clone()].concat();
     let reported: Option<BTreeSet<String>> =
         reported.map(|topology| topology.subtopologies.iter().flat_map(made).collect());
+    // The topics of an application `shop-v2` look like those of `shop`.
+    let prefix = format!("{group}-");
+    let (mut others, _) = client.list_groups().await?;
+    others.retain(|other| other.id.starts_with(&prefix));
     let is_internal = |name: &str| match &reported {
         Some(reported) => reported.contains(name),
-        None => has_internal_name(group, name),
+        None => {
+            has_internal_name(group, name) && !others.iter().any(|other| has_internal_name(&other.id, name))
+        }
     };
     let topics = client.list_topics().await?.into_iter().map(|topic| topic.name);
     Ok(topics.filter(|name| is_internal(name)).collect())

@@ -1,8 +1,10 @@
 //! `kr group member remove`: removes members from a classic group, including static ones (KIP-345). A running member
 //! joins again. For a dead member, the group no longer has to wait until its session expires.
 
-use kr_client::admin::{GroupDescription, GroupMember, GroupType, MemberName};
+use kr_client::admin::{AclOperation, GroupDescription, GroupMember, GroupType, MemberName};
+use kr_client::{Error, ErrorCode};
 
+use crate::change::denied;
 use crate::commands::prelude::*;
 
 const EXAMPLES: &str = "\
@@ -95,15 +97,23 @@ async fn remove(args: &RemoveArgs, context: &mut Context) -> Result<Exit, CliErr
     }
     let names = names(args, &group);
     let rows: Vec<MemberRemoveRow> = names.iter().map(|name| row(&group, name)).collect();
-    let report = Report::of(rows);
+    let mut report = Report::of(rows);
     let plan = plan(&args.group, &group, &report.items);
+    if args.change.dry_run {
+        let ids = std::slice::from_ref(&args.group);
+        report.record(denied::groups(&client, ids, AclOperation::Read, "remove members of").await, |_| {
+            args.group.clone()
+        });
+        let unknown = report.items.iter().filter(|row| row.host.is_none()).map(|row| {
+            let what = format!("remove {} of group \"{}\"", row.name, args.group);
+            (row.name.clone(), Err(Error::broker(what, ErrorCode::UNKNOWN_MEMBER_ID, None)))
+        });
+        let unknown: Vec<_> = unknown.collect();
+        report.record(unknown, |row| row.name.clone());
+    }
     change::make(context, &plan, &args.change, report, async |_, report| {
-        for (name, outcome) in client.remove_members(&args.group, &names, &args.reason).await? {
-            if let Err(error) = outcome {
-                let name = name.to_string();
-                report.fail(&name, &error, |row| row.name == name);
-            }
-        }
+        let outcomes = client.remove_members(&args.group, &names, &args.reason).await?.into_iter();
+        report.record(outcomes.map(|(name, outcome)| (name.to_string(), outcome)), |row| row.name.clone());
         Ok(None)
     })
     .await
@@ -155,6 +165,7 @@ fn plan(id: &str, group: &GroupDescription, rows: &[MemberRemoveRow]) -> Plan<'s
     Plan {
         action: format!("remove {count} of group \"{id}\""),
         operations: &[Operation::GROUP_MEMBER_REMOVE],
+        partitions: 0,
         risk: Risk::Lossy,
         effects,
         targets: vec![id.to_owned()],

@@ -1,7 +1,7 @@
 //! `kr group`: manages classic, consumer (KIP-848), share (KIP-932) and streams (KIP-1071) groups. One file per
 //! subcommand.
 
-mod changeable;
+pub mod changeable;
 mod config;
 mod copy;
 mod create;

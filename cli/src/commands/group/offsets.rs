@@ -5,13 +5,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use kr_client::Error;
-use kr_client::admin::{GroupType, Offsets, TopicPartition};
+use kr_client::admin::{AclOperation, GroupDescription, GroupType, Offsets, Subscription, TopicPartition};
 use kr_client::undo::UndoData;
+use kr_client::{Error, ErrorCode};
 
 use super::changeable::ChangeableGroup;
 use super::reset::apply::offset_before;
 use super::reset::{TopicArgs, changes};
+use crate::change::denied;
 use crate::commands::prelude::*;
 
 const EXAMPLES: &str = "\
@@ -81,7 +82,8 @@ async fn delete(args: &DeleteArgs, context: &mut Context) -> Result<Exit, CliErr
             .hint("use --topic TOPIC[:PARTITIONS], or --all-topics for all topics with committed offsets"));
     }
     let client = context.client().await?;
-    let group_type = client.describe_group(&args.group).await?.group_type;
+    let group = client.describe_group(&args.group).await?;
+    let group_type = group.group_type;
     if group_type == GroupType::Share && topics.iter().any(|choice| choice.partitions.is_some()) {
         return Err(CliError::usage("offsets of a share group can only be deleted for whole topics")
             .hint("leave out the partitions"));
@@ -98,20 +100,41 @@ async fn delete(args: &DeleteArgs, context: &mut Context) -> Result<Exit, CliErr
     };
     let selected: Offsets = offsets.into_iter().filter(|(place, _)| is_meant(place)).collect();
     let items: Vec<OffsetDeleteRow> = selected.iter().map(row).collect();
-    let report = Report { applied: None, failures, items };
+    let mut report = Report { applied: None, failures, items };
     let plan = plan(&args.group, &report.items);
+    if args.change.dry_run {
+        predict_failures(&client, &group, &mut report).await;
+    }
     change::make(context, &plan, &args.change, report, async |_, report| {
         let failed = delete_offsets(&client, &args.group, group_type, &selected).await;
-        let has_failed = |row: &OffsetDeleteRow| {
-            let is_it =
-                |place: &TopicPartition| *place.topic == *row.topic && place.partition.0 == row.partition;
-            failed.iter().any(|(place, _)| is_it(place))
-        };
-        report.items.retain(|row| !has_failed(row));
+        let places: BTreeSet<String> = failed.iter().map(|(place, _)| place.to_string()).collect();
+        report.items.retain(|row| !places.contains(&row.name()));
         report.failures.extend(failed.into_iter().map(|(_, failure)| failure));
         Ok((group_type != GroupType::Share).then(|| undo_data(&args.group, &report.items, &selected)))
     })
     .await
+}
+
+/// Moves the offsets that the coordinator would not delete to the failures.
+async fn predict_failures(client: &Client, group: &GroupDescription, report: &mut Report<OffsetDeleteRow>) {
+    let (ids, verb) = (std::slice::from_ref(&group.id), "delete offsets of");
+    report.record(denied::groups(client, ids, AclOperation::Delete, verb).await, |row| row.group.clone());
+    let mut topics: Vec<&str> = report.items.iter().map(|row| row.topic.as_str()).collect();
+    topics.dedup();
+    let unreadable = denied::topics(client, &topics, AclOperation::Read, verb).await;
+    report.record(unreadable, |row| row.topic.clone());
+    let subscribed = Subscription::from(group).topics;
+    let refused = report.items.iter().filter_map(|row| {
+        let code = match group.group_type {
+            GroupType::Share if !group.members.is_empty() => ErrorCode::NON_EMPTY_GROUP,
+            _ if subscribed.contains(row.topic.as_str()) => ErrorCode::GROUP_SUBSCRIBED_TO_TOPIC,
+            _ => return None,
+        };
+        let what = format!("delete the offset of group \"{}\" in {}", group.id, row.name());
+        Some((row.name(), Err(Error::broker(what, code, None))))
+    });
+    let refused: Vec<_> = refused.collect();
+    report.record(refused, Item::name);
 }
 
 /// Deletes offsets. Returns the failed partitions.
@@ -145,12 +168,12 @@ async fn delete_offsets(
         Ok(outcomes) => outcomes,
         Err(error) => return all(error),
     };
-    let failed = outcomes.into_iter().filter_map(|(topic, outcome)| Some((topic, outcome.err()?)));
-    let of_topic = |(topic, error): (String, Error)| {
-        let places = places.iter().filter(move |place| *place.topic == *topic);
-        places.map(move |place| (place.clone(), Failure::of(place.to_string(), &error))).collect::<Vec<_>>()
+    let errors: BTreeMap<String, Error> =
+        outcomes.into_iter().filter_map(|(topic, outcome)| Some((topic, outcome.err()?))).collect();
+    let failure = |place: &TopicPartition| {
+        Some((place.clone(), Failure::of(place.to_string(), errors.get(&*place.topic)?)))
     };
-    failed.flat_map(of_topic).collect()
+    places.iter().filter_map(failure).collect()
 }
 
 fn plan(group: &str, rows: &[OffsetDeleteRow]) -> Plan<'static> {
@@ -159,6 +182,7 @@ fn plan(group: &str, rows: &[OffsetDeleteRow]) -> Plan<'static> {
     Plan {
         action: format!("delete {count} of group \"{group}\""),
         operations: &[Operation::GROUP_OFFSETS_DELETE],
+        partitions: rows.len(),
         risk: Risk::Lossy,
         effects: rows.iter().map(effect).collect(),
         targets: vec![group.to_owned()],
@@ -166,10 +190,8 @@ fn plan(group: &str, rows: &[OffsetDeleteRow]) -> Plan<'static> {
 }
 
 fn undo_data(group: &str, rows: &[OffsetDeleteRow], selected: &Offsets) -> UndoData {
-    let is_gone = |place: &TopicPartition| {
-        rows.iter().any(|row| *place.topic == *row.topic && place.partition.0 == row.partition)
-    };
-    let before = selected.iter().filter(|(place, _)| is_gone(place));
+    let gone: BTreeSet<String> = rows.iter().map(Item::name).collect();
+    let before = selected.iter().filter(|(place, _)| gone.contains(&place.to_string()));
     let before = before.map(|(place, committed)| offset_before(place, Some(committed), None));
     UndoData::GroupOffsets { group: group.to_owned(), offsets: before.collect() }
 }

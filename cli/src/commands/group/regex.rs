@@ -59,6 +59,7 @@ published!(RegexCheckRow, "group regex check");
 /// Runs a subcommand of `kr group regex`.
 pub fn run(command: &RegexCommand, context: &mut Context) -> Result<Exit, CliError> {
     let RegexCommand::Check(args) = command;
+    context.warn_of_unused_cluster();
     let mut report = Report::default();
     for pattern in &args.patterns {
         match check(pattern) {

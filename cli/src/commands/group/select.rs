@@ -1,5 +1,7 @@
 //! Selection of groups: by name, by pattern, or all of them.
 
+use std::collections::BTreeSet;
+
 use kr_client::admin::GroupListing;
 use regex::Regex;
 
@@ -25,7 +27,7 @@ pub struct GroupSelection {
 /// Matching rule for names.
 pub enum Pattern {
     /// Exactly one of these names.
-    Exact(Vec<String>),
+    Exact(BTreeSet<String>),
     /// Names that start with one of these texts.
     Prefix(Vec<String>),
     /// Names that match one of these patterns completely.
@@ -42,7 +44,7 @@ impl Pattern {
                 .hint("if a variable of your script is empty, fix that; to select every group, use --all-groups or --regex '.*'"));
         }
         if !regex {
-            return Ok(if prefix { Self::Prefix(texts) } else { Self::Exact(texts) });
+            return Ok(if prefix { Self::Prefix(texts) } else { Self::Exact(texts.into_iter().collect()) });
         }
         let whole = |text: &String| {
             Regex::new(&format!("^(?:{text})$")).map_err(|error| {
@@ -55,7 +57,7 @@ impl Pattern {
     /// Returns true if the name matches.
     pub fn matches(&self, name: &str) -> bool {
         match self {
-            Self::Exact(names) => names.iter().any(|wanted| wanted == name),
+            Self::Exact(names) => names.contains(name),
             Self::Prefix(beginnings) => beginnings.iter().any(|beginning| name.starts_with(beginning)),
             Self::Regex(patterns) => patterns.iter().any(|pattern| pattern.is_match(name)),
             Self::All => true,
@@ -91,15 +93,12 @@ impl GroupSelection {
     ///
     /// Returns an error if a broker did not respond, because groups may be missing.
     pub async fn read(&self, context: &mut Context) -> Result<Vec<String>, CliError> {
-        match self.pattern(context)? {
-            Pattern::Exact(names) => Ok(names),
-            pattern => {
-                let client = context.client().await?;
-                let mut listed = listed(&client).await?;
-                listed.retain(|group| pattern.matches(&group.id));
-                Ok(listed.into_iter().map(|group| group.id).collect())
-            }
+        if !self.is_pattern() {
+            return self.names.read(context);
         }
+        let pattern = self.pattern(context)?;
+        let listed = listed(&context.client().await?).await?.into_iter().map(|group| group.id);
+        Ok(listed.filter(|id| pattern.matches(id)).collect())
     }
 }
 

@@ -34,6 +34,20 @@ pub fn parse(text: &str) -> Result<TopicChoice, String> {
     Ok(TopicChoice { topic: topic.to_owned(), partitions: Some(partitions.ids()) })
 }
 
+/// Returns an error if one of the choices selects none of the offsets that are copied from `source`.
+pub fn check_choices<'a>(
+    choices: &[TopicChoice],
+    places: impl Iterator<Item = &'a TopicPartition> + Clone,
+    source: &str,
+) -> Result<(), CliError> {
+    match choices.iter().find(|choice| !places.clone().any(|place| choice.includes(place))) {
+        Some(TopicChoice { topic, .. }) => Err(CliError::failed(format!(
+            "{source} has no offsets in the selected partitions of topic \"{topic}\""
+        ))),
+        None => Ok(()),
+    }
+}
+
 /// Returns the selected partitions that exist, and a failure for each missing one.
 pub async fn resolve(
     client: &Client,
@@ -56,7 +70,7 @@ pub async fn resolve(
             None => places.extend(existing.iter().copied().map(place)),
             Some(wanted) => {
                 for id in wanted.iter().copied().map(PartitionId) {
-                    if existing.contains(&id) {
+                    if existing.binary_search(&id).is_ok() {
                         places.insert(place(id));
                     } else {
                         failures.push(unknown_partition(&place(id), existing.len()));

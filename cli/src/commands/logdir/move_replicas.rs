@@ -2,13 +2,14 @@
 //!
 //! The broker copies the data in the background; `kr logdir describe` shows the progress.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt::Display;
 use std::str::FromStr;
 
-use kr_client::admin::TopicPartition;
+use kr_client::admin::{LogDirs, TopicPartition};
 use kr_wire::ids::NodeId;
 
-use super::describe_directories;
+use super::{check_directory, describe_directories};
 use crate::commands::prelude::*;
 use crate::commands::topic::partition_set::parse_partition;
 use crate::sizes::human_bytes;
@@ -81,8 +82,10 @@ published!(LogdirMoveRow, "logdir move");
 /// Runs `kr logdir move`.
 pub async fn run(args: &MoveArgs, context: &mut Context) -> Result<Exit, CliError> {
     let client = context.client().await?;
-    let brokers: Vec<NodeId> = args.moves.iter().map(|wanted| wanted.broker).collect();
-    let dirs = describe_directories(&client, &brokers, None).await?;
+    refuse_duplicates(&args.moves)?;
+    let brokers: BTreeSet<NodeId> = args.moves.iter().map(|wanted| wanted.broker).collect();
+    let dirs = describe_directories(&client, &Vec::from_iter(brokers), None).await?;
+    let locations = locations(&dirs);
     let mut report = Report::default();
     let mut due: BTreeMap<NodeId, BTreeMap<TopicPartition, String>> = BTreeMap::new();
     for wanted in &args.moves {
@@ -94,34 +97,24 @@ pub async fn run(args: &MoveArgs, context: &mut Context) -> Result<Exit, CliErro
             }
             None => continue,
         };
-        if !known.iter().any(|dir| dir.path == wanted.dir) {
-            let paths: Vec<&str> = known.iter().map(|dir| dir.path.as_str()).collect();
-            return Err(CliError::failed(format!(
-                "broker {} has no directory {}",
-                wanted.broker, wanted.dir
-            ))
-            .hint(format!("it has {}", paths.join(", "))));
-        }
-        let found = known.iter().find_map(|dir| {
-            let is_it =
-                |r: &&kr_client::admin::LogDirReplica| r.partition == wanted.partition && !r.is_future;
-            dir.replicas.iter().find(is_it).map(|replica| (dir, replica))
-        });
-        let Some((dir, replica)) = found else {
+        check_directory(wanted.broker, &wanted.dir, known)?;
+        let Some(&(from, bytes)) = locations.get(&(wanted.broker, &wanted.partition, false)) else {
             return Err(CliError::failed(format!(
                 "broker {} has no replica of {}",
                 wanted.broker, wanted.partition
             ))
             .hint("list its replicas with `kr topic describe`"));
         };
-        let is_in_target = dir.path == wanted.dir;
+        // A request for the current directory cancels a move to another one.
+        let is_moving = locations.contains_key(&(wanted.broker, &wanted.partition, true));
+        let is_in_target = from == wanted.dir && !is_moving;
         report.items.push(LogdirMoveRow {
             broker: wanted.broker.0,
             topic: wanted.partition.topic.to_string(),
             partition: wanted.partition.partition.0,
-            from: dir.path.clone(),
+            from: from.to_owned(),
             to: wanted.dir.clone(),
-            bytes: replica.bytes,
+            bytes,
             outcome: if is_in_target { "is there" } else { "would be moved" },
         });
         if !is_in_target {
@@ -144,6 +137,32 @@ pub async fn run(args: &MoveArgs, context: &mut Context) -> Result<Exit, CliErro
     .await
 }
 
+fn refuse_duplicates(moves: &[ReplicaMove]) -> Result<(), CliError> {
+    let mut seen = BTreeSet::new();
+    match moves.iter().find(|wanted| !seen.insert((wanted.broker, &wanted.partition))) {
+        Some(ReplicaMove { partition, broker, .. }) => {
+            Err(CliError::usage(format!("the replica of {partition} on broker {broker} is moved twice")))
+        }
+        None => Ok(()),
+    }
+}
+
+/// Returns directory and size of each replica, by broker, partition, and whether it is the copy of a running move.
+fn locations(dirs: &LogDirs) -> BTreeMap<(NodeId, &TopicPartition, bool), (&str, i64)> {
+    let mut locations = BTreeMap::new();
+    for (broker, known) in dirs {
+        for dir in known.iter().flatten() {
+            for replica in &dir.replicas {
+                locations.insert(
+                    (*broker, &replica.partition, replica.is_future),
+                    (dir.path.as_str(), replica.bytes),
+                );
+            }
+        }
+    }
+    locations
+}
+
 fn plan(rows: &[LogdirMoveRow]) -> Plan<'static> {
     let moving = rows.iter().filter(|row| row.outcome == "would be moved");
     let effect = |row: &LogdirMoveRow| {
@@ -153,6 +172,7 @@ fn plan(rows: &[LogdirMoveRow]) -> Plan<'static> {
     Plan {
         action: format!("move {}", counted(moving.clone().count(), "replica")),
         operations: &[Operation::LOGDIR_MOVE],
+        partitions: moving.clone().count(),
         risk: Risk::Careful,
         effects: moving.clone().map(effect).collect(),
         targets: moving.map(Item::name).collect(),
@@ -165,19 +185,11 @@ fn add_results(
     results: impl IntoIterator<Item = (TopicPartition, Result<(), kr_client::Error>)>,
     report: &mut Report<LogdirMoveRow>,
 ) {
-    for (name, result) in results {
-        let is_it = |row: &LogdirMoveRow| {
-            row.broker == broker.0
-                && *row.topic == *name.topic
-                && row.partition == name.partition.0
-                && row.outcome != "is there"
-        };
-        match result {
-            Ok(()) => {
-                report.items.iter_mut().filter(|row| is_it(row)).for_each(|row| row.outcome = "started");
-            }
-            Err(error) => report.fail(format!("{name} on broker {broker}"), &error, is_it),
-        }
+    let target = |partition: &dyn Display, broker: i32| format!("{partition} on broker {broker}");
+    let results = results.into_iter().map(|(name, result)| (target(&name, broker.0), result));
+    report.record(results, |row| target(&format_args!("{}-{}", row.topic, row.partition), row.broker));
+    for row in report.items.iter_mut().filter(|row| row.broker == broker.0 && row.outcome != "is there") {
+        row.outcome = "started";
     }
 }
 

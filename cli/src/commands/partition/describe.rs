@@ -160,10 +160,9 @@ pub async fn run(args: &DescribeArgs, context: &mut Context) -> Result<Exit, Cli
     );
     let eligible = eligible.ok().flatten();
     let row = |place: &TopicPartition| {
-        let topic = named.topics.iter().find(|topic| *topic.name == *place.topic)?;
-        let partition = topic.partition(place.partition)?;
+        let partition = named.partition(place)?;
         Some(PartitionDescription {
-            topic: topic.name.clone(),
+            topic: place.topic.to_string(),
             partition: PartitionRow::of(place, partition, &ends, eligible.as_ref()),
             replica_states: replicas.remove(place).unwrap_or_default(),
             leader_epochs: None,

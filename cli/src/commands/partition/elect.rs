@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use clap::ArgGroup;
 use kr_client::ErrorCode;
 use kr_client::admin::{Election, TopicPartition};
-use kr_client::cluster_view::{Partition, Topic};
+use kr_client::cluster_view::Partition;
 use serde::Deserialize;
 
 use super::places::{PartitionSelection, SelectedPartitions};
@@ -107,7 +107,7 @@ pub async fn run(args: &ElectArgs, context: &mut Context) -> Result<Exit, CliErr
     let named = select_partitions(args, context, &client, &mut report.failures).await?;
     let mut pending = BTreeSet::new();
     for place in &named.places {
-        let Some(partition) = partition(&named.topics, place) else { continue };
+        let Some(partition) = named.partition(place) else { continue };
         let outlook = predict_result(election, partition);
         // With --all, partitions that need no election are not listed.
         if outlook == ExpectedResult::Unchanged && args.all {
@@ -124,28 +124,26 @@ pub async fn run(args: &ElectArgs, context: &mut Context) -> Result<Exit, CliErr
         }
     }
     let plan = plan(election, &report.items);
+    if election == Election::Unclean && !pending.is_empty() {
+        context.warn("warning: records that only the last in-sync replicas have are lost permanently");
+    }
     change::make(context, &plan, &args.change, report, async |_, report| {
         let results = client.elect_leaders(election, Some(&pending)).await?;
         let leaders = leaders(&client, &pending).await;
+        let mut results: BTreeMap<String, _> =
+            results.into_iter().map(|(place, result)| (place.to_string(), result)).collect();
         for row in report.items.iter_mut().filter(|row| row.outcome == "would be elected") {
+            let name = row.name();
+            let error = results.get(&name).and_then(|result| result.as_ref().err());
             row.outcome = "elected";
-        }
-        for (place, result) in results {
-            let name = place.to_string();
-            match result {
-                Ok(()) => {}
-                Err(error) if error.code() == Some(ErrorCode::ELECTION_NOT_NEEDED) => {
-                    let row = report.items.iter_mut().find(|row| row.name() == name);
-                    row.into_iter().for_each(|row| row.outcome = "unchanged");
-                }
-                Err(error) => report.fail(&name, &error, |row| row.name() == name),
+            if error.is_some_and(|error| error.code() == Some(ErrorCode::ELECTION_NOT_NEEDED)) {
+                row.outcome = "unchanged";
+                results.remove(&name);
             }
+            // Use the reported leader, even if it is unknown, instead of the expected one.
+            row.leader = leaders.get(&name).copied().flatten();
         }
-        // Use the reported leader, even if it is unknown, instead of the expected one.
-        let asked: BTreeSet<String> = pending.iter().map(TopicPartition::to_string).collect();
-        for row in report.items.iter_mut().filter(|row| asked.contains(&row.name())) {
-            row.leader = leaders.get(&row.name()).copied().flatten();
-        }
+        report.record(results, Item::name);
         Ok(None)
     })
     .await
@@ -189,7 +187,7 @@ struct PartitionInFile {
 
 fn read_file(path: &str, context: &mut Context) -> Result<Vec<String>, CliError> {
     let text = read_text(path, context)?;
-    let file: PartitionFile = serde_json::from_str(&text).map_err(|error| {
+    let file: PartitionFile = kr_text::document::json(&text).map_err(|error| {
         CliError::usage(format!("{path} contains no partitions"))
             .caused_by(error)
             .hint(r#"expected {"partitions": [{"topic": "orders", "partition": 0}]}"#)
@@ -198,10 +196,6 @@ fn read_file(path: &str, context: &mut Context) -> Result<Vec<String>, CliError>
         return Err(CliError::usage(format!("{path} contains no partitions: its list is empty")));
     }
     Ok(file.partitions.iter().map(|place| format!("{}-{}", place.topic, place.partition.0)).collect())
-}
-
-fn partition<'a>(topics: &'a [Topic], place: &TopicPartition) -> Option<&'a Partition> {
-    topics.iter().find(|topic| *topic.name == *place.topic)?.partition(place.partition)
 }
 
 fn row(
@@ -236,11 +230,7 @@ fn plan(election: Election, rows: &[ElectionRow]) -> Plan<'static> {
     let hit: Vec<&ElectionRow> = rows.iter().filter(|row| row.outcome == "would be elected").collect();
     let number = |id: Option<i32>| id.map_or_else(|| "none".to_owned(), |id| id.to_string());
     let effect = |row: &&ElectionRow| {
-        let loss = match election {
-            Election::Preferred => "",
-            Election::Unclean => "; records that only in-sync replicas have are lost permanently",
-        };
-        format!("{}: leader {} -> {}{loss}", row.name(), number(row.leader_before), number(row.leader))
+        format!("{}: leader {} -> {}", row.name(), number(row.leader_before), number(row.leader))
     };
     let (kind, risk) = match election {
         Election::Preferred => ("preferred leaders", Risk::Careful),
@@ -251,6 +241,7 @@ fn plan(election: Election, rows: &[ElectionRow]) -> Plan<'static> {
     Plan {
         action: format!("elect {kind} of {}", counted(hit.len(), "partition")),
         operations: &[Operation::PARTITION_ELECT],
+        partitions: hit.len(),
         risk,
         effects: hit.iter().map(effect).collect(),
         targets,
@@ -261,12 +252,11 @@ fn plan(election: Election, rows: &[ElectionRow]) -> Plan<'static> {
 async fn leaders(client: &Client, places: &BTreeSet<TopicPartition>) -> BTreeMap<String, Option<i32>> {
     let mut names: Vec<&str> = places.iter().map(|place| &*place.topic).collect();
     names.dedup();
-    let topics: Vec<Topic> = match client.describe_topics(&names).await {
-        Ok(described) => described.into_iter().filter_map(|(_, topic)| topic.ok()).collect(),
-        Err(_) => return BTreeMap::new(),
-    };
+    let topics: BTreeMap<_, _> =
+        client.describe_topics(&names).await.unwrap_or_default().into_iter().collect();
     let leader = |place: &TopicPartition| {
-        let leader = partition(&topics, place)?.leader.map(|node| node.0);
+        let partition = topics.get(&*place.topic)?.as_ref().ok()?.partition(place.partition)?;
+        let leader = partition.leader.map(|node| node.0);
         Some((place.to_string(), leader))
     };
     places.iter().filter_map(leader).collect()

@@ -1,7 +1,9 @@
 //! Arguments that select partitions, by name or by topic.
 
+use std::collections::BTreeSet;
+
 use kr_client::admin::TopicPartition;
-use kr_client::cluster_view::Topic;
+use kr_client::cluster_view::{Partition, Topic};
 
 use crate::commands::prelude::*;
 use crate::commands::topic::measure;
@@ -24,8 +26,22 @@ pub struct PartitionSelection {
 /// Selected partitions with their topics.
 #[derive(Debug, Default)]
 pub(super) struct SelectedPartitions {
+    /// Topics, ascending by name.
     pub(super) topics: Vec<Topic>,
     pub(super) places: Vec<TopicPartition>,
+}
+
+impl SelectedPartitions {
+    /// Finds a topic.
+    fn topic(&self, name: &str) -> Option<&Topic> {
+        let index = self.topics.binary_search_by(|topic| topic.name.as_str().cmp(name)).ok()?;
+        self.topics.get(index)
+    }
+
+    /// Finds a partition.
+    pub(super) fn partition(&self, place: &TopicPartition) -> Option<&Partition> {
+        self.topic(&place.topic)?.partition(place.partition)
+    }
 }
 
 impl PartitionSelection {
@@ -55,13 +71,15 @@ impl PartitionSelection {
         let topics = successes(client.describe_topics(&names).await?, failures);
         named.topics = topics.into_iter().map(|(_, topic)| topic).collect();
         for place in wanted {
-            let Some(topic) = named.topics.iter().find(|topic| *topic.name == *place.topic) else { continue };
+            let Some(topic) = named.topic(&place.topic) else { continue };
             match topic.partition(place.partition) {
                 Some(_) => named.places.push(place),
                 None => failures.push(unknown_partition(&place, topic.partitions.len())),
             }
         }
-        let whole = named.topics.iter().filter(|topic| self.topics.contains(&topic.name));
+        let whole: BTreeSet<&String> = self.topics.iter().collect();
+        let whole = named.topics.iter().filter(|topic| whole.contains(&topic.name));
+        failures.extend(whole.clone().filter_map(|topic| self.partitions.as_ref()?.missing(topic)));
         named.places.extend(measure::selected_partitions(whole, self.partitions.as_ref()));
         named.places.sort();
         named.places.dedup();

@@ -1,7 +1,8 @@
 //! `kr quorum add`: promotes an observer to voter from any machine. The directory id comes from the quorum and the
 //! address from the controller's registration, so the configuration of the new node is not needed.
 
-use kr_client::admin::{Nodes, QuorumStatus};
+use kr_client::admin::{Nodes, QuorumReplica, QuorumStatus};
+use kr_client::health::ReplicaState;
 use kr_client::options::Address;
 use kr_wire::ids::{DirectoryId, NodeId, parse_uuid_text};
 
@@ -20,7 +21,7 @@ pub struct AddArgs {
     /// Controller id; the controller must be running
     #[arg(value_name = "ID")]
     controller: i32,
-    /// Id of its metadata directory [default: as reported to the leader]
+    /// Id of its metadata directory [default: the one that it replicates into]
     #[arg(long, value_name = "ID", value_parser = directory)]
     directory_id: Option<DirectoryId>,
     /// Listener as NAME://HOST:PORT; may be repeated [default: as registered]
@@ -71,10 +72,8 @@ pub async fn run(args: &AddArgs, context: &mut Context) -> Result<Exit, CliError
     let client = context.client().await?;
     let id = NodeId(args.controller);
     let quorum = super::describe_quorum(&client).await?;
-    let directory = match args.directory_id {
-        Some(directory) => directory,
-        None => directory_of(&quorum, id)?,
-    };
+    super::require_dynamic(&client, &quorum, &format!("add voter {id}")).await?;
+    let directory = directory_of(&quorum, id, args.directory_id)?;
     let endpoints = if args.endpoints.is_empty() {
         let nodes = client.describe_nodes(false).await?;
         endpoints_of(&nodes, &quorum, id)?
@@ -98,18 +97,58 @@ pub async fn run(args: &AddArgs, context: &mut Context) -> Result<Exit, CliError
     .await
 }
 
-fn directory_of(quorum: &QuorumStatus, id: NodeId) -> Result<DirectoryId, CliError> {
+/// Returns the metadata directory with which a controller replicates the log.
+///
+/// After its disk was replaced, the quorum lists a controller twice for some minutes. Kafka would accept the lost
+/// directory as a voter, which then counts for the majority and never votes.
+fn directory_of(
+    quorum: &QuorumStatus,
+    id: NodeId,
+    given: Option<DirectoryId>,
+) -> Result<DirectoryId, CliError> {
+    let observers = || quorum.observers.iter().filter(|observer| observer.id == id);
     if quorum.voters.iter().any(|voter| voter.id == id) {
-        return Err(CliError::failed(format!("node {id} is already a voter")));
+        let error = CliError::failed(format!("node {id} is already a voter"));
+        let hint = format!(
+            "it also runs with another directory: remove the voter first, with `kr quorum remove {id}`"
+        );
+        return Err(if observers().next().is_some() { error.hint(hint) } else { error });
     }
-    let observer = quorum.observers.iter().find(|observer| observer.id == id).ok_or_else(|| {
-        CliError::failed(format!("node {id} does not replicate the metadata log"))
-            .hint("start it as a controller first; `kr quorum status` lists the observers")
-    })?;
-    observer.directory.ok_or_else(|| {
-        CliError::failed(format!("the cluster does not report the metadata directory of node {id}"))
-            .hint("it is older than Kafka 3.9, or the quorum is static; otherwise use --directory-id")
-    })
+    let selected = observers().filter(|observer| given.is_none() || observer.directory == given);
+    let (fetching, silent): (Vec<&QuorumReplica>, Vec<_>) =
+        selected.partition(|observer| quorum.progress(observer).state() != ReplicaState::Silent);
+    let directories = |observers: &[&QuorumReplica]| {
+        let ids: Vec<String> =
+            observers.iter().filter_map(|observer| Some(observer.directory?.to_string())).collect();
+        ids.join(", ")
+    };
+    match fetching.as_slice() {
+        [observer] => observer.directory.ok_or_else(|| {
+            CliError::failed(format!("the cluster does not report the metadata directory of node {id}"))
+        }),
+        [] => {
+            let message = match (silent.is_empty(), given) {
+                (false, _) => format!(
+                    "node {id} has stopped fetching the metadata log into directory {}",
+                    directories(&silent)
+                ),
+                (true, Some(given)) => {
+                    format!("node {id} does not replicate the metadata log into directory {given}")
+                }
+                (true, None) => format!("node {id} does not replicate the metadata log"),
+            };
+            Err(CliError::failed(message)
+                .hint("start it as a controller first; `kr quorum status` lists the observers"))
+        }
+        several => Err(CliError::new(
+            Kind::Refused,
+            format!(
+                "did not add voter {id}: it replicates into several directories: {}",
+                directories(several)
+            ),
+        )
+        .hint("make sure that only one controller has this id, or choose with --directory-id")),
+    }
 }
 
 /// Returns the address of the new voter on the listener that the other voters use.
@@ -149,6 +188,7 @@ fn plan(quorum: &QuorumStatus, row: &VoterAddRow) -> Plan<'static> {
     Plan {
         action: format!("add voter {}", row.id),
         operations: &[Operation::QUORUM_ADD],
+        partitions: 0,
         risk: Risk::Careful,
         effects,
         targets: vec![format!("controller/{}", row.id)],
@@ -157,6 +197,8 @@ fn plan(quorum: &QuorumStatus, row: &VoterAddRow) -> Plan<'static> {
 
 #[cfg(test)]
 mod tests {
+    use kr_wire::ids::{Offset, Uuid};
+
     use super::*;
 
     #[test]
@@ -164,5 +206,44 @@ mod tests {
         assert_eq!(endpoint("CONTROLLER://h:9093").unwrap().0, "CONTROLLER");
         assert!(endpoint("h:9093").is_err());
         assert!(endpoint("CONTROLLER://h:x").is_err());
+    }
+
+    /// Returns a quorum whose observers have the id 3, each with a directory and the seconds since its last fetch.
+    fn quorum(observers: &[(u128, i64)]) -> QuorumStatus {
+        let replica = |id, (directory, age): (u128, i64)| QuorumReplica {
+            id: NodeId(id),
+            directory: Some(DirectoryId(Uuid::from_u128(directory))),
+            log_end_offset: Some(Offset(9)),
+            last_fetch_ms: Some(1_000_000 - age * 1000),
+            last_caught_up_ms: None,
+        };
+        QuorumStatus {
+            leader: Some(NodeId(1)),
+            leader_epoch: None,
+            high_watermark: None,
+            voters: vec![replica(1, (500, 0))],
+            observers: observers.iter().map(|observer| replica(3, *observer)).collect(),
+            nodes: Vec::new(),
+        }
+    }
+
+    #[test]
+    fn lost_directory_of_a_replaced_controller_is_never_chosen() {
+        let (lost, new) = ((700, 40), (800, 0));
+        let id = |directory| DirectoryId(Uuid::from_u128(directory));
+        let chosen =
+            |observers: &[_], given| directory_of(&quorum(observers), NodeId(3), given).map_err(|e| e.kind);
+        assert_eq!(chosen(&[lost, new], None), Ok(id(800)));
+        assert_eq!(chosen(&[new, lost], None), Ok(id(800)));
+        assert_eq!(chosen(&[lost], None), Err(Kind::Failed));
+        assert_eq!(chosen(&[lost, new], Some(id(700))), Err(Kind::Failed));
+    }
+
+    #[test]
+    fn user_chooses_between_two_directories_in_use() {
+        let both = quorum(&[(700, 1), (800, 0)]);
+        assert_eq!(directory_of(&both, NodeId(3), None).unwrap_err().kind, Kind::Refused);
+        let given = DirectoryId(Uuid::from_u128(700));
+        assert_eq!(directory_of(&both, NodeId(3), Some(given)).unwrap(), given);
     }
 }

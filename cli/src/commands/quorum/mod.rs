@@ -5,6 +5,7 @@ mod remove;
 mod replication;
 mod status;
 
+use kr_client::Route;
 use kr_client::admin::QuorumStatus;
 
 use crate::commands::prelude::*;
@@ -49,6 +50,19 @@ async fn describe_quorum(client: &Client) -> Result<QuorumStatus, CliError> {
 /// Advice for a static quorum.
 const NEEDS_KRAFT_VERSION: &str = "changing voters requires kraft.version 1; on Kafka 4.1 and newer, run \
         `kr feature upgrade kraft.version=1`";
+
+/// Returns an error if the voters cannot be changed, because `kraft.version` is 0. `action` is a verb with its object.
+async fn require_dynamic(client: &Client, quorum: &QuorumStatus, action: &str) -> Result<(), CliError> {
+    let features = client.node_versions(Route::Any).await?.features;
+    let feature = features.iter().find(|feature| feature.name == "kraft.version");
+    let level = feature.and_then(|feature| feature.finalized).unwrap_or(0);
+    // Controllers of some releases always report level 0. Static voters have no directory ids.
+    let has_directories = quorum.voters.iter().all(|voter| voter.directory.is_some());
+    if level > 0 || client.options().controllers && has_directories {
+        return Ok(());
+    }
+    Err(CliError::failed(format!("cannot {action}: the quorum is static")).hint(NEEDS_KRAFT_VERSION))
+}
 
 /// Adds a hint if the cluster does not support changes of voters.
 fn explained(error: kr_client::Error) -> CliError {

@@ -54,13 +54,12 @@ pub async fn run(args: &RemoveArgs, context: &mut Context) -> Result<Exit, CliEr
     let voter = quorum.voters.iter().find(|voter| voter.id == id).ok_or_else(|| {
         CliError::failed(format!("node {id} is not a voter")).hint("list the voters with `kr quorum status`")
     })?;
-    // Only a quorum with changeable voters reports their directory ids.
+    super::require_dynamic(&client, &quorum, &format!("remove voter {id}")).await?;
     let directory = voter.directory.ok_or_else(|| {
-        CliError::failed(format!("cannot remove voter {id}: the quorum is static"))
-            .hint(super::NEEDS_KRAFT_VERSION)
+        CliError::failed(format!("the cluster does not report the metadata directory of voter {id}"))
     })?;
     let left = quorum.margin(Some(id));
-    if left.voters == 0 && !args.unsafe_majority {
+    if left.voters == 0 {
         return Err(CliError::new(Kind::Refused, format!("did not remove voter {id}: it is the only voter"))
             .hint("add another voter first, with `kr quorum add`"));
     }
@@ -116,6 +115,7 @@ fn plan(id: NodeId, left: &FaultTolerance, is_leader: bool, unregister: bool) ->
     Plan {
         action: format!("remove voter {id}"),
         operations,
+        partitions: 0,
         risk: Risk::Lossy,
         effects,
         targets: vec![format!("controller/{id}")],

@@ -4,6 +4,7 @@ use kr_client::admin::{CLIENT_KEYS, IP_KEY, QuotaEdits, QuotaEntity, QuotaValues
 use kr_client::undo::{QuotaBefore, UndoData};
 
 use super::entity::{self, EntityArgs, EntityPart, column, number};
+use crate::commands::config::refuse_conflicts;
 use crate::commands::prelude::*;
 use crate::sizes::parse_bytes;
 
@@ -90,6 +91,7 @@ published!(QuotaChangeRow, "quota set", "quota unset");
 /// Runs `kr quota set`.
 pub async fn set(args: &SetArgs, context: &mut Context) -> Result<Exit, CliError> {
     let entity = args.entity.entity()?;
+    refuse_conflicts(&args.values)?;
     let edits: QuotaEdits = args.values.iter().map(|(key, value)| (key.clone(), Some(*value))).collect();
     let misplaced = edits.keys().find(|key| {
         let is_ip = entity.0.contains_key("ip");
@@ -163,6 +165,7 @@ fn plan(entity: &QuotaEntity, rows: &[QuotaChangeRow]) -> Plan<'static> {
     Plan {
         action: format!("change the quotas of {entity}"),
         operations: &[Operation::QUOTA_SET],
+        partitions: 0,
         risk: Risk::Careful,
         effects: rows.iter().map(effect).collect(),
         targets: vec![entity.to_string()],

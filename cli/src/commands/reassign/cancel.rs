@@ -1,18 +1,16 @@
 //! `kr reassign cancel`: cancels reassignments in progress. New replicas are deleted, old ones remain.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use clap::ArgGroup;
-use kr_client::ErrorCode;
-use kr_client::admin::{Reassignment, TopicPartition};
-use kr_client::cluster_view::Topic;
-use kr_client::health::Replication;
+use kr_client::admin::{ConfigTarget, Reassignment, TopicPartition};
+use kr_client::{Error, ErrorCode};
 
 use super::files;
 use super::move_row::ids;
 use crate::commands::prelude::*;
 use crate::commands::throttle;
-use crate::commands::topic::measure;
+use crate::commands::topic::{measure, min_isr};
 use crate::output::page::comma_separated;
 
 /// Arguments of `kr reassign cancel`.
@@ -73,10 +71,19 @@ pub async fn run(args: &CancelArgs, context: &mut Context) -> Result<Exit, CliEr
     if under_way.is_empty() {
         return context.show(&report);
     }
-    warn_of_min_isr(&client, &under_way, context).await?;
+    let in_sync = remaining_in_sync(&client, &under_way).await?;
+    if in_sync.len() < under_way.len() {
+        let unknown = counted(under_way.len() - in_sync.len(), "partition");
+        context.warn(&format!(
+            "warning: the in-sync replicas of {unknown} are unknown: this user needs Describe on their topics"
+        ));
+    }
+    warn_of_min_isr(&client, &under_way, &in_sync, context).await;
+    let refused = check_elections(&client, &in_sync, context).await;
     let plan = Plan {
         action: format!("cancel {}", counted(under_way.len(), "reassignment")),
         operations: &[Operation::REASSIGN],
+        partitions: under_way.len(),
         risk: Risk::Lossy,
         effects: report
             .items
@@ -85,18 +92,21 @@ pub async fn run(args: &CancelArgs, context: &mut Context) -> Result<Exit, CliEr
             .collect(),
         targets: report.items.iter().map(Item::name).collect(),
     };
+    if args.change.dry_run {
+        report.record(refused, Item::name);
+    }
     change::carry_out(context, &plan, &args.change, &mut report, async |context, report| {
         let wanted: BTreeMap<_, _> = under_way.keys().map(|name| (name.clone(), None)).collect();
-        for (name, result) in client.alter_reassignments(&wanted).await? {
-            let Err(error) = result else { continue };
-            let name = name.to_string();
-            if error.code() == Some(ErrorCode::NO_REASSIGNMENT_IN_PROGRESS) {
-                context.note(&format!("{name}: the reassignment finished before it could be cancelled"));
-                report.items.retain(|row| row.name() != name);
-            } else {
-                report.fail(&name, &error, |row| row.name() == name);
-            }
+        let results = client.alter_reassignments(&wanted).await?.into_iter();
+        let mut results: Vec<_> = results.map(|(name, result)| (name.to_string(), result)).collect();
+        let is_finished = |error: &Error| error.code() == Some(ErrorCode::NO_REASSIGNMENT_IN_PROGRESS);
+        let finished = results.extract_if(.., |(_, result)| result.as_ref().is_err_and(is_finished));
+        let finished: BTreeSet<String> = finished.map(|(name, _)| name).collect();
+        for name in &finished {
+            context.note(&format!("{name}: the reassignment finished before it could be cancelled"));
         }
+        report.items.retain(|row| !finished.contains(&row.name()));
+        report.record(results, Item::name);
         Ok(None)
     })
     .await?;
@@ -108,32 +118,62 @@ pub async fn run(args: &CancelArgs, context: &mut Context) -> Result<Exit, CliEr
     context.show(&report)
 }
 
+/// Returns the number of in-sync replicas that each partition keeps, as far as it is known.
+async fn remaining_in_sync(
+    client: &Client,
+    under_way: &BTreeMap<TopicPartition, Reassignment>,
+) -> Result<BTreeMap<TopicPartition, usize>, CliError> {
+    let mut names: Vec<&str> = under_way.keys().map(|name| &*name.topic).collect();
+    names.dedup();
+    let topics: BTreeMap<_, _> = client.describe_topics(&names).await?.into_iter().collect();
+    let in_sync = |(name, moving): (&TopicPartition, &Reassignment)| {
+        let partition = topics.get(&*name.topic)?.as_ref().ok()?.partition(name.partition)?;
+        Some((name.clone(), partition.isr.iter().filter(|id| !moving.adding.contains(id)).count()))
+    };
+    Ok(under_way.iter().filter_map(in_sync).collect())
+}
+
 /// Warns if the replicas that will be deleted are needed for writes with acks=all.
 async fn warn_of_min_isr(
     client: &Client,
     under_way: &BTreeMap<TopicPartition, Reassignment>,
+    in_sync: &BTreeMap<TopicPartition, usize>,
     context: &mut Context,
-) -> Result<(), CliError> {
-    let mut names: Vec<&str> = under_way.keys().map(|name| &*name.topic).collect();
-    names.dedup();
-    let described = client.describe_topics(&names).await?;
-    let topics: Vec<Topic> = described.into_iter().filter_map(|(_, topic)| topic.ok()).collect();
-    let min_isr = measure::min_isr(client, &topics.iter().collect::<Vec<_>>()).await;
-    for topic in &topics {
-        let Some(min) = min_isr.get(&topic.name).copied() else { continue };
-        for partition in &topic.partitions {
-            let name = TopicPartition::new(topic.name.as_str(), partition.id);
-            let Some(moving) = under_way.get(&name) else { continue };
-            let replicas = moving.origin();
-            let isr: Vec<_> = partition.isr.iter().copied().filter(|id| replicas.contains(id)).collect();
-            let after = Replication { leader: partition.leader, replicas: &replicas, isr: &isr, adding: &[] };
-            if after.is_under_min(Some(min)) == Some(true) {
-                let (left, needed) = (isr.len(), min.of(replicas.len()));
-                context.warn(&format!(
-                    "warning: {name} keeps {left} replicas in sync and needs {needed}: writes with acks=all will be rejected"
-                ));
-            }
-        }
-    }
-    Ok(())
+) {
+    let names: BTreeSet<&str> = in_sync.keys().map(|name| &*name.topic).collect();
+    let needed = measure::min_isr_by_name(client, names.into_iter()).await;
+    let warning = |(name, left): (&TopicPartition, &usize)| {
+        let replicas = under_way.get(name)?.origin().len();
+        min_isr::rejected_writes(&name.to_string(), replicas, *left, *needed.get(&*name.topic)?)
+    };
+    change::warn(context, in_sync.iter().filter_map(warning));
+}
+
+/// Checks the partitions that keep no in-sync replica, and so need an unclean election. Warns of those whose topic
+/// allows it, and returns the error of the controller for the others.
+async fn check_elections(
+    client: &Client,
+    in_sync: &BTreeMap<TopicPartition, usize>,
+    context: &mut Context,
+) -> Vec<(String, Result<(), Error>)> {
+    const UNCLEAN: &[&str] = &["unclean.leader.election.enable"];
+    let orphans = || in_sync.iter().filter(|(_, left)| **left == 0).map(|(name, _)| name);
+    let topics: BTreeSet<ConfigTarget> =
+        orphans().map(|name| ConfigTarget::Topic(name.topic.to_string())).collect();
+    let configs = measure::config_values(client, topics.into_iter(), UNCLEAN).await;
+    let (refused, allowed): (Vec<_>, Vec<_>) = orphans().partition(|name| {
+        configs
+            .get(&*name.topic)
+            .and_then(|values| values.get(UNCLEAN[0]))
+            .is_some_and(|value| value == "false")
+    });
+    let loss = |name| format!("{name} is in sync only on its new replicas: acknowledged records may be lost");
+    change::warn(context, allowed.into_iter().map(loss));
+    let refusal = |name: &TopicPartition| {
+        let reason = "only its new replicas are in sync, and the topic allows no unclean election";
+        let error =
+            Error::broker(format!("reassign {name}"), ErrorCode::INVALID_REPLICA_ASSIGNMENT, Some(reason));
+        (name.to_string(), Err(error))
+    };
+    refused.into_iter().map(refusal).collect()
 }

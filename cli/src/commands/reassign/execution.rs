@@ -103,10 +103,9 @@ impl PlanExecution<'_> {
             }
             self.wait(&started, context).await?;
             self.wait_for_directories(&started, wanted, context).await?;
-            let left = waves.clone().map(<[Move]>::len).sum();
             // If this wave was cancelled by someone, do not start the next one.
-            if self.finish(&started, report).await? && left > 0 {
-                report.failures.push(not_started(left));
+            if self.finish(&started, report).await? && waves.len() > 0 {
+                report.failures.push(not_started(waves.map(<[Move]>::len).sum()));
                 break;
             }
         }
@@ -127,12 +126,9 @@ impl PlanExecution<'_> {
             .collect();
         let mut started: Vec<&Move> = wave.iter().collect();
         if !request.is_empty() {
-            for (name, result) in self.client.alter_reassignments(&request).await? {
-                if let Err(error) = result {
-                    report.failures.push(Failure::of(name.to_string(), &error));
-                    started.retain(|change| change.partition != name);
-                }
-            }
+            let results = self.client.alter_reassignments(&request).await?;
+            started.retain(|change| results.get(&change.partition).is_none_or(Result::is_ok));
+            report.failures.extend(failures(results));
         }
         let mut directories: BTreeMap<NodeId, BTreeMap<TopicPartition, String>> = BTreeMap::new();
         for change in &started {

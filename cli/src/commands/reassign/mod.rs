@@ -6,6 +6,7 @@ mod files;
 mod move_row;
 mod plan;
 pub(super) mod plan_cluster;
+pub(super) mod review;
 pub(super) mod run;
 mod show;
 mod status;

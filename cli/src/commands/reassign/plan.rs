@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use kr_text::shell::operand;
 
 use super::move_row::{CostRow, MoveRow, write_moves};
-use super::{files, plan_cluster};
+use super::{files, plan_cluster, review};
 use crate::commands::broker::set::BrokerSet;
 use crate::commands::prelude::*;
 use crate::plan::{self, BalanceMeasure, Move, PlanCluster, PlanError, cost};
@@ -177,12 +177,16 @@ published!(PlanView, "reassign plan");
 /// Runs `kr reassign plan`.
 pub async fn run(command: &PlanCommand, context: &mut Context) -> Result<Exit, CliError> {
     let options = command.options();
-    if matches!(command, PlanCommand::SetRf { .. }) && options.topics.is_empty() {
-        return Err(CliError::usage("specify the topics").hint("use --topics orders,payments"));
-    }
+    check_options(command)?;
     let client = context.client().await?;
     let plan_cluster = plan_cluster::describe_cluster(&client, context).await?;
+    plan_cluster::refuse_hidden(&client, &plan_cluster, options.topics.iter().map(String::as_str)).await?;
     check_topics(options, &plan_cluster)?;
+    if let PlanCommand::Drain { brokers, .. } = command
+        && options.topics.is_empty()
+    {
+        plan_cluster::require_all_replicas(&client, &plan_cluster, &BrokerSet::ids(brokers)).await?;
+    }
     let mut moves = command.moves(&plan_cluster).map_err(|error| {
         CliError::failed("cannot create the plan")
             .caused_by(error)
@@ -191,6 +195,7 @@ pub async fn run(command: &PlanCommand, context: &mut Context) -> Result<Exit, C
     if let Some(limit) = options.max_move {
         shorten(&mut moves, limit, context);
     }
+    review::warn_of_fewer_replicas(&client, &moves, context).await;
     if let Some(path) = &options.out {
         let lists = moves.iter().map(|change| (&change.partition, change.to.as_slice()));
         if moves.is_empty() {
@@ -220,9 +225,23 @@ pub async fn run(command: &PlanCommand, context: &mut Context) -> Result<Exit, C
     Ok(exit)
 }
 
+fn check_options(command: &PlanCommand) -> Result<(), CliError> {
+    let options = command.options();
+    let weighs_data = options.by == BalanceMeasure::Bytes || options.max_move.or(options.throttle).is_some();
+    match command {
+        PlanCommand::SetRf { .. } if options.topics.is_empty() => {
+            Err(CliError::usage("specify the topics").hint("use --topics orders,payments"))
+        }
+        PlanCommand::Leaders { .. } if weighs_data => Err(CliError::usage(
+            "--by bytes, --max-move and --throttle have no effect: this plan moves no data",
+        )),
+        _ => Ok(()),
+    }
+}
+
 fn check_topics(options: &PlanOptions, plan_cluster: &PlanCluster) -> Result<(), CliError> {
-    let is_known = |topic: &String| plan_cluster.partitions.keys().any(|name| *name.topic == **topic);
-    match options.topics.iter().find(|topic| !is_known(topic)) {
+    let known: BTreeSet<&str> = plan_cluster.partitions.keys().map(|name| &*name.topic).collect();
+    match options.topics.iter().find(|topic| !known.contains(topic.as_str())) {
         Some(unknown) => Err(CliError::failed(format!("there is no topic \"{unknown}\""))
             .hint("list the topics with `kr topic list`")),
         None => Ok(()),

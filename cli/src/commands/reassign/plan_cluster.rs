@@ -1,9 +1,10 @@
 //! State of the cluster from which plans are made.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
-use kr_client::admin::TopicPartition;
+use kr_client::admin::{Listing, LogDir, TopicPartition};
 use kr_client::cluster_view::Topic;
+use kr_client::{Attempt, Error, ErrorCode};
 use kr_wire::ids::NodeId;
 
 use crate::commands::prelude::*;
@@ -23,6 +24,45 @@ pub async fn describe_cluster(client: &Client, context: &mut Context) -> Result<
         add(&mut plan_cluster, &topic, &sizes);
     }
     Ok(plan_cluster)
+}
+
+/// Returns an error if one of these topics is missing in the state because this user may not describe it.
+pub async fn refuse_hidden<'a>(
+    client: &Client,
+    plan_cluster: &PlanCluster,
+    topics: impl Iterator<Item = &'a str>,
+) -> Result<(), CliError> {
+    let known: BTreeSet<&str> = plan_cluster.partitions.keys().map(|name| &*name.topic).collect();
+    let missing: BTreeSet<&str> = topics.filter(|topic| !known.contains(topic)).collect();
+    match client.hidden_topics(&Vec::from_iter(missing)).await?.first() {
+        Some(name) => {
+            Err(Error::broker(Attempt::on_topic("find", name), ErrorCode::TOPIC_AUTHORIZATION_FAILED, None)
+                .into())
+        }
+        None => Ok(()),
+    }
+}
+
+/// Returns an error if brokers may have replicas that are missing in the state, so that a plan cannot empty them. Their
+/// log directories list the replicas of all topics, even of those that this user may not describe.
+pub async fn require_all_replicas(
+    client: &Client,
+    plan_cluster: &PlanCluster,
+    brokers: &[NodeId],
+) -> Result<(), CliError> {
+    let Some(hidden) = client.hidden(Listing::Topics).await else { return Ok(()) };
+    let is_known = |dir: &LogDir| {
+        dir.failure.is_none()
+            && dir.replicas.iter().all(|replica| plan_cluster.partitions.contains_key(&replica.partition))
+    };
+    let described = client.describe_log_dirs(brokers, None).await;
+    match described.iter().find(|(_, dirs)| !dirs.as_ref().is_ok_and(|dirs| dirs.iter().all(is_known))) {
+        Some((broker, _)) => {
+            Err(CliError::new(Kind::Refused, format!("cannot plan to empty broker {broker}: {hidden}"))
+                .hint("to move only some topics, name them with --topics"))
+        }
+        None => Ok(()),
+    }
 }
 
 fn add(plan_cluster: &mut PlanCluster, topic: &Topic, sizes: &BTreeMap<TopicPartition, u64>) {
@@ -53,6 +93,8 @@ async fn sizes(
     for (_, dirs) in client.describe_log_dirs(&brokers, None).await {
         let dirs = match dirs {
             Ok(dirs) => dirs,
+            // The client reports a missing right itself.
+            Err(error) if error.required_right().is_some() => continue,
             Err(error) => {
                 context.note(&format!("warning: some sizes are unknown: {error}"));
                 continue;

@@ -6,17 +6,19 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use kr_client::admin::{Reassignment, TopicPartition};
-use kr_client::health::{AddedReplicas, Replication};
+use kr_client::admin::{Listing, TopicPartition};
 use kr_client::undo::{ReplicasBefore, UndoData};
+use kr_wire::ids::NodeId;
 
 use super::execution::{ExecutionOptions, PlanExecution};
-use super::move_row::{CostRow, ids};
-use super::{files, plan_cluster};
+use super::move_row::ids;
+use super::review::{PlannedMoves, check, remaining_moves, warn_of_ongoing};
+use super::{files, plan_cluster, throttle};
+use crate::commands::logdir::check_directory;
 use crate::commands::prelude::*;
 use crate::output::page::comma_separated;
-use crate::plan::{Move, PlanCluster, PlanPartition, RequestedReplicas, cost};
-use crate::sizes::{human_bytes, parse_bytes};
+use crate::plan::{Move, RequestedReplicas};
+use crate::sizes::parse_bytes;
 use crate::spans::parse_duration;
 
 const EXAMPLES: &str = "Examples:
@@ -108,7 +110,15 @@ pub async fn run(args: &RunArgs, context: &mut Context) -> Result<Exit, CliError
     let wanted = files::read_plan(&args.file, context)?;
     let client = context.client_to_change().await?;
     let plan_cluster = plan_cluster::describe_cluster(&client, context).await?;
+    plan_cluster::refuse_hidden(&client, &plan_cluster, wanted.keys().map(|name| &*name.topic)).await?;
+    if args.pause_on_urp
+        && let Some(hidden) = client.hidden(Listing::Topics).await
+    {
+        let message = format!("cannot watch for under-replicated partitions: {hidden}");
+        return Err(CliError::new(Kind::Refused, message).hint("run the plan without --pause-on-urp"));
+    }
     check(&wanted, &plan_cluster)?;
+    check_directories(&client, &wanted, args.directory_throttle).await?;
     let under_way = client.list_reassignments(None).await?;
     let moves = remaining_moves(&wanted, &plan_cluster, &under_way);
     let mut report = Report { applied: Some(!args.change.dry_run), ..Report::default() };
@@ -118,8 +128,19 @@ pub async fn run(args: &RunArgs, context: &mut Context) -> Result<Exit, CliError
     if moves.is_empty() {
         return context.show(&report);
     }
-    let sick = under_replicated(&plan_cluster, &AddedReplicas::from(&under_way));
-    let plan = describe(args, &moves, sick);
+    let planned = PlannedMoves {
+        moves: &moves,
+        plan_cluster: &plan_cluster,
+        under_way: &under_way,
+        throttle: args.throttle,
+    };
+    warn_of_ongoing(planned.replaced(), context);
+    let plan = planned.review(&client, context).await?;
+    let mut operations: BTreeSet<Operation> = plan.operations.iter().copied().collect();
+    operations.extend(directories(&wanted).next().map(|_| Operation::LOGDIR_MOVE));
+    operations.extend(args.directory_throttle.map(|_| Operation::BROKER_CONFIG));
+    let operations: Vec<Operation> = operations.into_iter().collect();
+    let plan = Plan { operations: &operations, ..plan };
     let is_made = change::carry_out(context, &plan, &args.change, &mut report, async |context, report| {
         let work = PlanExecution {
             how: args.execution_options(),
@@ -137,58 +158,37 @@ pub async fn run(args: &RunArgs, context: &mut Context) -> Result<Exit, CliError
     context.show(&report)
 }
 
-/// Returns an error for missing partitions and brokers before anything is changed.
-fn check(
-    wanted: &BTreeMap<TopicPartition, RequestedReplicas>,
-    plan_cluster: &PlanCluster,
-) -> Result<(), CliError> {
-    let refused = |message: String| CliError::new(Kind::Failed, message);
-    for (name, wanted) in wanted {
-        if !plan_cluster.partitions.contains_key(name) {
-            return Err(refused(format!("the plan moves {name}, which does not exist"))
-                .hint("create a new plan, or remove the topic from it"));
-        }
-        for node in &wanted.replicas {
-            match plan_cluster.brokers.get(node) {
-                None => {
-                    return Err(refused(format!(
-                        "the plan puts {name} on broker {node}, which does not exist"
-                    ))
-                    .hint("list the brokers with `kr cluster nodes`"));
-                }
-                Some(broker)
-                    if !broker.is_usable && !plan_cluster.partitions[name].replicas.contains(node) =>
-                {
-                    return Err(refused(format!("the plan puts {name} on broker {node}, which is down"))
-                        .hint("start it, or create a plan without it"));
-                }
-                Some(_) => {}
-            }
-        }
-    }
-    Ok(())
+/// Returns the replicas that the plan puts into a certain log directory: broker and path.
+fn directories(wanted: &BTreeMap<TopicPartition, RequestedReplicas>) -> impl Iterator<Item = (NodeId, &str)> {
+    wanted.values().flat_map(|wanted| &wanted.directories).map(|(node, path)| (*node, path.as_str()))
 }
 
-/// Returns the remaining moves. While a partition is being reassigned, it has the replicas of both assignments.
-fn remaining_moves(
+/// Returns an error if a log directory of the plan cannot be used, or if their throttle has no effect or is denied.
+async fn check_directories(
+    client: &Client,
     wanted: &BTreeMap<TopicPartition, RequestedReplicas>,
-    plan_cluster: &PlanCluster,
-    under_way: &BTreeMap<TopicPartition, Reassignment>,
-) -> Vec<Move> {
-    let change = |(name, wanted): (&TopicPartition, &RequestedReplicas)| {
-        let now = &plan_cluster.partitions[name];
-        let started = under_way.get(name).filter(|moving| moving.target() == wanted.replicas);
-        Move {
-            partition: name.clone(),
-            from: started.map_or_else(|| now.replicas.clone(), Reassignment::origin),
-            to: wanted.replicas.clone(),
-            bytes: now.bytes,
+    throttle: Option<u64>,
+) -> Result<(), CliError> {
+    let directories: BTreeSet<(NodeId, &str)> = directories(wanted).collect();
+    let mut brokers: Vec<NodeId> = directories.iter().map(|(node, _)| *node).collect();
+    brokers.dedup();
+    if let Some(rate) = throttle {
+        if brokers.is_empty() {
+            return Err(CliError::usage(
+                "--directory-throttle has no effect: the plan names no log directories",
+            )
+            .hint("limit the replication between brokers with --throttle"));
         }
-    };
-    let moves = wanted.iter().map(change);
-    moves
-        .filter(|change| change.from != change.to || !wanted[&change.partition].directories.is_empty())
-        .collect()
+        let mut limits = throttle::Limits::default();
+        limits.add_directories(brokers.iter().copied(), rate);
+        throttle::check_rights(client, &limits).await?;
+    }
+    let described = client.describe_log_dirs(&brokers, None).await;
+    directories.into_iter().try_for_each(|(broker, path)| match described.get(&broker) {
+        Some(Ok(known)) => check_directory(broker, path, known),
+        // The request that moves the replica reports the error.
+        _ => Ok(()),
+    })
 }
 
 fn done_before<'a>(
@@ -204,64 +204,6 @@ fn done_before<'a>(
     })
 }
 
-/// Describes the change for the confirmation and the journal.
-fn describe(args: &RunArgs, moves: &[Move], sick: usize) -> Plan<'static> {
-    let costs = CostRow::from(&cost(moves));
-    let mut effects = vec![costs.line()];
-    effects.extend(costs.lines());
-    let leaders = moves.iter().filter(|change| change.from.first() != change.to.first()).count();
-    if leaders > 0 {
-        effects.push(format!("different preferred leader for {}", counted(leaders, "partition")));
-    }
-    for (count, how) in [
-        (moves.iter().filter(|change| change.to.len() > change.from.len()).count(), "more"),
-        (moves.iter().filter(|change| change.to.len() < change.from.len()).count(), "fewer"),
-    ] {
-        if count > 0 {
-            effects.push(format!("{how} replicas for {}", counted(count, "partition")));
-        }
-    }
-    if sick > 0 {
-        effects.push(format!("under-replicated now: {}", counted(sick, "partition")));
-    }
-    match args.throttle {
-        Some(rate) => {
-            effects.push(format!("throttled to {}/s per broker", human_bytes(rate)));
-            effects.extend(
-                costs.seconds_at(rate).map(|seconds| format!("takes at least {seconds} s at that rate")),
-            );
-        }
-        None if costs.is_large() => {
-            effects.push("not throttled, which can slow down clients; see --throttle".to_owned());
-        }
-        None => {}
-    }
-    let mut operations: &'static [Operation] = &[Operation::REASSIGN];
-    if args.throttle.or(args.directory_throttle).is_some() {
-        operations =
-            &[Operation::REASSIGN, Operation::LOGDIR_MOVE, Operation::BROKER_CONFIG, Operation::TOPIC_CONFIG];
-    } else if moves.iter().any(|change| change.from == change.to) {
-        operations = &[Operation::REASSIGN, Operation::LOGDIR_MOVE];
-    }
-    Plan {
-        action: format!("reassign {}", counted(moves.len(), "partition")),
-        operations,
-        risk: Risk::Lossy,
-        effects,
-        targets: moves.iter().map(|change| change.partition.to_string()).collect(),
-    }
-}
-
-/// Counts partitions with replicas that are missing from the ISR.
-fn under_replicated(plan_cluster: &PlanCluster, added: &AddedReplicas) -> usize {
-    let is_sick = |(name, partition): &(&TopicPartition, &PlanPartition)| {
-        let adding = added.of(&name.topic, name.partition);
-        let (replicas, isr) = (&partition.replicas, &partition.isr);
-        Replication { leader: None, replicas, isr, adding }.is_under_replicated()
-    };
-    plan_cluster.partitions.iter().filter(is_sick).count()
-}
-
 /// Returns the data to restore the previous replicas.
 pub fn undo_data<'a>(moves: impl IntoIterator<Item = &'a Move>) -> UndoData {
     let partition = |change: &Move| ReplicasBefore {
@@ -271,29 +213,4 @@ pub fn undo_data<'a>(moves: impl IntoIterator<Item = &'a Move>) -> UndoData {
         after: ids(&change.to),
     };
     UndoData::Assignment { partitions: moves.into_iter().map(partition).collect() }
-}
-
-#[cfg(test)]
-mod tests {
-    use kr_wire::ids::{NodeId, PartitionId};
-
-    use super::*;
-
-    #[test]
-    fn current_reassignment_keeps_its_original_replicas() {
-        let nodes = |ids: &[i32]| ids.iter().copied().map(NodeId).collect::<Vec<_>>();
-        let place = TopicPartition::new("orders", PartitionId(0));
-        let now = PlanPartition { replicas: nodes(&[3, 4, 1, 2]), isr: nodes(&[1, 2]), bytes: None };
-        let plan_cluster =
-            PlanCluster { partitions: [(place.clone(), now)].into(), ..PlanCluster::default() };
-        let moving =
-            Reassignment { replicas: nodes(&[3, 4, 1, 2]), adding: nodes(&[3, 4]), removing: nodes(&[1, 2]) };
-        let under_way = BTreeMap::from([(place.clone(), moving)]);
-        let from = |to: &[i32]| {
-            let wanted = RequestedReplicas { replicas: nodes(to), directories: BTreeMap::new() };
-            remaining_moves(&[(place.clone(), wanted)].into(), &plan_cluster, &under_way).remove(0).from
-        };
-        assert_eq!(from(&[3, 4]), nodes(&[1, 2]));
-        assert_eq!(from(&[3, 5]), nodes(&[3, 4, 1, 2]));
-    }
 }

@@ -8,11 +8,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::time::Duration;
 
-use kr_client::admin::{ConfigSource, ConfigTarget};
+use kr_client::ErrorClass;
+use kr_client::admin::{ConfigDetail, ConfigEdit, ConfigEntry, ConfigResult, ConfigTarget};
 use kr_client::undo::ConfigsBefore;
 use kr_wire::ids::NodeId;
 use tokio::time::timeout;
 
+use crate::commands::config::get::own_source;
 use crate::commands::config::key_change::{restoring, target};
 use crate::commands::prelude::*;
 use crate::plan::Move;
@@ -28,6 +30,9 @@ const BROKER_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Config with the rate in bytes per second at which a broker moves replicas between its directories (KIP-113).
 pub const DIRECTORY_RATE: &str = "replica.alter.log.dirs.io.max.bytes.per.second";
+
+/// All configs of throttles.
+pub const KEYS: [&str; 5] = [RATES[0], RATES[1], REPLICAS[0], REPLICAS[1], DIRECTORY_RATE];
 
 /// Throttle configs to set.
 #[derive(Debug, Default, PartialEq, Eq)]
@@ -76,9 +81,29 @@ fn add_to_list(before: Option<&str>, ours: &str) -> String {
         Some("*") => "*".to_owned(),
         Some(list) => {
             let mut all: Vec<&str> = list.split(',').collect();
-            all.extend(ours.split(',').filter(|entry| !list.split(',').any(|known| known == *entry)));
+            let known: BTreeSet<&str> = all.iter().copied().collect();
+            all.extend(ours.split(',').filter(|entry| !known.contains(entry)));
             all.join(",")
         }
+    }
+}
+
+/// Returns an error if this user may not set the throttles, because the replicas would then move at full speed.
+pub async fn check_rights(client: &Client, limits: &Limits) -> Result<(), CliError> {
+    if limits.is_empty() {
+        return Ok(());
+    }
+    // The defaults of all brokers need the same right as each broker, and no broker has to answer for them.
+    let mut changes = vec![(ConfigTarget::BrokerDefault, vec![ConfigEdit::unset(RATES[0])])];
+    let topics = limits.topics.keys().map(|name| ConfigTarget::Topic(name.clone()));
+    changes.extend(topics.map(|topic| (topic, vec![ConfigEdit::unset(REPLICAS[0])])));
+    let errors = match client.alter_configs(&changes, true).await {
+        Ok(results) => results.into_iter().filter_map(|(_, result)| result.err()).collect(),
+        Err(error) => vec![error],
+    };
+    match errors.into_iter().find(|error| error.class() == ErrorClass::Denied) {
+        Some(error) => Err(CliError::new(Kind::Denied, "cannot throttle the reassignment").caused_by(error)),
+        None => Ok(()),
     }
 }
 
@@ -89,26 +114,26 @@ pub async fn set(
     live: &BTreeSet<NodeId>,
     context: &mut Context,
 ) -> Result<Vec<ConfigsBefore>, CliError> {
+    for broker in limits.brokers.keys().filter(|broker| !live.contains(broker)) {
+        context.note(&format!("broker {broker} does not answer, so it is not throttled"));
+    }
+    let brokers = || limits.brokers.iter().filter(|(broker, _)| live.contains(broker));
+    let topics = limits.topics.keys().map(|topic| ConfigTarget::Topic(topic.clone()));
+    let targets = brokers().map(|(broker, _)| ConfigTarget::Broker(*broker)).chain(topics);
+    let mut described = describe(client, targets.collect()).await.into_iter();
     let mut resources = Vec::new();
-    for (broker, rates) in &limits.brokers {
-        if !live.contains(broker) {
-            context.note(&format!("broker {broker} does not answer, so it is not throttled"));
-            continue;
-        }
+    for ((broker, rates), (target, entries)) in brokers().zip(described.by_ref()) {
         let after = rates.iter().map(|(key, rate)| ((*key).to_owned(), Some(rate.to_string()))).collect();
-        let keys: Vec<&str> = rates.keys().copied().collect();
-        let target = ConfigTarget::Broker(*broker);
-        match timeout(BROKER_TIMEOUT, before(client, &target, &keys)).await {
-            Ok(Ok(before)) => resources.push(resource(&target, before, after)),
-            Ok(Err(error)) => {
-                context.warn(&format!("warning: broker {broker} is not throttled: {error}"));
+        match entries {
+            Ok(entries) => {
+                resources.push(resource(&target, overrides(&target, &entries, rates.keys().copied()), after))
             }
-            Err(_) => context.warn(&format!("warning: broker {broker} is not throttled: it does not answer")),
+            Err(why) => context.warn(&format!("warning: broker {broker} is not throttled: {why}")),
         }
     }
-    for (topic, ours) in &limits.topics {
-        let target = ConfigTarget::Topic(topic.clone());
-        let before = before(client, &target, &REPLICAS).await?;
+    for (ours, (target, entries)) in limits.topics.values().zip(described) {
+        let entries = entries.map_err(|why| CliError::failed(format!("cannot throttle {target}: {why}")))?;
+        let before = overrides(&target, &entries, REPLICAS);
         let after = REPLICAS.iter().zip(ours).map(|(key, ours)| {
             let list = add_to_list(before.get(*key).and_then(Option::as_deref), ours);
             ((*key).to_owned(), Some(list))
@@ -116,13 +141,19 @@ pub async fn set(
         let after = after.collect();
         resources.push(resource(&target, before, after));
     }
-    for earlier in read_stored_throttles(context, client) {
-        let same = resources.iter_mut().filter(|resource| target(resource) == target(&earlier));
-        same.for_each(|resource| keep_original_values(resource, &earlier));
+    let stored = by_target(read_stored_throttles(context, client));
+    for resource in &mut resources {
+        if let Some(earlier) = stored.get(&target(resource)) {
+            keep_original_values(resource, earlier);
+        }
     }
     store_previous_values(context, client, &resources)?;
     apply(client, &resources, context, |resource| &resource.after).await;
     Ok(resources)
+}
+
+fn by_target(resources: Vec<ConfigsBefore>) -> BTreeMap<ConfigTarget, ConfigsBefore> {
+    resources.into_iter().map(|resource| (target(&resource), resource)).collect()
 }
 
 /// Uses the original values stored by an interrupted run, if the current value is the throttle that it set.
@@ -137,11 +168,11 @@ fn keep_original_values(resource: &mut ConfigsBefore, earlier: &ConfigsBefore) {
 /// Restores configs that still have the value set by [`set`]. Returns the names of the failed resources.
 pub async fn restore(client: &Client, resources: &[ConfigsBefore], context: &mut Context) -> Vec<String> {
     let mut due = Vec::new();
-    for resource in resources {
-        let target = target(resource);
-        let keys: Vec<&str> = resource.after.keys().map(String::as_str).collect();
-        match timeout(BROKER_TIMEOUT, before(client, &target, &keys)).await {
-            Ok(Ok(now)) => {
+    let described = describe(client, resources.iter().map(target).collect()).await;
+    for (resource, (target, entries)) in resources.iter().zip(described) {
+        match entries {
+            Ok(entries) => {
+                let now = overrides(&target, &entries, resource.after.keys().map(String::as_str));
                 let mut back = resource.clone();
                 // Values that someone else has changed since then are kept.
                 back.before.retain(|key, _| now.get(key) == resource.after.get(key));
@@ -152,10 +183,7 @@ pub async fn restore(client: &Client, resources: &[ConfigsBefore], context: &mut
                 }
                 due.push(back);
             }
-            Ok(Err(error)) => {
-                context.warn(&format!("warning: cannot check the throttle of {target}: {error}"));
-            }
-            Err(_) => context.warn(&format!("warning: the throttle of {target} stays: no answer")),
+            Err(why) => context.warn(&format!("warning: cannot check the throttle of {target}: {why}")),
         }
     }
     let mut left = apply(client, &due, context, |resource| &resource.before).await;
@@ -168,52 +196,76 @@ pub async fn restore(client: &Client, resources: &[ConfigsBefore], context: &mut
     left
 }
 
-/// Sets configs with one request per resource, so that an unresponsive broker does not delay the others.
+/// Returns true if two resources can share a request. Each broker gets its own, so that an unresponsive one does not
+/// affect the others.
+fn are_topics(one: &ConfigTarget, other: &ConfigTarget) -> bool {
+    matches!((one, other), (ConfigTarget::Topic(_), ConfigTarget::Topic(_)))
+}
+
+/// Waits for a request about these resources. Returns the result of each, with errors as text.
+async fn results_of<T>(
+    targets: Vec<ConfigTarget>,
+    request: impl Future<Output = Result<ConfigResult<T>, kr_client::Error>>,
+) -> Vec<(ConfigTarget, Result<T, String>)> {
+    let is_broker = matches!(targets.as_slice(), [ConfigTarget::Broker(_)]);
+    let answered = if is_broker { timeout(BROKER_TIMEOUT, request).await } else { Ok(request.await) };
+    let why = match answered {
+        Ok(Ok(results)) => {
+            let as_text = |error: kr_client::Error| error.to_string();
+            return results.into_iter().map(|(target, result)| (target, result.map_err(as_text))).collect();
+        }
+        Ok(Err(error)) => error.to_string(),
+        Err(_) => format!("no answer within {BROKER_TIMEOUT:?}"),
+    };
+    targets.into_iter().map(|target| (target, Err(why.clone()))).collect()
+}
+
+/// Returns the configs of resources in the given order.
+async fn describe(
+    client: &Client,
+    targets: Vec<ConfigTarget>,
+) -> Vec<(ConfigTarget, Result<Vec<ConfigEntry>, String>)> {
+    let detail = ConfigDetail { keys: Some(&KEYS), ..ConfigDetail::default() };
+    let mut described = Vec::new();
+    for part in targets.chunk_by(are_topics) {
+        described.extend(results_of(part.to_vec(), client.describe_all_configs(part, detail)).await);
+    }
+    described
+}
+
+/// Sets configs. Returns the names of the failed resources.
 async fn apply(
     client: &Client,
     resources: &[ConfigsBefore],
     context: &mut Context,
     values: impl Fn(&ConfigsBefore) -> &BTreeMap<String, Option<String>>,
 ) -> Vec<String> {
+    let changes = resources.iter().map(|resource| (target(resource), restoring(values(resource))));
+    let changes: Vec<_> = changes.filter(|(_, edits)| !edits.is_empty()).collect();
     let mut left = Vec::new();
-    for resource in resources {
-        let edits = restoring(values(resource));
-        if edits.is_empty() {
-            continue;
-        }
-        let target = target(resource);
-        let change = [(target.clone(), edits)];
-        let failure = match timeout(BROKER_TIMEOUT, client.alter_configs(&change, false)).await {
-            Ok(Ok(results)) => {
-                results.into_iter().find_map(|(_, result)| result.err()).map(|e| e.to_string())
+    for part in changes.chunk_by(|(one, _), (other, _)| are_topics(one, other)) {
+        let targets = part.iter().map(|(target, _)| target.clone()).collect();
+        for (target, result) in results_of(targets, client.alter_configs(part, false)).await {
+            if let Err(why) = result {
+                context.warn(&format!("warning: cannot set the throttle of {target}: {why}"));
+                left.push(target.to_string());
             }
-            Ok(Err(error)) => Some(error.to_string()),
-            Err(_) => Some(format!("no answer within {BROKER_TIMEOUT:?}")),
-        };
-        if let Some(failure) = failure {
-            context.warn(&format!("warning: cannot set the throttle of {target}: {failure}"));
-            left.push(target.to_string());
         }
     }
     left
 }
 
-/// Returns the current overrides of a resource; null for keys without one.
-async fn before(
-    client: &Client,
+/// Returns the values that are set on a resource itself; null for keys without one.
+fn overrides<'a>(
     target: &ConfigTarget,
-    keys: &[&str],
-) -> Result<BTreeMap<String, Option<String>>, kr_client::Error> {
-    let own = match target {
-        ConfigTarget::Topic(_) => ConfigSource::Topic,
-        _ => ConfigSource::Broker,
+    entries: &[ConfigEntry],
+    keys: impl IntoIterator<Item = &'a str>,
+) -> BTreeMap<String, Option<String>> {
+    let value = |key: &str| {
+        let entry = entries.iter().find(|entry| entry.name == key && entry.source == own_source(target));
+        (key.to_owned(), entry.and_then(|entry| entry.value.clone()))
     };
-    let entries = client.describe_configs(target).await?;
-    let value = |key: &&str| {
-        let entry = entries.iter().find(|entry| entry.name == **key && entry.source == own);
-        ((*key).to_owned(), entry.and_then(|entry| entry.value.clone()))
-    };
-    Ok(keys.iter().map(value).collect())
+    keys.into_iter().map(value).collect()
 }
 
 fn resource(
@@ -245,16 +297,11 @@ fn store_previous_values(
     resources: &[ConfigsBefore],
 ) -> Result<(), CliError> {
     let Some(file) = file(context, client) else { return Ok(()) };
-    let mut all = read_stored_throttles(context, client);
+    let mut all = by_target(read_stored_throttles(context, client));
     for resource in resources {
-        let is_same = |known: &&mut ConfigsBefore| {
-            (known.resource_type, &known.name) == (resource.resource_type, &resource.name)
-        };
-        match all.iter_mut().find(is_same) {
-            Some(known) => known.after.clone_from(&resource.after),
-            None => all.push(resource.clone()),
-        }
+        all.entry(target(resource)).or_insert_with(|| resource.clone()).after.clone_from(&resource.after);
     }
+    let all: Vec<ConfigsBefore> = all.into_values().collect();
     let failed = |error: std::io::Error| {
         CliError::failed(format!("cannot save the previous throttles to {}", file.display())).caused_by(error)
     };

@@ -4,7 +4,7 @@ use clap::ArgGroup;
 use kr_client::admin::{ConfigEdit, ConfigTarget};
 
 use super::find_throttles;
-use crate::commands::config::edit::{self, ConfigChangeRow, Edits};
+use crate::commands::config::edit::{self, ConfigChangeRow};
 use crate::commands::config::key_change::KeyChange;
 use crate::commands::prelude::*;
 
@@ -66,13 +66,7 @@ pub async fn run(args: &ClearArgs, context: &mut Context) -> Result<Exit, CliErr
     let client = context.client().await?;
     let (mut found, failures) = find_throttles(&client).await?;
     found.retain(|throttle| args.all || throttle.is_stale);
-    let mut edits = Edits::new();
-    for throttle in found {
-        let edit = ConfigEdit::unset(throttle.key);
-        match edits.iter_mut().find(|(target, _)| *target == throttle.target) {
-            Some((_, edits)) => edits.push(edit),
-            None => edits.push((throttle.target, vec![edit])),
-        }
-    }
+    let edits =
+        edit::by_target(found.into_iter().map(|throttle| (throttle.target, ConfigEdit::unset(throttle.key))));
     edit::run::<ThrottleClearRow>(edits, failures, &args.change, context).await
 }

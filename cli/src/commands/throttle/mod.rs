@@ -9,7 +9,7 @@ use kr_client::admin::{ConfigDetail, ConfigEntry, ConfigTarget};
 use kr_wire::ids::NodeId;
 
 use super::config::get::own_source;
-use super::reassign::throttle::{DIRECTORY_RATE, RATES, REPLICAS};
+use super::reassign::throttle::{DIRECTORY_RATE, KEYS};
 use crate::commands::prelude::*;
 
 /// Verbs of `kr throttle`.
@@ -58,7 +58,8 @@ pub async fn find_throttles(client: &Client) -> Result<(Vec<ActiveThrottle>, Vec
     targets.extend(live.iter().copied().map(ConfigTarget::Broker));
     targets.extend(client.list_topics().await?.into_iter().map(|topic| ConfigTarget::Topic(topic.name)));
     let (mut found, mut failures) = (Vec::new(), Vec::new());
-    let described = client.describe_all_configs(&targets, ConfigDetail::default()).await?;
+    let detail = ConfigDetail { keys: Some(&KEYS), ..ConfigDetail::default() };
+    let described = client.describe_all_configs(&targets, detail).await?;
     for (target, entries) in successes(described, &mut failures) {
         let is_stale = match (&target, &moving) {
             (_, None) => false,
@@ -90,8 +91,7 @@ async fn report_stale_directory_rates(client: &Client, live: &[NodeId], found: &
 fn throttles(target: &ConfigTarget, entries: Vec<ConfigEntry>, is_stale: bool) -> Vec<ActiveThrottle> {
     let is_own = |entry: &ConfigEntry| {
         // Cluster-wide defaults are listed separately and can only be removed there.
-        entry.source == own_source(target)
-            && RATES.iter().chain(&REPLICAS).chain([&DIRECTORY_RATE]).any(|key| *key == entry.name)
+        entry.source == own_source(target) && KEYS.contains(&entry.name.as_str())
     };
     let found = entries.into_iter().filter(is_own).filter_map(|entry| {
         let value = entry.value.filter(|value| !value.is_empty())?;

@@ -6,9 +6,13 @@ use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use kr_client::admin::Principal;
 
-use super::{TokenRow, principal};
+use super::{TokenRow, lifetime_ms, principal};
 use crate::commands::prelude::*;
+use crate::commands::topic::measure::broker_number;
 use crate::spans::{parse_duration, parse_milliseconds, show_time};
+
+/// Broker config with the longest lifetime of a token.
+const MAX_LIFETIME: &str = "delegation.token.max.lifetime.ms";
 
 /// Arguments of `kr token create`.
 #[derive(Debug, Args)]
@@ -19,7 +23,7 @@ pub struct CreateArgs {
     /// Principal that may renew the token; may be repeated
     #[arg(long = "renewer", alias = "renewer-principal", value_name = "PRINCIPAL", value_parser = principal)]
     renewers: Vec<Principal>,
-    /// Maximum lifetime, including renewals [default: delegation.token.max.lifetime.ms of the brokers]
+    /// Maximum lifetime, including renewals [default and limit: delegation.token.max.lifetime.ms of the brokers]
     #[arg(long, value_name = "DURATION", value_parser = parse_duration)]
     max_lifetime: Option<Duration>,
     /// Same as --max-lifetime, in milliseconds, as in Kafka's own tool
@@ -67,27 +71,41 @@ published!(TokenCreateRow, "token create");
 
 /// Runs `kr token create`.
 pub async fn run(args: &CreateArgs, context: &mut Context) -> Result<Exit, CliError> {
+    let lifetime = lifetime_ms(args.max_lifetime.or(args.max_life_time_period))?;
     let client = context.client().await?;
     let owner = args.owner.as_ref().map_or("the current user".to_owned(), ToString::to_string);
     let plan = Plan {
         action: "create a delegation token".to_owned(),
         operations: &[Operation::TOKEN],
+        partitions: 0,
         risk: Risk::Routine,
         effects: vec![format!("anyone with this token has the rights of {owner}")],
         targets: vec![owner],
     };
     let mut report = Report { applied: Some(!args.change.dry_run), ..Report::default() };
-    let is_made = change::carry_out(context, &plan, &args.change, &mut report, async |_, report| {
-        let lifetime = args.max_lifetime.or(args.max_life_time_period);
-        let lifetime = lifetime.map(|span| i64::try_from(span.as_millis()).unwrap_or(i64::MAX));
+    let is_made = change::carry_out(context, &plan, &args.change, &mut report, async |context, report| {
         let token = client.create_token(args.owner.as_ref(), &args.renewers, lifetime).await?;
+        warn_if_capped(lifetime, Some(token.max_ms.saturating_sub(token.issued_ms)), context);
         let hmac = Some(STANDARD.encode(&token.hmac));
         report.items.push(TokenCreateRow { token: Some(TokenRow::of(&token)), hmac });
         Ok(None)
     })
     .await?;
     if !is_made {
+        // This fails like the creation if tokens are disabled or not allowed on this connection.
+        client.list_tokens(None).await?;
+        warn_if_capped(lifetime, broker_number(&client, MAX_LIFETIME).await, context);
         report.items.push(TokenCreateRow { token: None, hmac: None });
     }
     context.show(&report)
+}
+
+/// Warns if the brokers allow less than the requested lifetime. Both are in milliseconds.
+fn warn_if_capped(requested: Option<i64>, allowed: Option<i64>, context: &mut Context) {
+    if let Some((requested, allowed)) = requested.zip(allowed)
+        && allowed < requested
+    {
+        context
+            .warn(&format!("warning: the lifetime is shorter than requested: {MAX_LIFETIME} is {allowed}"));
+    }
 }

@@ -1,14 +1,26 @@
 //! `kr token renew` and `kr token expire`: a token is specified by its id, with which its secret is read from the
 //! cluster, or by its secret on standard input. Secrets are not accepted as arguments.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use bytes::Bytes;
+use jiff::Timestamp;
+use kr_client::admin::DelegationToken;
+use kr_client::{Error, ErrorCode};
 
+use super::{lifetime_ms, milliseconds};
 use crate::commands::prelude::*;
+use crate::commands::topic::measure::broker_number;
 use crate::spans::{parse_duration, parse_milliseconds, show_time};
+
+/// Broker config with the longest period of a renewal.
+const EXPIRY_TIME: &str = "delegation.token.expiry.time.ms";
+
+/// Tolerated difference between the clocks of this machine and the controller, in milliseconds.
+const CLOCK_SKEW_MS: i64 = 60_000;
 
 /// Selection of tokens.
 #[derive(Debug, Args)]
@@ -26,7 +38,7 @@ struct TokenArgs {
 pub struct RenewArgs {
     #[command(flatten)]
     tokens: TokenArgs,
-    /// New lifetime from now [default: delegation.token.expiry.time.ms of the brokers]
+    /// New lifetime from now [default and limit: delegation.token.expiry.time.ms of the brokers]
     #[arg(long, value_name = "DURATION", value_parser = parse_duration)]
     period: Option<Duration>,
     /// Same as --period, in milliseconds, as in Kafka's own tool
@@ -73,95 +85,212 @@ impl Item for TokenExpiryRow {
 
 published!(TokenExpiryRow, "token renew", "token expire");
 
+/// Change of the expiry time, with the requested time from now in milliseconds.
+#[derive(Clone, Copy, Debug)]
+enum ExpiryChange {
+    Renew(Option<i64>),
+    Expire(Option<i64>),
+}
+
+/// Token to change.
+struct SelectedToken {
+    /// Id, if it was specified.
+    id: Option<String>,
+    hmac: Bytes,
+    /// Expiry time and latest possible expiry time in milliseconds since 1970, if they were read.
+    times_ms: Option<(i64, i64)>,
+}
+
 /// Runs `kr token renew`.
 pub async fn renew(args: &RenewArgs, context: &mut Context) -> Result<Exit, CliError> {
-    let period = args.period.or(args.renew_time_period);
-    run(&args.tokens, period, true, args.change, context).await
+    let period = lifetime_ms(args.period.or(args.renew_time_period))?;
+    run(&args.tokens, ExpiryChange::Renew(period), args.change, context).await
 }
 
 /// Runs `kr token expire`.
 pub async fn expire(args: &ExpireArgs, context: &mut Context) -> Result<Exit, CliError> {
-    let after = args.after.or(args.expiry_time_period);
-    run(&args.tokens, after, false, args.change, context).await
+    let after = args.after.or(args.expiry_time_period).map(milliseconds);
+    run(&args.tokens, ExpiryChange::Expire(after), args.change, context).await
 }
 
 async fn run(
     tokens: &TokenArgs,
-    period: Option<Duration>,
-    is_renewal: bool,
+    expiry: ExpiryChange,
     change: ChangeArgs,
     context: &mut Context,
 ) -> Result<Exit, CliError> {
     let mut report = Report { applied: Some(!change.dry_run), ..Report::default() };
-    let found = find_tokens(tokens, context, &mut report).await?;
+    let found = find_tokens(tokens, change.dry_run, context, &mut report.failures).await?;
     if found.is_empty() {
         return context.show(&report);
     }
     let client = context.client().await?;
-    let period = period.map(|span| i64::try_from(span.as_millis()).unwrap_or(i64::MAX));
-    let plan = plan(&found, is_renewal);
-    let is_made = change::carry_out(context, &plan, &change, &mut report, async |_, report| {
-        for (id, hmac) in &found {
-            let changed = match is_renewal {
-                true => client.renew_token(hmac, period).await,
-                false => client.expire_token(hmac, period).await,
+    let plan = plan(&found, expiry);
+    let is_made = change::carry_out(context, &plan, &change, &mut report, async |context, report| {
+        for token in &found {
+            let now_ms = Timestamp::now().as_millisecond();
+            let changed = match expiry {
+                ExpiryChange::Renew(period) => client.renew_token(&token.hmac, period).await,
+                ExpiryChange::Expire(after) => client.expire_token(&token.hmac, after).await,
             };
             match changed {
                 Ok(expires_ms) => {
-                    report.items.push(TokenExpiryRow { id: id.clone(), expires_ms: Some(expires_ms) })
+                    change::warn(context, expiry.warning(token, now_ms, expires_ms));
+                    report.items.push(TokenExpiryRow { id: token.id.clone(), expires_ms: Some(expires_ms) });
                 }
-                Err(error) => report.failures.push(Failure::of(id.clone().unwrap_or_default(), &error)),
+                Err(error) => report.failures.push(Failure::of(token.id.clone().unwrap_or_default(), &error)),
             }
         }
         Ok(None)
     })
     .await?;
     if !is_made {
-        report.items.extend(found.into_iter().map(|(id, _)| TokenExpiryRow { id, expires_ms: None }));
+        predict(&client, &found, expiry, &mut report, context).await;
     }
     context.show(&report)
 }
 
-/// Returns the secrets of the tokens, with the id if it was specified.
+impl ExpiryChange {
+    /// Returns a warning if the new expiry time is earlier than requested, or if a renewal shortens the lifetime.
+    fn warning(self, token: &SelectedToken, now_ms: i64, expires_ms: i64) -> Option<String> {
+        let (Self::Renew(Some(period)) | Self::Expire(Some(period))) = self else { return None };
+        let name = token.id.as_ref().map_or("the token".to_owned(), |id| format!("token \"{id}\""));
+        let at = show_time(expires_ms);
+        if expires_ms < now_ms.saturating_add(period) - CLOCK_SKEW_MS {
+            let limit = match (self, token.times_ms) {
+                (Self::Renew(_), Some((_, max_ms))) if expires_ms < max_ms => {
+                    format!("{EXPIRY_TIME} of the brokers")
+                }
+                (Self::Renew(_), None) => format!("its maximum lifetime or {EXPIRY_TIME} of the brokers"),
+                _ => "its maximum lifetime".to_owned(),
+            };
+            return Some(format!(
+                "{name} expires at {at}, earlier than requested: the period is limited by {limit}"
+            ));
+        }
+        let is_shorter = matches!(self, Self::Renew(_)) && expires_ms < token.times_ms?.0 - CLOCK_SKEW_MS;
+        is_shorter.then(|| format!("{name} expires at {at}, earlier than without this renewal"))
+    }
+}
+
+/// Adds the expected results to the report of a dry run.
+async fn predict(
+    client: &Client,
+    found: &[SelectedToken],
+    expiry: ExpiryChange,
+    report: &mut Report<TokenExpiryRow>,
+    context: &mut Context,
+) {
+    let period = match expiry {
+        ExpiryChange::Renew(Some(period)) => {
+            Some(period.min(broker_number(client, EXPIRY_TIME).await.unwrap_or(i64::MAX)))
+        }
+        ExpiryChange::Renew(period) | ExpiryChange::Expire(period) => period,
+    };
+    let now_ms = Timestamp::now().as_millisecond();
+    for token in found {
+        let (expires_ms, max_ms) = token.times_ms.unwrap_or((i64::MAX, i64::MAX));
+        // An expired token can only be removed.
+        if expires_ms < now_ms - CLOCK_SKEW_MS && !matches!(expiry, ExpiryChange::Expire(None)) {
+            let error =
+                Error::broker("change the expiry of the token", ErrorCode::DELEGATION_TOKEN_EXPIRED, None);
+            report.failures.push(Failure::of(token.id.clone().unwrap_or_default(), &error));
+            continue;
+        }
+        let expected_ms = period.map(|period| now_ms.saturating_add(period).min(max_ms));
+        change::warn(context, expected_ms.and_then(|ms| expiry.warning(token, now_ms, ms)));
+        report.items.push(TokenExpiryRow { id: token.id.clone(), expires_ms: None });
+    }
+}
+
+/// Returns the selected tokens. A secret is looked up only in a dry run, because a real run sends it unchecked.
 async fn find_tokens(
     tokens: &TokenArgs,
+    is_dry_run: bool,
     context: &mut Context,
-    report: &mut Report<TokenExpiryRow>,
-) -> Result<Vec<(Option<String>, Bytes)>, CliError> {
+    failures: &mut Vec<Failure>,
+) -> Result<Vec<SelectedToken>, CliError> {
+    let missing = |what: String| Error::broker(what, ErrorCode::DELEGATION_TOKEN_NOT_FOUND, None);
+    let times = |token: &DelegationToken| Some((token.expires_ms, token.max_ms));
     if tokens.hmac_stdin {
         let text = context.io.read_text()?;
-        let hmac =
-            STANDARD.decode(text.trim()).map_err(|_| CliError::usage("the secret is not valid base64"))?;
-        return Ok(vec![(None, hmac.into())]);
+        let hmac: Bytes = STANDARD
+            .decode(text.trim())
+            .map_err(|_| CliError::usage("the secret is not valid base64"))?
+            .into();
+        let mut times_ms = None;
+        if is_dry_run {
+            let known = context.client().await?.list_tokens(None).await?;
+            let token = known.iter().find(|token| token.hmac == hmac);
+            times_ms = times(token.ok_or_else(|| missing("find the token with this secret".to_owned()))?);
+        }
+        return Ok(vec![SelectedToken { id: None, hmac, times_ms }]);
     }
     let known = context.client().await?.list_tokens(None).await?;
+    let known: BTreeMap<&String, &DelegationToken> = known.iter().map(|token| (&token.id, token)).collect();
     let mut found = Vec::new();
     for id in &tokens.ids {
-        match known.iter().find(|token| token.id == *id) {
-            Some(token) => found.push((Some(id.clone()), token.hmac.clone())),
-            None => {
-                let code = kr_client::ErrorCode::DELEGATION_TOKEN_NOT_FOUND;
-                let error = kr_client::Error::broker(format!("find token \"{id}\""), code, None);
-                report.failures.push(Failure::of(id.as_str(), &error));
-            }
+        match known.get(id) {
+            Some(token) => found.push(SelectedToken {
+                id: Some(id.clone()),
+                hmac: token.hmac.clone(),
+                times_ms: times(token),
+            }),
+            None => failures.push(Failure::of(id.as_str(), &missing(format!("find token \"{id}\"")))),
         }
     }
     Ok(found)
 }
 
-fn plan(found: &[(Option<String>, Bytes)], is_renewal: bool) -> Plan<'static> {
-    let count = counted(found.len(), "token");
-    let verb = if is_renewal { "renew" } else { "expire" };
-    let effect = if is_renewal {
-        "its lifetime is extended"
-    } else {
-        "open connections that use it stay open; new ones are rejected"
+fn plan(found: &[SelectedToken], expiry: ExpiryChange) -> Plan<'static> {
+    let (verb, risk, effect) = match expiry {
+        ExpiryChange::Renew(_) => ("renew", Risk::Routine, "its lifetime is extended"),
+        ExpiryChange::Expire(_) => {
+            ("expire", Risk::Lossy, "open connections that use it stay open; new ones are rejected")
+        }
     };
     Plan {
-        action: format!("{verb} {count}"),
+        action: format!("{verb} {}", counted(found.len(), "token")),
         operations: &[Operation::TOKEN],
-        risk: if is_renewal { Risk::Routine } else { Risk::Lossy },
+        partitions: 0,
+        risk,
         effects: vec![effect.to_owned()],
-        targets: found.iter().filter_map(|(id, _)| id.clone()).collect(),
+        targets: found.iter().filter_map(|token| token.id.clone()).collect(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const DAY_MS: i64 = 86_400_000;
+
+    /// Returns the warning for a token that expires in one day and in seven at the latest.
+    fn warning(expiry: ExpiryChange, expires_ms: i64) -> String {
+        let token = SelectedToken {
+            id: Some("t".to_owned()),
+            hmac: Bytes::new(),
+            times_ms: Some((DAY_MS, 7 * DAY_MS)),
+        };
+        expiry.warning(&token, 0, expires_ms).unwrap_or_default()
+    }
+
+    #[test]
+    fn capped_period_is_reported_with_its_limit() {
+        let renew = |days: i64| ExpiryChange::Renew(Some(days * DAY_MS));
+        assert!(
+            warning(renew(3), DAY_MS).ends_with("limited by delegation.token.expiry.time.ms of the brokers")
+        );
+        assert!(warning(renew(9), 7 * DAY_MS).ends_with("limited by its maximum lifetime"));
+        assert_eq!(warning(renew(3), 3 * DAY_MS - 5), "");
+        assert_eq!(warning(ExpiryChange::Renew(None), DAY_MS), "");
+    }
+
+    #[test]
+    fn renewal_that_shortens_the_lifetime_is_reported() {
+        assert!(
+            warning(ExpiryChange::Renew(Some(1000)), 1000).ends_with("earlier than without this renewal")
+        );
+        assert_eq!(warning(ExpiryChange::Expire(Some(1000)), 1000), "");
     }
 }

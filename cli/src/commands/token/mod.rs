@@ -4,6 +4,8 @@ mod create;
 mod expiry;
 mod list;
 
+use std::time::Duration;
+
 use kr_client::admin::{DelegationToken, Principal};
 
 use crate::commands::prelude::*;
@@ -65,4 +67,17 @@ impl TokenRow {
 
 fn principal(text: &str) -> Result<Principal, String> {
     text.parse().map_err(|_| format!("`{text}` is not a principal"))
+}
+
+/// Converts a lifetime to milliseconds. Zero is an error, because brokers would use their default instead.
+fn lifetime_ms(lifetime: Option<Duration>) -> Result<Option<i64>, CliError> {
+    match lifetime.map(milliseconds) {
+        Some(0) => Err(CliError::usage("the lifetime of a token must be at least 1 ms")
+            .hint("end a token with `kr token expire`")),
+        ms => Ok(ms),
+    }
+}
+
+fn milliseconds(span: Duration) -> i64 {
+    i64::try_from(span.as_millis()).unwrap_or(i64::MAX)
 }

@@ -2,6 +2,7 @@
 //! partitions.
 
 use kr_client::admin::{ConfigTarget, NewPartitions};
+use kr_client::cluster_view::Topic;
 
 use super::create::parse_assignment;
 use crate::commands::prelude::*;
@@ -93,9 +94,12 @@ pub async fn run(args: &AddPartitionsArgs, context: &mut Context) -> Result<Exit
     let configs = client.describe_configs(&ConfigTarget::Topic(topic.name.clone())).await.unwrap_or_default();
     let policy = configs.iter().find(|config| config.name == "cleanup.policy");
     let is_compacted = policy.and_then(|c| c.value.as_deref()).is_some_and(|value| value.contains("compact"));
-    let plan = plan(&topic.name, before, wanted, is_compacted);
-    if !context.io.is_interactive() || args.change.dry_run || args.change.confirm.yes {
-        context.note(&format!("warning: {}", KEYS_MOVE));
+    let plan = plan(&topic, wanted);
+    context.note(&format!("warning: {KEYS_MOVE}"));
+    if topic.is_internal {
+        context.warn(&format!("warning: {COORDINATORS_MOVE}"));
+    } else if is_compacted {
+        context.note("warning: the topic is compacted: old values of keys that move are never removed");
     }
     let more = NewPartitions { name: topic.name.clone(), count: args.count, assignments };
     change::make_or_validate(context, &plan, &args.change, report, async |report, validate_only| {
@@ -113,19 +117,20 @@ pub async fn run(args: &AddPartitionsArgs, context: &mut Context) -> Result<Exit
 const KEYS_MOVE: &str = "existing keys may move to other partitions: their new records are no longer in order \
         with the old ones";
 
-fn plan(name: &str, before: usize, wanted: usize, is_compacted: bool) -> Plan<'static> {
-    let mut effects = vec![
-        format!("{name}: from {before} to {}; this cannot be undone", counted(wanted, "partition")),
-        KEYS_MOVE.to_owned(),
-    ];
-    if is_compacted {
-        effects.push("the topic is compacted: old values of keys that move are never removed".to_owned());
-    }
+const COORDINATORS_MOVE: &str = "the topic is internal: after a restart, brokers look for committed offsets and \
+        transactions in the wrong partitions";
+
+fn plan(topic: &Topic, wanted: usize) -> Plan<'static> {
+    let (name, before) = (&topic.name, topic.partitions.len());
     Plan {
         action: format!("add {} to topic \"{name}\"", counted(wanted - before, "partition")),
         operations: &[Operation::TOPIC_ADD_PARTITIONS],
-        risk: Risk::Careful,
-        effects,
+        partitions: wanted - before,
+        risk: if topic.is_internal { Risk::Lossy } else { Risk::Careful },
+        effects: vec![format!(
+            "{name}: from {before} to {}; this cannot be undone",
+            counted(wanted, "partition")
+        )],
         targets: vec![name.to_owned()],
     }
 }

@@ -1,5 +1,7 @@
 //! `kr topic delete`: shows the data that will be lost, asks for confirmation and deletes topics.
 
+use std::collections::BTreeSet;
+
 use jiff::Timestamp;
 use kr_client::admin::{ConfigDetail, ConfigSource, ConfigTarget};
 use kr_client::cluster_view::Topic;
@@ -7,6 +9,7 @@ use kr_client::undo::{TopicBefore, UndoData};
 
 use super::select::{TopicSelection, is_unknown, refuse_internal};
 use super::usage::{TopicUsage, usage_of_topics};
+use crate::change::denied;
 use crate::commands::prelude::*;
 use crate::sizes::human_bytes;
 use crate::spans;
@@ -47,8 +50,10 @@ struct TopicDeleteRow {
     replica_bytes: Option<u64>,
     /// The highest timestamp of its records, milliseconds since 1970; null when it is empty or not known.
     last_write_ms: Option<i64>,
-    /// Groups with committed offsets on it; null when they could not be listed.
+    /// Groups with committed offsets on it; null when none is known and some groups could not be examined.
     groups: Option<Vec<String>>,
+    /// True if all groups could be examined, so that no other one reads it.
+    groups_complete: bool,
     /// Idempotent and transactional producers that wrote in the last five minutes; null when not known.
     active_producers: Option<usize>,
 }
@@ -62,7 +67,8 @@ impl TopicDeleteRow {
             records: blast.records,
             replica_bytes: blast.bytes,
             last_write_ms: blast.last_write_ms,
-            groups: blast.groups,
+            groups: (blast.knows_all_groups || !blast.groups.is_empty()).then_some(blast.groups),
+            groups_complete: blast.knows_all_groups,
             active_producers: blast.active_producers,
         }
     }
@@ -76,7 +82,10 @@ impl Item for TopicDeleteRow {
         ("RECORDS", |row| Cell::maybe(row.records)),
         ("SIZE", |row| Cell::maybe(row.replica_bytes.map(human_bytes))),
         ("LAST WRITE", |row| Cell::text_or_dash(row.last_write_ms.map(spans::show_time))),
-        ("GROUPS", |row| Cell::maybe(row.groups.as_ref().map(Vec::len))),
+        ("GROUPS", |row| {
+            let more = if row.groups_complete { "" } else { "+" };
+            Cell::maybe(row.groups.as_ref().map(|groups| format!("{}{more}", groups.len())))
+        }),
         ("PRODUCERS", |row| Cell::maybe(row.active_producers)),
         ("OUTCOME", |_| Cell::done("deleted")),
     ];
@@ -106,14 +115,13 @@ pub async fn run(args: &DeleteArgs, context: &mut Context) -> Result<Exit, CliEr
     let plan = plan(&topics, |topic| found.get(&topic.name).cloned().unwrap_or_default());
     let row = |topic: &Topic| TopicDeleteRow::of(topic, found.remove(&topic.name).unwrap_or_default());
     report.items = topics.iter().map(row).collect();
+    let names: Vec<&str> = topics.iter().map(|topic| topic.name.as_str()).collect();
+    if args.change.dry_run {
+        report.record(denied::topic_deletions(&client, &names).await, |row| row.name.clone());
+    }
     change::make(context, &plan, &args.change, report, async |_, report| {
         let undo = definitions(&client, &topics).await;
-        let names: Vec<&str> = topics.iter().map(|topic| topic.name.as_str()).collect();
-        for (name, result) in client.delete_topics(&names).await? {
-            if let Err(error) = result {
-                report.fail(&name, &error, |row| row.name == name);
-            }
-        }
+        report.record(client.delete_topics(&names).await?, |row| row.name.clone());
         Ok(undo.map(|undo| only_deleted(undo, &report.items)))
     })
     .await
@@ -146,6 +154,7 @@ fn plan(topics: &[Topic], blast: impl Fn(&Topic) -> TopicUsage) -> Plan<'static>
     Plan {
         action: format!("delete {}", counted(topics.len(), "topic")),
         operations: &[Operation::TOPIC_DELETE],
+        partitions: 0,
         risk: Risk::Lossy,
         effects: topics.iter().map(|topic| blast(topic).line(topic, now)).collect(),
         targets: topics.iter().map(|topic| topic.name.clone()).collect(),
@@ -173,7 +182,8 @@ async fn definitions(client: &Client, topics: &[Topic]) -> Option<UndoData> {
 fn only_deleted(undo: UndoData, deleted: &[TopicDeleteRow]) -> UndoData {
     match undo {
         UndoData::CreateTopics { mut topics } => {
-            topics.retain(|topic| deleted.iter().any(|row| row.name == topic.name));
+            let deleted: BTreeSet<&str> = deleted.iter().map(|row| row.name.as_str()).collect();
+            topics.retain(|topic| deleted.contains(topic.name.as_str()));
             UndoData::CreateTopics { topics }
         }
         other => other,

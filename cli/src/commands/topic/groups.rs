@@ -1,8 +1,9 @@
 //! `kr topic groups`: lists the groups that read a topic with their lag.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use kr_client::admin::{GroupListing, Position, Positions, TopicPartition};
+use kr_wire::ids::PartitionId;
 
 use super::readers::readers;
 use super::select::TopicSelection;
@@ -54,7 +55,8 @@ pub struct LagRow {
 
 impl TopicGroupRow {
     fn of(group: &GroupListing, topic: &str, positions: &Positions) -> Self {
-        let of_topic = || positions.iter().filter(|(place, _)| &*place.topic == topic);
+        let first = TopicPartition::new(topic, PartitionId(i32::MIN));
+        let of_topic = || positions.range(&first..).take_while(|(place, _)| &*place.topic == topic);
         let row = |(place, position): (&TopicPartition, &Position)| {
             Some(LagRow {
                 partition: place.partition.0,
@@ -116,14 +118,14 @@ pub async fn rows(
     let consumed: BTreeMap<_, _> =
         readers.into_iter().map(|reader| (reader.group.id, reader.consumed)).collect();
     let positions = client.positions(consumed, false).await;
-    let of_topic = |topic: &&str| {
-        let rows = groups.iter().filter_map(|group| {
-            let row = TopicGroupRow::of(group, topic, positions.get(&group.id)?);
-            (row.total.partitions() > 0).then_some(row)
-        });
-        rows.collect::<Vec<_>>()
-    };
-    Ok(topics.iter().flat_map(of_topic).collect())
+    let mut by_topic: BTreeMap<&str, Vec<TopicGroupRow>> = BTreeMap::new();
+    for group in &groups {
+        let Some(positions) = positions.get(&group.id) else { continue };
+        for topic in positions.keys().map(|place| &*place.topic).collect::<BTreeSet<_>>() {
+            by_topic.entry(topic).or_default().push(TopicGroupRow::of(group, topic, positions));
+        }
+    }
+    Ok(topics.iter().filter_map(|topic| by_topic.remove(*topic)).flatten().collect())
 }
 
 /// Runs `kr topic groups`.

@@ -3,6 +3,7 @@
 //! If a broker does not return a value, it is unknown, and the command does not fail.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::str::FromStr;
 use std::sync::Arc;
 
 use kr_client::admin::{ConfigDetail, ConfigTarget, FoundOffset, LogDirs, OffsetSpec, TopicPartition};
@@ -140,12 +141,32 @@ impl ReplicaBytes {
 
 /// Returns the `min.insync.replicas` of topics by name, without unknown ones.
 pub async fn min_isr(client: &Client, topics: &[&Topic]) -> BTreeMap<String, MinIsr> {
-    let is_capped = client.node_versions(Route::Any).await.is_ok_and(|versions| versions.caps_min_isr());
-    let targets = topics.iter().map(|topic| ConfigTarget::Topic(topic.name.clone()));
+    min_isr_by_name(client, topics.iter().map(|topic| topic.name.as_str())).await
+}
+
+/// Like [`min_isr`], for the names of topics.
+pub async fn min_isr_by_name<'a>(
+    client: &Client,
+    names: impl Iterator<Item = &'a str>,
+) -> BTreeMap<String, MinIsr> {
+    let targets: Vec<ConfigTarget> = names.map(|name| ConfigTarget::Topic(name.to_owned())).collect();
+    let is_capped = caps_min_isr(client).await;
     let known = |(name, values): (String, BTreeMap<String, String>)| {
         Some((name, MinIsr { configured: values.get(MIN_ISR[0])?.parse().ok()?, is_capped }))
     };
-    config_values(client, targets, MIN_ISR).await.into_iter().filter_map(known).collect()
+    config_values(client, targets.into_iter(), MIN_ISR).await.into_iter().filter_map(known).collect()
+}
+
+/// Returns true if the brokers never require more in-sync replicas than a partition has.
+pub async fn caps_min_isr(client: &Client) -> bool {
+    client.node_versions(Route::Any).await.is_ok_and(|versions| versions.caps_min_isr())
+}
+
+/// Returns the effective value of a numeric config on one of the brokers, if it can be read.
+pub async fn broker_number<T: FromStr>(client: &Client, key: &str) -> Option<T> {
+    let broker = client.view().brokers().next()?.id;
+    let configs = client.describe_configs(&ConfigTarget::Broker(broker)).await.ok()?;
+    configs.into_iter().find(|config| config.name == key)?.value?.parse().ok()
 }
 
 /// Returns the effective values of these configs by the name of the topic or broker, without unknown ones.

@@ -9,6 +9,7 @@ mod groups;
 pub mod health;
 pub mod list;
 pub mod measure;
+pub mod min_isr;
 mod offsets;
 pub mod partition_set;
 pub mod producers;
@@ -16,7 +17,7 @@ mod readers;
 pub mod select;
 mod set_rf;
 mod trim;
-mod usage;
+pub mod usage;
 
 use super::consume::{self, ConsumeArgs};
 use super::names::TopicNames;

@@ -34,7 +34,7 @@ pub struct ProducersArgs {
 /// A producer of a partition; also printed by `kr topic describe`.
 #[derive(Debug, Serialize, JsonSchema)]
 pub struct ProducerRow {
-    topic: String,
+    pub(super) topic: String,
     partition: i32,
     producer_id: i64,
     producer_epoch: i32,

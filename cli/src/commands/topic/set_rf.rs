@@ -13,13 +13,13 @@ use kr_client::cluster_view::Topic;
 use kr_wire::ids::NodeId;
 
 use super::measure;
-use super::select::is_unknown;
 use crate::commands::prelude::*;
 use crate::commands::reassign::execution::{ExecutionOptions, PlanExecution};
 use crate::commands::reassign::plan_cluster;
+use crate::commands::reassign::review::{self, PlannedMoves};
 use crate::commands::reassign::run::undo_data;
 use crate::output::page::comma_separated;
-use crate::plan::{BalanceMeasure, Move, PlanCluster, RequestedReplicas, cost, replication};
+use crate::plan::{BalanceMeasure, Move, PlanCluster, RequestedReplicas, replication};
 use crate::sizes::{human_bytes, parse_bytes};
 
 const EXAMPLES: &str = "\
@@ -119,24 +119,41 @@ pub async fn run(args: &SetRfArgs, context: &mut Context) -> Result<Exit, CliErr
             .caused_by(error)
             .hint("list the brokers with `kr cluster nodes`")
     })?;
-    warn_of_min_isr(&client, &topics, factor, context).await;
-    warn_of_ongoing_reassignments(&client, &topics, context).await;
+    // If the cluster does not support the request, starting the reassignment reports the error.
+    let under_way =
+        client.list_reassignments(Some(&measure::all_partitions(&topics))).await.unwrap_or_default();
+    review::warn_of_ongoing(under_way.len(), context);
+    let planned = PlannedMoves {
+        moves: &moves,
+        plan_cluster: &plan_cluster,
+        under_way: &under_way,
+        throttle: args.throttle,
+    };
+    let plan = Plan {
+        action: format!("give {} {}", counted(moves.len(), "partition"), counted(factor, "replica")),
+        targets: moves
+            .iter()
+            .map(|change| change.partition.topic.to_string())
+            .collect::<BTreeSet<_>>()
+            .into_iter()
+            .collect(),
+        ..planned.review(&client, context).await?
+    };
     let outcome = match args.throttle {
         _ if is_dry_run => "would be reassigned",
         None => "started",
         Some(_) => "done",
     };
     report.items = moves.iter().map(|change| ReplicationFactorRow::of(change, outcome)).collect();
-    let plan = plan(&moves, &plan_cluster, factor, args.throttle);
     change::make(context, &plan, &args.change, report, async |context, report| {
         let failures = match args.throttle {
             None => start_reassignments(&client, &moves).await?,
             Some(rate) => carry_out(&client, &moves, &plan_cluster, rate, context).await?,
         };
-        let has_failed = |name: &str| failures.iter().any(|failure| failure.target == name);
-        report.items.retain(|row| !has_failed(&row.name()));
+        let failed: BTreeSet<&str> = failures.iter().map(|failure| failure.target.as_str()).collect();
+        report.items.retain(|row| !failed.contains(row.name().as_str()));
         let done: Vec<&Move> =
-            moves.iter().filter(|change| !has_failed(&change.partition.to_string())).collect();
+            moves.iter().filter(|change| !failed.contains(change.partition.to_string().as_str())).collect();
         report.failures.extend(failures);
         if args.throttle.is_none() && done.iter().any(|change| change.adding().next().is_some()) {
             context.note("new replicas are being copied; follow the progress with `kr reassign status`");
@@ -185,71 +202,7 @@ async fn select_topics(
     args: &SetRfArgs,
     failures: &mut Vec<Failure>,
 ) -> Result<Vec<Topic>, CliError> {
-    let mut names: Vec<&str> = vec![&args.topic];
-    names.extend(args.topics.iter().map(String::as_str).filter(|name| *name != args.topic));
-    let mut topics = Vec::new();
-    for (name, topic) in client.describe_topics(&names).await? {
-        match topic {
-            Ok(topic) => topics.push(topic),
-            Err(error) if is_unknown(&error) && topics.iter().any(|t: &Topic| t.name == name) => {}
-            Err(error) => failures.push(Failure::of(name, &error)),
-        }
-    }
-    Ok(topics)
-}
-
-/// Warns if there will be fewer replicas than `min.insync.replicas`, because older brokers then reject writes with
-/// acks=all.
-async fn warn_of_min_isr(client: &Client, topics: &[Topic], factor: usize, context: &mut Context) {
-    let all: Vec<&Topic> = topics.iter().collect();
-    for (name, min_isr) in measure::min_isr(client, &all).await {
-        let min_isr = min_isr.configured;
-        if i32::try_from(factor).is_ok_and(|factor| factor < min_isr) {
-            context.warn(&format!(
-                "warning: topic \"{name}\" has min.insync.replicas={min_isr}, more than {factor}: Kafka before 3.7 \
-        rejects writes with acks=all, newer versions require only {factor}"
-            ));
-        }
-    }
-}
-
-/// Warns about reassignments in progress, because both the added and the removed replicas currently count.
-async fn warn_of_ongoing_reassignments(client: &Client, topics: &[Topic], context: &mut Context) {
-    // If the cluster does not support the request, starting the reassignment reports the error.
-    let under_way = client.list_reassignments(Some(&measure::all_partitions(topics))).await;
-    let count = under_way.map_or(0, |under_way| under_way.len());
-    if count > 0 {
-        let partitions = counted(count, "partition");
-        context.warn(&format!("warning: {partitions} already being reassigned: see `kr reassign status`"));
-    }
-}
-
-fn plan(moves: &[Move], plan_cluster: &PlanCluster, factor: usize, throttle: Option<u64>) -> Plan<'static> {
-    let cost = cost(moves);
-    let is_dead = |node: &NodeId| !plan_cluster.brokers.get(node).is_some_and(|broker| broker.is_usable);
-    let removed = moves.iter().flat_map(Move::removing).count();
-    let dead = moves.iter().flat_map(Move::removing).filter(is_dead).count();
-    let mut effects = Vec::new();
-    if cost.replicas > 0 {
-        let bytes = cost.bytes.map_or_else(|| "an unknown number of bytes".to_owned(), human_bytes);
-        let rate = throttle.map_or("not throttled".to_owned(), |rate| {
-            format!("throttled to {}/s per broker", human_bytes(rate))
-        });
-        effects.push(format!("{} copied: {bytes}, {rate}", counted(cost.replicas, "replica")));
-    }
-    if removed > 0 {
-        effects.push(format!("{} deleted, {dead} of them on dead brokers", counted(removed, "replica")));
-    }
-    let topics: BTreeSet<&str> = moves.iter().map(|change| &*change.partition.topic).collect();
-    Plan {
-        action: format!("give {} {}", counted(moves.len(), "partition"), counted(factor, "replica")),
-        operations: match throttle {
-            Some(_) => &[Operation::REASSIGN, Operation::BROKER_CONFIG, Operation::TOPIC_CONFIG],
-            None => &[Operation::REASSIGN],
-        },
-        // With a single replica, the failure of its broker loses the data.
-        risk: if factor == 1 && removed > 0 { Risk::Lossy } else { Risk::Careful },
-        effects,
-        targets: topics.into_iter().map(str::to_owned).collect(),
-    }
+    let names: BTreeSet<&str> = args.topics.iter().chain([&args.topic]).map(String::as_str).collect();
+    let described = client.describe_topics(&names.into_iter().collect::<Vec<_>>()).await?;
+    Ok(successes(described, failures).into_iter().map(|(_, topic)| topic).collect())
 }

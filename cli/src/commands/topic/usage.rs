@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use jiff::Timestamp;
 use kr_client::Client;
-use kr_client::admin::{ActiveProducer, OffsetSpec, TopicPartition};
+use kr_client::admin::{ActiveProducer, Listing, OffsetSpec, TopicPartition};
 use kr_client::cluster_view::Topic;
 use kr_text::count::counted;
 use kr_wire::fetch::IsolationLevel;
@@ -33,8 +33,10 @@ pub struct TopicUsage {
     pub records: Option<i64>,
     /// Size of all replicas in bytes.
     pub bytes: Option<u64>,
-    /// Groups with committed offsets for the topic.
-    pub groups: Option<Vec<String>>,
+    /// Known groups that read the topic.
+    pub groups: Vec<String>,
+    /// True if all groups of the cluster could be examined, so that no other one reads the topic.
+    pub knows_all_groups: bool,
     /// Highest timestamp of its records in milliseconds since 1970; absent if the topic is empty or the time is
     /// unknown.
     pub last_write_ms: Option<i64>,
@@ -55,15 +57,16 @@ impl TopicUsage {
             (None, Some(0)) => "empty".to_owned(),
             (None, _) => unknown("last write"),
         });
-        parts.push(match self.groups.as_deref() {
-            None => unknown("groups"),
-            Some([]) => "no groups".to_owned(),
-            Some(groups) => {
+        parts.push(match self.groups.as_slice() {
+            [] if self.knows_all_groups => "no groups".to_owned(),
+            [] => unknown("groups"),
+            groups => {
                 let more = groups.len().saturating_sub(GROUPS_LISTED_MAX);
                 let more = if more > 0 { format!(" and {more} more") } else { String::new() };
                 let listed =
                     groups.iter().take(GROUPS_LISTED_MAX).map(String::as_str).collect::<Vec<_>>().join(", ");
-                format!("read by {listed}{more}")
+                let others = if self.knows_all_groups { "" } else { " and perhaps others" };
+                format!("read by {listed}{more}{others}")
             }
         });
         parts.push(match self.active_producers {
@@ -83,24 +86,25 @@ pub async fn usage_of_topics(client: &Client, topics: &[&Topic]) -> BTreeMap<Str
     let (ends, bytes, groups, writes, producers) = tokio::join!(
         with_timeout(Ends::of(client, &places)),
         with_timeout(ReplicaBytes::of(client, topics)),
-        with_timeout(readers(client, &names)),
+        known_readers(client, &names),
         with_timeout(last_writes(client, &places)),
         with_timeout(client.describe_producers(&all, None)),
     );
-    // Groups that could not be described may read the topics, so the list would be incomplete.
-    let groups =
-        groups.and_then(Result::ok).filter(|(_, failed)| failed.is_empty()).map(|(groups, _)| groups);
+    let (readers, knows_all_groups) = groups;
+    let groups = groups_by_topic(&readers);
     let now_ms = Timestamp::now().as_millisecond();
     let blast = |topic: &&Topic| {
         let active = producers.as_ref().and_then(|producers| {
-            let of_topic = producers.iter().filter(|(place, _)| *place.topic == *topic.name);
-            let known = of_topic.map(|(_, result)| result.as_ref().ok()).collect::<Option<Vec<_>>>()?;
+            let places = measure::all_partitions([*topic]);
+            let known = places.iter().map(|place| producers.get(place)?.as_ref().ok());
+            let known = known.collect::<Option<Vec<_>>>()?;
             Some(count_active(known.into_iter().flatten(), now_ms))
         });
         let blast = TopicUsage {
             records: ends.as_ref().and_then(|ends| ends.records(topic)),
             bytes: bytes.as_ref().and_then(|(bytes, _)| bytes.topic(topic).replicas),
-            groups: groups.as_deref().map(|groups| groups_reading(groups, &topic.name)),
+            groups: groups.get(topic.name.as_str()).cloned().unwrap_or_default(),
+            knows_all_groups,
             last_write_ms: writes.as_ref().and_then(|writes| writes.get(&topic.name).copied()),
             active_producers: active,
         };
@@ -109,13 +113,28 @@ pub async fn usage_of_topics(client: &Client, topics: &[&Topic]) -> BTreeMap<Str
     topics.iter().map(blast).collect()
 }
 
+/// Returns the groups that are known to read these topics, and true if there are no others. Groups that are hidden from
+/// this user or cannot be described may read them too.
+pub(super) async fn known_readers(client: &Client, topics: &[&str]) -> (Vec<Reader>, bool) {
+    let Some(Ok((readers, failed))) = with_timeout(readers(client, topics)).await else {
+        return (Vec::new(), false);
+    };
+    (readers, failed.is_empty() && client.hidden(Listing::Groups).await.is_none())
+}
+
 async fn with_timeout<T>(question: impl Future<Output = T>) -> Option<T> {
     tokio::time::timeout(REQUEST_TIMEOUT, question).await.ok()
 }
 
-fn groups_reading(groups: &[Reader], topic: &str) -> Vec<String> {
-    let reads = |reader: &&Reader| reader.topics().contains(topic);
-    groups.iter().filter(reads).map(|reader| reader.group.id.clone()).collect()
+/// Returns the ids of the groups that read each topic.
+fn groups_by_topic(readers: &[Reader]) -> BTreeMap<&str, Vec<String>> {
+    let mut groups: BTreeMap<&str, Vec<String>> = BTreeMap::new();
+    for reader in readers {
+        for topic in reader.topics() {
+            groups.entry(topic).or_default().push(reader.group.id.clone());
+        }
+    }
+    groups
 }
 
 /// Returns the number of producers that wrote recently.
@@ -154,7 +173,8 @@ mod tests {
         let blast = TopicUsage {
             records: Some(1),
             bytes: Some(2048),
-            groups: Some((0..7).map(|n| format!("g{n}")).collect()),
+            groups: (0..7).map(|n| format!("g{n}")).collect(),
+            knows_all_groups: true,
             last_write_ms: Some(990_000),
             active_producers: Some(2),
         };
@@ -163,6 +183,8 @@ mod tests {
             "t: 0 partitions, at most 1 record, 2.00 KiB, last written 10s ago, read by g0, g1, g2, g3, g4 and 2 \
              more, 2 active producers"
         );
+        let partly = TopicUsage { groups: vec!["g0".to_owned()], ..TopicUsage::default() };
+        assert!(partly.line(&topic, now).contains("read by g0 and perhaps others"));
     }
 
     #[test]

@@ -124,6 +124,7 @@ fn plan(row: &AbortRow) -> Plan<'static> {
     Plan {
         action: format!("abort the transaction in {place}"),
         operations: &[Operation::TXN_ABORT],
+        partitions: 0,
         risk: Risk::Lossy,
         effects,
         targets: vec![place],

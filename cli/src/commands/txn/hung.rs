@@ -198,6 +198,7 @@ fn plan(rows: &[HungTransactionRow]) -> Plan<'static> {
     Plan {
         action: format!("abort {}", counted(rows.len(), "hanging transaction")),
         operations: &[Operation::TXN_ABORT],
+        partitions: 0,
         risk: Risk::Lossy,
         effects: rows.iter().map(effect).collect(),
         targets: rows.iter().map(|row| format!("{}-{}", row.topic, row.partition)).collect(),

@@ -102,6 +102,7 @@ fn plan(row: &TerminateRow) -> Plan<'static> {
         },
         // The request is that of a new producer with the same transactional id.
         operations: &[Operation::TXN_ABORT, Operation::PRODUCE],
+        partitions: 0,
         risk: Risk::Lossy,
         effects,
         targets: vec![row.id.clone()],

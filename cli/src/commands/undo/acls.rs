@@ -1,5 +1,7 @@
 //! Undo of added and removed ACLs.
 
+use std::collections::BTreeSet;
+
 use kr_client::admin::{Acl, AclFilter};
 use kr_client::undo::AclEntry;
 
@@ -12,13 +14,14 @@ pub async fn compare_acls(
     added: &[AclEntry],
     removed: &[AclEntry],
 ) -> Result<Vec<RestoredValue>, CliError> {
-    let now = client.list_acls(&AclFilter::default()).await?;
+    let now: BTreeSet<Acl> = client.list_acls(&AclFilter::default()).await?.into_iter().collect();
     let step = |entry: &AclEntry, is_wanted: bool| {
         let acl = Acl::from(entry);
         let exists = now.contains(&acl);
         let show = |exists: bool| if exists { "exists" } else { "absent" }.to_owned();
         RestoredValue {
             target: acl.to_string(),
+            owner: None,
             now: show(exists),
             then: show(is_wanted),
             is_as_left: exists != is_wanted,

@@ -1,12 +1,14 @@
 //! `kr undo show` and `apply`: compare the current state with the journal, and undo a change.
 
+use std::collections::BTreeSet;
+
 use kr_client::journal::JournalEntry;
 use kr_client::undo::UndoData;
+use kr_text::shell;
 
-use super::find_change;
 use super::undo_plan::{RestoredValue, UndoPlan};
+use super::{find_change, review};
 use crate::commands::prelude::*;
-use crate::spans::show_rfc3339;
 
 /// Arguments of `kr undo show`.
 #[derive(Debug, Args)]
@@ -56,7 +58,7 @@ published!(UndoRow, "undo apply", "undo show");
 
 impl From<&RestoredValue> for UndoRow {
     fn from(step: &RestoredValue) -> Self {
-        let RestoredValue { target, now, then, is_as_left } = step;
+        let RestoredValue { target, now, then, is_as_left, .. } = step;
         let (target, now, then) = (target.clone(), now.clone(), then.clone());
         Self { target, now, then, changed_since: !is_as_left }
     }
@@ -83,37 +85,36 @@ pub async fn apply(args: &ApplyArgs, context: &mut Context) -> Result<Exit, CliE
     let mut report = Report { items, failures: Vec::new(), applied: Some(!args.change.dry_run) };
     let changed: Vec<&str> =
         report.items.iter().filter(|row| row.changed_since).map(|row| row.target.as_str()).collect();
-    if !changed.is_empty() && !args.anyway && !args.change.dry_run {
+    if !changed.is_empty() && !args.anyway {
         let message = format!("did not undo {}: changed since then: {}", entry.id, changed.join(", "));
         return Err(CliError::new(Kind::Refused, message)
             .hint(format!("compare the values with `kr undo show {}`", entry.id))
             .hint("undo it anyway with --anyway"));
     }
-    let plan = Plan {
-        action: format!("undo \"{}\" of {}", entry.begun.action, show_rfc3339(&entry.begun.at)),
-        operations: undo_plan.operations,
-        risk: if undo.is_lossy() || !undo_plan.losses.is_empty() { Risk::Lossy } else { Risk::Careful },
-        effects: report
-            .items
-            .iter()
-            .map(|row| format!("{}: {} -> {}", row.target, row.now, row.then))
-            .chain(undo_plan.losses.iter().cloned())
-            .collect(),
-        targets: report.items.iter().map(|row| row.target.clone()).collect(),
-    };
+    let plan = review::plan(&entry, &undo, &undo_plan, context).await?;
     let undone = Some(entry.id.as_str());
-    change::undo_change(context, &plan, &args.change, undone, &mut report, async |context, report| {
-        report.failures = undo_plan.apply(&client, &undo).await?;
-        // If a resource with several configs fails, all its rows are removed. Their names end with the resource.
-        let failed: Vec<&str> = report.failures.iter().map(|failure| failure.target.as_str()).collect();
-        report.items.retain(|row| !failed.iter().any(|target| row.target.ends_with(target)));
-        if matches!(undo, UndoData::Assignment { .. }) && !report.items.is_empty() {
-            context.note("replicas are being copied; follow the progress with `kr reassign status`");
-        }
-        Ok(undo_plan.reverse(&undo))
-    })
-    .await?;
+    let is_made =
+        change::undo_change(context, &plan, &args.change, undone, &mut report, async |context, report| {
+            record_failures(UndoPlan::apply(&client, &undo, false).await?, &undo_plan, report);
+            if matches!(undo, UndoData::Assignment { .. }) && !report.items.is_empty() {
+                context.note("replicas are being copied; follow the progress with `kr reassign status`");
+            }
+            Ok(UndoPlan::reverse(&undo))
+        })
+        .await?;
+    if !is_made {
+        record_failures(UndoPlan::apply(&client, &undo, true).await?, &undo_plan, &mut report);
+    }
     context.show(&report)
+}
+
+/// Adds failures to the report, and removes the rows of their values.
+fn record_failures(failures: Vec<Failure>, undo_plan: &UndoPlan, report: &mut Report<UndoRow>) {
+    let failed: BTreeSet<&String> = failures.iter().map(|failure| &failure.target).collect();
+    let is_restored =
+        |step: &&RestoredValue| !step.owner.iter().chain([&step.target]).any(|name| failed.contains(name));
+    report.items = undo_plan.steps.iter().filter(is_restored).map(UndoRow::from).collect();
+    report.failures = failures;
 }
 
 fn undo_data_of(entry: &JournalEntry) -> Result<UndoData, CliError> {
@@ -134,7 +135,7 @@ async fn check_cluster(entry: &JournalEntry, context: &mut Context) -> Result<()
         (Some(there), Some(here)) if there != here => {
             let message = format!("{} was made on cluster {there}, but this is {here}", entry.id);
             let hint = match &entry.begun.context {
-                Some(name) => format!("select its context: --context {name}"),
+                Some(name) => format!("select its context: {}", shell::option("--context", name)),
                 None => format!("it was made with -b {}", entry.begun.bootstrap.join(",")),
             };
             Err(CliError::new(Kind::Refused, message).hint(hint))

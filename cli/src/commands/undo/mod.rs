@@ -7,13 +7,14 @@ mod acls;
 mod apply;
 mod offsets;
 mod quotas;
+mod review;
 mod undo_plan;
 
 use std::collections::BTreeSet;
 
 use kr_client::journal::{JournalEntry, Outcome};
 
-use super::journal::{ChangeRow, entries};
+use super::journal::{ChangeRow, entries, selected_entries};
 use crate::commands::prelude::*;
 
 /// Verbs of `kr undo`.
@@ -32,7 +33,7 @@ pub enum UndoCommand {
 pub async fn run(command: UndoCommand, context: &mut Context) -> Result<Exit, CliError> {
     match command {
         UndoCommand::List => {
-            let rows = entries(context)?
+            let rows = selected_entries(context)?
                 .into_iter()
                 .filter(JournalEntry::is_undoable)
                 .map(ChangeRow::from)

@@ -20,6 +20,7 @@ pub async fn compare_quotas(client: &Client, quotas: &[QuotaBefore]) -> Result<V
         let now = all.get(&entity(quota)).and_then(|values| values.get(&quota.key)).copied();
         RestoredValue {
             target: format!("{} of {}", quota.key, entity(quota)),
+            owner: Some(entity(quota).to_string()),
             now: show(now),
             then: show(quota.before),
             is_as_left: now == quota.after,
@@ -28,13 +29,17 @@ pub async fn compare_quotas(client: &Client, quotas: &[QuotaBefore]) -> Result<V
     Ok(quotas.iter().map(step).collect())
 }
 
-/// Restores the previous quotas.
-pub async fn apply(client: &Client, quotas: &[QuotaBefore]) -> Result<Vec<Failure>, CliError> {
+/// Restores the previous quotas, or only validates the change.
+pub async fn apply(
+    client: &Client,
+    quotas: &[QuotaBefore],
+    validate_only: bool,
+) -> Result<Vec<Failure>, CliError> {
     let mut changes: BTreeMap<QuotaEntity, QuotaEdits> = BTreeMap::new();
     for quota in quotas {
         changes.entry(entity(quota)).or_default().insert(quota.key.clone(), quota.before);
     }
     let changes: Vec<_> = changes.into_iter().collect();
-    let results = client.alter_quotas(&changes, false).await?;
+    let results = client.alter_quotas(&changes, validate_only).await?;
     Ok(failures(results))
 }

@@ -2,15 +2,18 @@
 
 use std::collections::BTreeMap;
 
-use kr_client::admin::{ConfigTarget, NewTopic, TopicPartition};
+use kr_client::admin::{ConfigTarget, NewTopic, OffsetSpec, TopicPartition};
 use kr_client::cluster_view::Topic;
 use kr_client::undo::{ConfigsBefore, OffsetBefore, ReplicasBefore, TopicBefore, UndoData};
 use kr_wire::ids::{NodeId, PartitionId};
 
+use super::offsets::{self, OffsetsByGroup};
+use crate::change::denied;
 use crate::commands::config::edit;
 use crate::commands::config::key_change::{KeyChange, restoring, target};
 use crate::commands::prelude::*;
-use crate::commands::topic::measure::{self, Ends};
+use crate::commands::topic::measure;
+use crate::commands::topic::select::is_unknown;
 use crate::output::page::comma_separated;
 
 /// Restored value.
@@ -18,6 +21,8 @@ use crate::output::page::comma_separated;
 pub struct RestoredValue {
     /// Object to restore.
     pub target: String,
+    /// Resource, group or quota entity that the value belongs to. If its request fails, so does the value.
+    pub owner: Option<String>,
     /// Current value.
     pub now: String,
     /// Value after the undo.
@@ -30,91 +35,113 @@ pub struct RestoredValue {
 #[derive(Debug)]
 pub struct UndoPlan {
     /// Operations of the required requests.
-    pub operations: &'static [Operation],
+    pub operations: Vec<Operation>,
     /// All restored values.
     pub steps: Vec<RestoredValue>,
-    /// Data that the undo loses, one line each.
-    pub losses: Vec<String>,
+    /// Changes of configs, if the undo restores any.
+    pub configs: Vec<KeyChange>,
+}
+
+/// Returns the committed offsets that an undo restores; empty for other changes.
+pub fn offsets_of(undo: &UndoData) -> OffsetsByGroup<'_> {
+    match undo {
+        UndoData::GroupOffsets { group, offsets } => [(group.as_str(), offsets.as_slice())].into(),
+        UndoData::OffsetsOfGroups { groups } => {
+            groups.iter().map(|(group, offsets)| (group.as_str(), offsets.as_slice())).collect()
+        }
+        _ => OffsetsByGroup::new(),
+    }
+}
+
+/// Returns the operations that are needed.
+fn needed(operations: [(Operation, bool); 2]) -> Vec<Operation> {
+    operations.into_iter().filter_map(|(operation, is_needed)| is_needed.then_some(operation)).collect()
+}
+
+fn topic_failures<T>(results: Vec<(String, Result<T, kr_client::Error>)>) -> Vec<Failure> {
+    failures(results.into_iter().map(|(name, result)| (format!("topic \"{name}\""), result)))
 }
 
 impl UndoPlan {
     /// Reads the current state.
     pub async fn read(client: &Client, undo: &UndoData) -> Result<Self, CliError> {
-        let mut losses = Vec::new();
-        let (operations, steps): (&'static [Operation], Vec<RestoredValue>) = match undo {
+        let mut changes = Vec::new();
+        let (operations, steps) = match undo {
             UndoData::Configs { resources } => {
-                const ALL: &[Operation] = &[
-                    Operation::TOPIC_CONFIG,
-                    Operation::BROKER_CONFIG,
-                    Operation::BROKER_LOGGER,
-                    Operation::GROUP_CONFIG,
-                    Operation::CLIENT_METRICS,
-                ];
-                let (steps, lost) = configs(client, resources).await?;
-                losses = lost;
-                (ALL, steps)
+                let steps = configs(client, resources, &mut changes).await?;
+                (edit::operations(changes.iter().map(|change| &change.target)), steps)
             }
-            UndoData::DeleteTopics { topics } => (&[Operation::TOPIC_DELETE], created(client, topics).await?),
-            UndoData::CreateTopics { topics } => (&[Operation::TOPIC_CREATE], deleted(client, topics).await?),
+            UndoData::DeleteTopics { topics } => {
+                (vec![Operation::TOPIC_DELETE], created(client, topics).await?)
+            }
+            UndoData::CreateTopics { topics } => {
+                (vec![Operation::TOPIC_CREATE], deleted(client, topics).await?)
+            }
             UndoData::Assignment { partitions } => {
-                (&[Operation::REASSIGN], replicas(client, partitions).await?)
+                (vec![Operation::REASSIGN], replicas(client, partitions).await?)
             }
-            UndoData::GroupOffsets { group, offsets } => (
-                &[Operation::GROUP_OFFSETS_SET, Operation::GROUP_OFFSETS_DELETE],
-                super::offsets::compare_offsets(client, group, offsets).await?,
-            ),
-            UndoData::OffsetsOfGroups { groups } => (
-                &[Operation::GROUP_OFFSETS_SET, Operation::GROUP_OFFSETS_DELETE],
-                super::offsets::compare_all_offsets(client, groups).await?,
-            ),
+            UndoData::GroupOffsets { .. } | UndoData::OffsetsOfGroups { .. } => {
+                let groups = offsets_of(undo);
+                let has =
+                    |is_commit| groups.values().copied().flatten().any(|o| o.before.is_some() == is_commit);
+                let operations = [
+                    (Operation::GROUP_OFFSETS_SET, has(true)),
+                    (Operation::GROUP_OFFSETS_DELETE, has(false)),
+                ];
+                (needed(operations), offsets::compare(client, &groups).await?)
+            }
             UndoData::Acls { added, removed } => (
-                &[Operation::ACL_ADD, Operation::ACL_REMOVE],
+                needed([
+                    (Operation::ACL_ADD, !removed.is_empty()),
+                    (Operation::ACL_REMOVE, !added.is_empty()),
+                ]),
                 super::acls::compare_acls(client, added, removed).await?,
             ),
             UndoData::Quotas { quotas } => {
-                (&[Operation::QUOTA_SET], super::quotas::compare_quotas(client, quotas).await?)
+                (vec![Operation::QUOTA_SET], super::quotas::compare_quotas(client, quotas).await?)
             }
         };
-        Ok(Self { operations, steps, losses })
+        Ok(Self { operations, steps, configs: changes })
     }
 
-    /// Sends the requests. Returns the failures.
-    pub async fn apply(&self, client: &Client, undo: &UndoData) -> Result<Vec<Failure>, CliError> {
-        match undo {
+    /// Sends the requests and returns the failures. A dry run changes nothing, and returns the expected failures.
+    pub async fn apply(client: &Client, undo: &UndoData, is_dry_run: bool) -> Result<Vec<Failure>, CliError> {
+        Ok(match undo {
             UndoData::Configs { resources } => {
                 let changes: Vec<_> = resources
                     .iter()
                     .map(|resource| (target(resource), restoring(&resource.before)))
                     .collect();
-                let results = client.alter_configs(&changes, false).await?;
-                Ok(failures(results))
+                failures(client.alter_configs(&changes, is_dry_run).await?)
             }
             UndoData::DeleteTopics { topics } => {
                 let names: Vec<&str> = topics.keys().map(String::as_str).collect();
-                let results = client.delete_topics(&names).await?;
-                Ok(failures(results.into_iter().map(|(name, result)| (format!("topic \"{name}\""), result))))
+                topic_failures(match is_dry_run {
+                    true => denied::topic_deletions(client, &names).await,
+                    false => client.delete_topics(&names).await?,
+                })
             }
             UndoData::CreateTopics { topics } => {
                 let topics: Vec<NewTopic> = topics.iter().map(new_topic).collect();
-                let results = client.create_topics(&topics, false).await?;
-                Ok(failures(results.into_iter().map(|(name, result)| (format!("topic \"{name}\""), result))))
+                topic_failures(client.create_topics(&topics, is_dry_run).await?)
             }
+            UndoData::Assignment { .. } | UndoData::Acls { .. } if is_dry_run => Vec::new(),
             UndoData::Assignment { partitions } => {
-                let wanted = partitions.iter().map(|partition| {
-                    (name(partition), Some(partition.before.iter().copied().map(NodeId).collect()))
-                });
-                let results = client.alter_reassignments(&wanted.collect()).await?;
-                Ok(failures(results))
+                let wanted =
+                    partitions.iter().map(|partition| (name(partition), Some(nodes(&partition.before))));
+                failures(client.alter_reassignments(&wanted.collect()).await?)
             }
-            UndoData::GroupOffsets { group, offsets } => super::offsets::apply(client, group, offsets).await,
-            UndoData::OffsetsOfGroups { groups } => super::offsets::apply_to_all(client, groups).await,
-            UndoData::Acls { added, removed } => super::acls::apply(client, added, removed).await,
-            UndoData::Quotas { quotas } => super::quotas::apply(client, quotas).await,
-        }
+            UndoData::GroupOffsets { .. } | UndoData::OffsetsOfGroups { .. } => match is_dry_run {
+                true => offsets::predict_failures(client, &offsets_of(undo)).await,
+                false => offsets::apply(client, &offsets_of(undo)).await,
+            },
+            UndoData::Acls { added, removed } => super::acls::apply(client, added, removed).await?,
+            UndoData::Quotas { quotas } => super::quotas::apply(client, quotas, is_dry_run).await?,
+        })
     }
 
     /// Returns the data to revert the undo, if possible.
-    pub fn reverse(&self, undo: &UndoData) -> Option<UndoData> {
+    pub fn reverse(undo: &UndoData) -> Option<UndoData> {
         let mut undo = undo.clone();
         match &mut undo {
             UndoData::Configs { resources } => {
@@ -142,32 +169,34 @@ fn swap_offsets(offset: &mut OffsetBefore) {
     (offset.leader_epoch, offset.metadata) = (None, None);
 }
 
-/// Returns the restored configs, and the data that this loses.
+/// Returns the restored configs, and adds their changes to the list.
 async fn configs(
     client: &Client,
     resources: &[ConfigsBefore],
-) -> Result<(Vec<RestoredValue>, Vec<String>), CliError> {
+    changes: &mut Vec<KeyChange>,
+) -> Result<Vec<RestoredValue>, CliError> {
     let targets: Vec<ConfigTarget> = resources.iter().map(target).collect();
-    let (mut steps, mut losses) = (Vec::new(), Vec::new());
+    let mut steps = Vec::new();
     for (resource, (target, entries)) in resources.iter().zip(edit::describe(client, &targets).await?) {
         let entries = entries?;
         let show = |value: &Option<String>| value.clone().unwrap_or_else(|| "not set".to_owned());
         for edit in restoring(&resource.before) {
             let change = KeyChange::of(&target, &edit, &entries);
             let name = format!("{} of {target}", change.key);
-            losses.extend(change.loses_data().map(|loss| format!("{name}: {loss}")));
             let left = resource.after.get(&change.key).and_then(Option::as_ref);
             // After a reset, a logger reports the level of its parent as its own.
             let is_reset_logger = matches!(target, ConfigTarget::BrokerLogger(_)) && left.is_none();
             steps.push(RestoredValue {
                 target: name,
+                owner: Some(target.to_string()),
                 now: show(&change.own_before),
                 then: show(&change.own_after),
                 is_as_left: change.own_before.as_ref() == left || is_reset_logger,
             });
+            changes.push(change);
         }
     }
-    Ok((steps, losses))
+    Ok(steps)
 }
 
 async fn created(
@@ -175,15 +204,24 @@ async fn created(
     topics: &BTreeMap<String, Option<String>>,
 ) -> Result<Vec<RestoredValue>, CliError> {
     let names: Vec<&str> = topics.keys().map(String::as_str).collect();
-    let mut steps = Vec::new();
+    let mut existing = Vec::new();
     for (name, topic) in client.describe_topics(&names).await? {
-        let Ok(topic) = topic else {
-            return Err(CliError::failed(format!("topic \"{name}\" is already deleted")));
-        };
+        match topic {
+            Err(error) if is_unknown(&error) => {
+                return Err(CliError::failed(format!("topic \"{name}\" is already deleted")));
+            }
+            topic => existing.push(topic?),
+        }
+    }
+    let ends = measure::offsets(client, &measure::all_partitions(&existing), OffsetSpec::Latest).await;
+    let mut steps = Vec::new();
+    for topic in &existing {
+        let name = &topic.name;
         let id = topic.id.map(|id| id.to_string());
-        let is_same = topics.get(&name).is_some_and(|made| made.is_none() || *made == id);
+        let is_same = topics.get(name).is_some_and(|made| made.is_none() || *made == id);
         // New records in the topic would be lost.
-        let written = written(client, &topic).await;
+        let places = measure::all_partitions([topic]);
+        let written: Option<i64> = places.iter().map(|place| ends.get(place).map(|end| end.0)).sum();
         let records = match written {
             Some(0) => "no records written".to_owned(),
             Some(written) => format!("{} written", counted(written, "record")),
@@ -191,6 +229,7 @@ async fn created(
         };
         steps.push(RestoredValue {
             target: format!("topic \"{name}\""),
+            owner: None,
             now: format!("{}, {records}", counted(topic.partitions.len(), "partition")),
             then: "deleted with all its records".to_owned(),
             is_as_left: is_same && written == Some(0),
@@ -199,21 +238,22 @@ async fn created(
     Ok(steps)
 }
 
-/// Returns the number of offsets assigned in a topic, or `None` if a partition does not respond.
-async fn written(client: &Client, topic: &Topic) -> Option<i64> {
-    let places = measure::all_partitions([topic]);
-    let ends = Ends::of(client, &places).await;
-    places.iter().map(|place| ends.ends.get(place).map(|end| end.0)).sum()
+/// Returns the topics that exist. A topic that this user may not describe is an error, because it may exist.
+pub async fn existing_topics(client: &Client, names: &[&str]) -> Result<BTreeMap<String, Topic>, CliError> {
+    let described = client.describe_topics(names).await?.into_iter();
+    let existing = described.filter(|(_, topic)| !topic.as_ref().is_err_and(is_unknown));
+    existing.map(|(name, topic)| Ok((name, topic?))).collect()
 }
 
 async fn deleted(client: &Client, topics: &[TopicBefore]) -> Result<Vec<RestoredValue>, CliError> {
     let names: Vec<&str> = topics.iter().map(|topic| topic.name.as_str()).collect();
-    let now: BTreeMap<_, _> = client.describe_topics(&names).await?.into_iter().collect();
+    let now = existing_topics(client, &names).await?;
     let step = |topic: &TopicBefore| {
-        let exists = now.get(&topic.name).is_some_and(Result::is_ok);
+        let exists = now.contains_key(&topic.name);
         let partitions = counted(topic.replicas.len(), "partition");
         RestoredValue {
             target: format!("topic \"{}\"", topic.name),
+            owner: None,
             now: if exists { "exists" } else { "deleted" }.to_owned(),
             then: format!("created with {partitions}, without its records"),
             is_as_left: !exists,
@@ -225,13 +265,19 @@ async fn deleted(client: &Client, topics: &[TopicBefore]) -> Result<Vec<Restored
 fn new_topic(topic: &TopicBefore) -> NewTopic {
     NewTopic {
         name: topic.name.clone(),
-        assignments: topic.replicas.iter().map(|nodes| nodes.iter().copied().map(NodeId).collect()).collect(),
+        assignments: topic.replicas.iter().map(|ids| nodes(ids)).collect(),
         configs: topic.configs.clone(),
         ..NewTopic::default()
     }
 }
 
-fn name(partition: &ReplicasBefore) -> TopicPartition {
+/// Converts the ids of brokers.
+pub fn nodes(ids: &[i32]) -> Vec<NodeId> {
+    ids.iter().copied().map(NodeId).collect()
+}
+
+/// Returns the partition of recorded replicas.
+pub fn name(partition: &ReplicasBefore) -> TopicPartition {
     TopicPartition::new(partition.topic.as_str(), PartitionId(partition.partition))
 }
 
@@ -239,12 +285,12 @@ async fn replicas(client: &Client, partitions: &[ReplicasBefore]) -> Result<Vec<
     let mut names: Vec<&str> = partitions.iter().map(|partition| partition.topic.as_str()).collect();
     names.sort_unstable();
     names.dedup();
-    let topics: BTreeMap<_, _> = client.describe_topics(&names).await?.into_iter().collect();
+    let topics = existing_topics(client, &names).await?;
     let under_way = client.list_reassignments(None).await?;
     let mut steps = Vec::new();
     for partition in partitions {
         let name = name(partition);
-        let topic = topics.get(&partition.topic).and_then(|topic| topic.as_ref().ok());
+        let topic = topics.get(&partition.topic);
         let Some(now) = topic.and_then(|topic| topic.partition(name.partition)) else {
             return Err(CliError::new(Kind::Failed, format!("{name} no longer exists")));
         };
@@ -255,6 +301,7 @@ async fn replicas(client: &Client, partitions: &[ReplicasBefore]) -> Result<Vec<
             now: comma_separated(&replicas),
             then: comma_separated(&partition.before),
             target: name.to_string(),
+            owner: None,
         });
     }
     Ok(steps)

@@ -1,5 +1,7 @@
 //! `kr user delete`: deletes SCRAM credentials, and shows how many ACLs still contain the user.
 
+use std::collections::BTreeMap;
+
 use kr_client::admin::{AclFilter, CredentialChange, ScramMechanism};
 
 use super::Mechanism;
@@ -47,10 +49,16 @@ pub async fn run(args: &DeleteArgs, context: &mut Context) -> Result<Exit, CliEr
     let mut report = Report::default();
     let wanted: Vec<ScramMechanism> = args.mechanisms.iter().map(|m| (*m).into()).collect();
     // Without an authorizer or permission to read the ACLs, their number is unknown.
-    let acls = client.list_acls(&AclFilter::default()).await.ok();
+    let acls = client.list_acls(&AclFilter::default()).await.ok().map(|acls| {
+        let mut counts: BTreeMap<String, usize> = BTreeMap::new();
+        for acl in acls {
+            *counts.entry(acl.principal).or_default() += 1;
+        }
+        counts
+    });
     for (name, result) in client.describe_users(Some(&args.names)).await? {
         let principal = format!("User:{name}");
-        let naming = acls.as_ref().map(|acls| acls.iter().filter(|acl| acl.principal == principal).count());
+        let naming = acls.as_ref().map(|counts| counts.get(&principal).copied().unwrap_or(0));
         match result {
             Ok(credentials) => report.items.extend(
                 credentials
@@ -70,11 +78,7 @@ pub async fn run(args: &DeleteArgs, context: &mut Context) -> Result<Exit, CliEr
     change::make(context, &plan, &args.change, report, async |_, report| {
         let change = |row: &UserDeleteRow| (row.name.clone(), CredentialChange::Delete(row.what));
         let changes: Vec<_> = report.items.iter().map(change).collect();
-        for (name, result) in client.alter_users(&changes).await? {
-            if let Err(error) = result {
-                report.fail(&name, &error, |row| row.name == name);
-            }
-        }
+        report.record(client.alter_users(&changes).await?, |row| row.name.clone());
         Ok(None)
     })
     .await
@@ -95,6 +99,7 @@ fn plan(rows: &[UserDeleteRow]) -> Plan<'static> {
     Plan {
         action: format!("delete {count}"),
         operations: &[Operation::USER_SET],
+        partitions: 0,
         risk: Risk::Lossy,
         effects: rows.iter().map(effect).collect(),
         targets,

@@ -80,7 +80,8 @@ published!(UserSetRow, "user set");
 
 /// Runs `kr user set`.
 pub async fn run(args: &SetArgs, context: &mut Context) -> Result<Exit, CliError> {
-    let password = if args.change.dry_run { String::new() } else { password(args, context)? };
+    let would_ask = !args.generate && !args.password_stdin && context.io.is_interactive();
+    let password = if args.change.dry_run && would_ask { String::new() } else { password(args, context)? };
     let client = context.client().await?;
     let known = existing_credentials(&client, &args.name).await?;
     let mut mechanisms: Vec<ScramMechanism> = args.mechanisms.iter().map(|m| (*m).into()).collect();
@@ -136,6 +137,7 @@ fn plan(name: &str, rows: &[UserSetRow]) -> Plan<'static> {
     Plan {
         action: format!("set the password of user \"{name}\""),
         operations: &[Operation::USER_SET],
+        partitions: 0,
         // A replaced password cannot be restored.
         risk: if rows.iter().any(|row| row.replaced) { Risk::Lossy } else { Risk::Routine },
         effects: rows.iter().map(effect).collect(),

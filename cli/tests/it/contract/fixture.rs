@@ -68,6 +68,7 @@ fn populate(world: &mut World) {
     world.partition("small", 0).replicas = vec![1];
     world.partition("small", 0).isr = vec![1];
     world.features.push(("transaction.version", 1, 0, 2));
+    world.features.push(("kraft.version", 1, 0, 1));
     world.log_dirs.push("/data2".to_owned());
     for partition in 0..3 {
         world.partition("orders", partition).append(&batch(&["a", "b"], Codec::None)).unwrap();
@@ -346,7 +347,7 @@ fn users(asked: &DescribeUserScramCredentialsRequest) -> DescribeUserScramCreden
         }
         result.with_credential_infos(vec![CredentialInfo::default().with_mechanism(2).with_iterations(4096)])
     };
-    let results = match &asked.users {
+    let results = match asked.users.as_ref().filter(|users| !users.is_empty()) {
         Some(users) => users.iter().map(|user| result(&user.name)).collect(),
         None => vec![result("audit")],
     };

@@ -221,7 +221,7 @@ pub const ROWS: &[Row] = &[
     row("topic offsets", Reads, "orders", "orders nope", "nope"),
     row("topic produce", Streams, "orders -p 0", "", "nope"),
     row("topic producers", Reads, "orders", "orders nope", "nope"),
-    row("topic set-rf", Changes, "orders 2", "", "nope 2"),
+    row("topic set-rf", LosesData, "orders 2", "", "nope 2"),
     row("topic trim", LosesData, "orders --to end", "orders nope --to end", "nope --to end"),
     row("txn abort", LosesData, "orders-0 --start-offset 1", "", "orders-0 --start-offset 0"),
     row("txn describe", Reads, "import", "import nope", "nope"),

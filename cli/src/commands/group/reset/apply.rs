@@ -1,14 +1,15 @@
 //! Shows a planned change of offsets, asks for confirmation, commits the offsets and verifies them.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
-use kr_client::admin::{CommittedOffset, GroupType, NewOffset, Offsets, TopicPartition};
+use kr_client::admin::{AclOperation, CommittedOffset, GroupType, NewOffset, Offsets, TopicPartition};
 use kr_client::undo::{OffsetBefore, UndoData};
 use kr_client::{Error, ErrorCode};
 use kr_wire::ids::Offset;
 
 use super::changes::GroupChange;
 use super::offset_change::OffsetChange;
+use crate::change::denied;
 use crate::commands::prelude::*;
 
 /// Maximum number of partitions listed in the question.
@@ -34,9 +35,11 @@ pub async fn run<R: Item + From<OffsetChange>>(
     if changes.is_empty() {
         return context.show(&report);
     }
+    let rows = || changes.iter().flat_map(|change| &change.rows);
     let plan = Plan {
         action: action(words, &changes),
         operations: &[Operation::GROUP_OFFSETS_SET],
+        partitions: rows().map(OffsetChange::topic_partition).collect::<BTreeSet<_>>().len(),
         risk: words.risk,
         effects: effects(&changes),
         targets: changes.iter().map(|change| change.group.clone()).collect(),
@@ -53,9 +56,23 @@ pub async fn run<R: Item + From<OffsetChange>>(
     })
     .await?;
     if !is_made {
-        report.items = changes.into_iter().flat_map(|change| change.rows).map(R::from).collect();
+        let mut planned = Report::of(changes.into_iter().flat_map(|change| change.rows).collect());
+        predict_denials(&client, &mut planned).await;
+        report.items = planned.items.into_iter().map(R::from).collect();
+        report.failures.extend(planned.failures);
     }
     context.show(&report)
+}
+
+/// Moves the offsets that this user may not commit to the failures.
+async fn predict_denials(client: &Client, planned: &mut Report<OffsetChange>) {
+    let verb = "set the offsets of";
+    let mut groups: Vec<String> = planned.items.iter().map(|row| row.group.clone()).collect();
+    groups.dedup();
+    planned.record(denied::groups(client, &groups, AclOperation::Read, verb).await, |row| row.group.clone());
+    let topics: BTreeSet<&str> = planned.items.iter().map(|row| row.topic.as_str()).collect();
+    let unreadable = denied::topics(client, &Vec::from_iter(topics), AclOperation::Read, verb).await;
+    planned.record(unreadable, |row| row.topic.clone());
 }
 
 fn action(words: &Words, changes: &[GroupChange]) -> String {

@@ -60,7 +60,7 @@ pub struct ResetArgs {
     change: ChangeArgs,
 }
 
-/// Maximum number of groups in a file that an error message lists.
+/// Maximum number of groups that a message lists.
 const GROUPS_NAMED: usize = 5;
 
 /// Selection of partitions.
@@ -84,6 +84,19 @@ enum Source {
     File(FileOffsets),
 }
 
+impl Source {
+    /// Returns an error if `--topic` selects nothing among the offsets to copy.
+    fn check_choices(&self, choices: &[TopicChoice]) -> Result<(), CliError> {
+        match self {
+            Self::Place(_) => Ok(()),
+            Self::Group(offsets) => topics::check_choices(choices, offsets.keys(), "the other group"),
+            Self::File(file) => {
+                topics::check_choices(choices, file.values().flat_map(BTreeMap::keys), "the file")
+            }
+        }
+    }
+}
+
 /// Runs `kr group reset`.
 pub async fn run(args: &ResetArgs, context: &mut Context) -> Result<Exit, CliError> {
     let target = parse_target(&args.to)?;
@@ -101,20 +114,16 @@ pub async fn run(args: &ResetArgs, context: &mut Context) -> Result<Exit, CliErr
         check_groups(file, &names, &args.to)?;
         note_unused_groups(file, &names, context);
     }
-    let offset = if let Target::Offset(offset) = &target { Some(*offset) } else { None };
     let client = context.client().await?;
     let source = source(&client, target, file).await?;
+    source.check_choices(&args.topics.topics)?;
     let (standing, mut failures) =
         changeable::find_changeable_groups(&client, &names, "reset the offsets of", args.wait_empty).await;
     let (wanted, more) = requested_positions(&client, &source, &args.topics, standing).await?;
     failures.extend(more);
     let (changes, more) = changes::plan(&client, wanted).await;
     failures.extend(more);
-    // The form `offset:N` is explicit and needs no check.
-    if let Some(offset) = offset.filter(|_| !args.to.starts_with("offset:")) {
-        let ends = changes.iter().flat_map(|change| &change.rows).map(|row| row.end);
-        check_offset(offset, ends).map_err(|error| CliError::usage(format!("--to {error}")))?;
-    }
+    check_position(&args.to, &changes)?;
     warn_of_new_groups(&client, &changes, context).await;
     if changes.is_empty() && failures.is_empty() {
         let report = Report::<ResetRow> { applied: Some(!args.change.dry_run), ..Report::default() };
@@ -123,6 +132,17 @@ pub async fn run(args: &ResetArgs, context: &mut Context) -> Result<Exit, CliErr
     }
     let words = Words { action: "reset the offsets of", risk: Risk::Lossy };
     apply::run::<ResetRow>(context, &words, changes, failures, &args.change).await
+}
+
+/// Returns an error if `--to` is a number that is probably meant as a time. The form `offset:N` is explicit.
+pub fn check_position(to: &str, changes: &[changes::GroupChange]) -> Result<(), CliError> {
+    match parse_target(to)? {
+        Target::Offset(offset) if !to.starts_with("offset:") => {
+            let ends = changes.iter().flat_map(|change| &change.rows).map(|row| row.end);
+            check_offset(offset, ends).map_err(|error| CliError::usage(format!("--to {error}")))
+        }
+        _ => Ok(()),
+    }
 }
 
 /// Parses `--to`.
@@ -156,6 +176,7 @@ fn check_groups(file: &FileOffsets, names: &[String], to: &str) -> Result<(), Cl
 
 /// Lists the groups whose offsets in the file are not used, because their names may differ in case.
 fn note_unused_groups(file: &FileOffsets, names: &[String], context: &mut Context) {
+    let names: BTreeSet<&String> = names.iter().collect();
     let unused = file.keys().flatten().filter(|name| !names.contains(name)).map(String::as_str);
     let unused: Vec<&str> = unused.collect();
     if !unused.is_empty() {
@@ -178,11 +199,15 @@ async fn warn_of_new_groups(client: &Client, changes: &[changes::GroupChange], c
     }
     // Without the list of groups, only the suggestion is missing.
     let known = client.list_groups().await.map(|(groups, _)| groups).unwrap_or_default();
-    for name in created {
+    for name in created.iter().take(GROUPS_NAMED) {
         context.warn(&format!("warning: group \"{name}\" does not exist: it will be created"));
         if let Some(near) = suggest::nearest(name, known.iter().map(|group| group.id.as_str())) {
             context.warn(&format!("hint: did you mean \"{near}\"?"));
         }
+    }
+    if created.len() > GROUPS_NAMED {
+        let more = counted(created.len() - GROUPS_NAMED, "more group");
+        context.warn(&format!("warning: {more} will be created"));
     }
 }
 
@@ -227,16 +252,23 @@ async fn requested_positions(
     let (offsets, mut failures) = changes::offsets_of(client, &standing).await;
     let (named, more) = topics::resolve(client, &args.topics).await?;
     failures.extend(more);
+    // Positions are looked up once for all groups.
+    let mut of_all = BTreeMap::new();
+    if let Source::Place(target) = source {
+        let committed = offsets.values().flat_map(Offsets::keys).filter(|_| args.all_topics);
+        let (positions, more) =
+            positions_in(client, target, &committed.chain(&named).cloned().collect()).await;
+        failures.extend(more);
+        of_all = positions;
+    }
     let mut wanted = BTreeMap::new();
     for (group, offsets) in offsets {
         let Some(standing) = standing.get(&group).cloned() else { continue };
         let positions = match source {
-            Source::Place(target) => {
-                let places = if args.all_topics { offsets.keys().cloned().collect() } else { named.clone() };
-                let (positions, more) = positions_of_group(client, target, &places).await;
-                failures.extend(more);
-                positions
+            Source::Place(_) if args.all_topics => {
+                offsets.keys().filter_map(|place| Some((place.clone(), *of_all.get(place)?))).collect()
             }
+            Source::Place(_) => of_all.clone(),
             Source::Group(others) => {
                 let exactly = others.iter().map(|(place, other)| (place.clone(), other.offset.0));
                 chosen(exactly, args)
@@ -276,11 +308,11 @@ pub async fn positions_for_target(
             Err(CliError::usage(format!("\"{place}\" does not work for a new group"))
                 .hint("use earliest, latest, an offset or a time; see also `kr group clone`"))
         }
-        target => Ok(positions_of_group(client, &target, places).await),
+        target => Ok(positions_in(client, &target, places).await),
     }
 }
 
-async fn positions_of_group(
+async fn positions_in(
     client: &Client,
     target: &Target,
     places: &BTreeSet<TopicPartition>,

@@ -144,7 +144,7 @@ pub async fn run_pairs(
             None => names.push(given.clone()),
         }
     }
-    let edits = config::edits(&pairs, op);
+    let edits = config::edits(&pairs, op)?;
     if edits.is_empty() {
         return Err(CliError::usage("specify KEY=VALUE"));
     }

@@ -12,6 +12,9 @@ use kr_client::undo::UndoData;
 use kr_client::{ErrorCode, Route};
 use kr_wire::messages::CreateTopicsRequest;
 
+use super::measure::{broker_number, caps_min_isr};
+use super::min_isr::{PlannedReplication, warn_of_too_few_replicas};
+use crate::commands::config::refuse_conflicts;
 use crate::commands::config::value::in_kafkas_unit;
 use crate::commands::names::TopicNames;
 use crate::commands::prelude::*;
@@ -71,7 +74,7 @@ struct TopicCreateRow {
     id: Option<String>,
     partitions: Option<i32>,
     replication_factor: Option<i16>,
-    /// True if the ACL already existed.
+    /// True if the topic already existed.
     existed: bool,
 }
 
@@ -111,6 +114,7 @@ pub async fn run(args: &CreateArgs, context: &mut Context) -> Result<Exit, CliEr
     require_numbers(&context.client().await?, &topics).await?;
     let plan = plan(&topics);
     let client = context.client().await?;
+    warn_of_min_isr(&client, &topics, context).await;
     let report = Report::default();
     change::make_or_validate(context, &plan, &args.change, report, async |report, validate_only| {
         for (name, result) in client.create_topics(&topics, validate_only).await? {
@@ -135,6 +139,7 @@ pub async fn run(args: &CreateArgs, context: &mut Context) -> Result<Exit, CliEr
 
 /// Returns the topics described by the options, another topic or a file.
 async fn wanted_topics(args: &CreateArgs, context: &mut Context) -> Result<Vec<NewTopic>, CliError> {
+    refuse_conflicts(&args.configs)?;
     let own: BTreeMap<String, String> = args.configs.iter().cloned().collect();
     if let Some(file) = &args.from_file {
         if !args.names.is_empty() {
@@ -177,6 +182,27 @@ async fn require_numbers(client: &Client, topics: &[NewTopic]) -> Result<(), Cli
     }
 }
 
+/// Warns of topics with fewer replicas than `min.insync.replicas`. The default of the cluster counts only if the brokers
+/// would reject writes, because small topics are common in clusters whose default is meant for three replicas.
+async fn warn_of_min_isr(client: &Client, topics: &[NewTopic], context: &mut Context) {
+    const KEY: &str = "min.insync.replicas";
+    let inherited: Option<i32> =
+        if caps_min_isr(client).await { None } else { broker_number(client, KEY).await };
+    let min_isr = |topic: &NewTopic| topic.configs.get(KEY).map_or(inherited, |value| value.parse().ok());
+    let replicas = |topic: &NewTopic| {
+        let factor = topic.replication_factor.and_then(|factor| usize::try_from(factor).ok());
+        topic.assignments.iter().map(Vec::len).min().or(factor)
+    };
+    let needs_default = topics.iter().any(|topic| min_isr(topic).is_some() && replicas(topic).is_none());
+    let default: Option<usize> =
+        if needs_default { broker_number(client, "default.replication.factor").await } else { None };
+    let planned = topics.iter().filter_map(|topic| {
+        let (replicas, min_isr) = (replicas(topic).or(default)?, min_isr(topic)?);
+        Some(PlannedReplication { topic: topic.name.clone(), replicas, min_isr })
+    });
+    warn_of_too_few_replicas(context, planned);
+}
+
 fn plan(topics: &[NewTopic]) -> Plan<'static> {
     let effect = |topic: &NewTopic| {
         let number = |number: Option<String>| number.unwrap_or_else(|| "the default number of".to_owned());
@@ -193,6 +219,7 @@ fn plan(topics: &[NewTopic]) -> Plan<'static> {
     Plan {
         action: format!("create {}", counted(topics.len(), "topic")),
         operations: &[Operation::TOPIC_CREATE],
+        partitions: 0,
         risk: Risk::Routine,
         effects: topics.iter().map(effect).collect(),
         targets: topics.iter().map(|topic| topic.name.clone()).collect(),

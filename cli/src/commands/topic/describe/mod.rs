@@ -257,10 +257,11 @@ impl Facts {
             facts.groups = Some(groups::rows(client, &names, failures).await?);
         }
         if args.wants(Section::Producers) {
-            let mut by_topic = BTreeMap::new();
-            for topic in topics {
-                let places: BTreeSet<_> = measure::all_partitions([topic]).into_iter().collect();
-                by_topic.insert(topic.name.clone(), producers::rows(client, &places, None, failures).await);
+            let mut by_topic: BTreeMap<String, Vec<ProducerRow>> =
+                topics.iter().map(|topic| (topic.name.clone(), Vec::new())).collect();
+            let places: BTreeSet<_> = places.into_iter().collect();
+            for row in producers::rows(client, &places, None, failures).await {
+                by_topic.entry(row.topic.clone()).or_default().push(row);
             }
             facts.producers = Some(by_topic);
         }

@@ -5,16 +5,20 @@
 
 mod target;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use jiff::Timestamp;
-use kr_client::admin::{OffsetSpec, TopicPartition};
+use kr_client::admin::{AclOperation, ConfigTarget, OffsetSpec, TopicPartition, list_items};
 use kr_client::cluster_view::Topic;
+use kr_client::{Error, ErrorCode};
 use kr_wire::ids::Offset;
 
 use super::measure::{self, Ends};
 use super::partition_set::PartitionSet;
+use super::readers::Reader;
 use super::select::{TopicSelection, refuse_internal};
+use super::usage::known_readers;
+use crate::change::denied;
 use crate::commands::names;
 use crate::commands::prelude::*;
 use target::Target;
@@ -96,6 +100,18 @@ pub async fn run(args: &TrimArgs, context: &mut Context) -> Result<Exit, CliErro
     let targets = targets(args, context, &mut report.failures).await?;
     let client = context.client().await?;
     report.items = preview(&client, &targets, &mut report.failures).await;
+    refuse_compacted(&client, &mut report).await;
+    if args.change.dry_run {
+        let denied = denied::topics(
+            &client,
+            &changed_topics(&report.items),
+            AclOperation::Delete,
+            "delete records of",
+        )
+        .await;
+        report.record(denied, |row| row.topic.clone());
+    }
+    warn_of_unread_records(&client, &report.items, context).await;
     let pending: BTreeMap<TopicPartition, Option<Offset>> = report
         .items
         .iter()
@@ -138,7 +154,7 @@ async fn targets(
         false => refuse_internal(topic, "deleting its records loses committed offsets or transactions"),
     };
     if let Some(file) = &args.from_file {
-        if !args.topics.is_empty() {
+        if !args.topics.is_empty() || args.topics.is_pattern() {
             return Err(CliError::usage("use either topic names or --from-file"));
         }
         let text = names::read_text(file, context)?;
@@ -148,17 +164,17 @@ async fn targets(
         let names: Vec<&str> = targets.keys().map(|place| &*place.topic).collect();
         let mut unique = names.clone();
         unique.dedup();
-        let mut missing = Vec::new();
+        let mut missing = BTreeSet::new();
         for (name, topic) in client.describe_topics(&unique).await? {
             match topic {
                 Ok(topic) => refuse(&topic)?,
                 Err(error) => {
                     failures.push(Failure::of(name.as_str(), &error));
-                    missing.push(name);
+                    missing.insert(name);
                 }
             }
         }
-        targets.retain(|place, _| !missing.iter().any(|name| **name == *place.topic));
+        targets.retain(|place, _| !missing.contains(&*place.topic));
         return Ok(targets);
     }
     let to = args.to.as_deref().unwrap_or("end");
@@ -224,6 +240,59 @@ async fn preview(
     rows
 }
 
+/// Returns the topics that lose records, each once.
+fn changed_topics(rows: &[TrimRow]) -> Vec<&str> {
+    let mut names: Vec<&str> =
+        rows.iter().filter(|row| !row.is_idle()).map(|row| row.topic.as_str()).collect();
+    names.dedup();
+    names
+}
+
+/// Moves the partitions of topics that are only compacted to the failures, because their leaders would refuse.
+async fn refuse_compacted(client: &Client, report: &mut Report<TrimRow>) {
+    const POLICY: &[&str] = &["cleanup.policy"];
+    let names = changed_topics(&report.items).into_iter();
+    let targets: Vec<ConfigTarget> = names.map(|name| ConfigTarget::Topic(name.to_owned())).collect();
+    let configs = measure::config_values(client, targets.into_iter(), POLICY).await;
+    let is_refused = |row: &TrimRow| {
+        let policy = configs.get(&row.topic).and_then(|values| values.get(POLICY[0]));
+        let has = |item: &str| policy.is_some_and(|policy| list_items(policy).any(|known| known == item));
+        !row.is_idle() && has("compact") && !has("delete")
+    };
+    for row in report.items.extract_if(.., |row| is_refused(row)) {
+        let what = format!("delete records of {}", row.name());
+        let error = Error::broker(what, ErrorCode::POLICY_VIOLATION, Some("the topic is compacted"));
+        let hint = "Kafka deletes records by offset only if cleanup.policy includes delete";
+        report.failures.push(Failure::of(row.name(), &error).hint(hint));
+    }
+}
+
+/// Warns of groups whose committed offsets lie before the new start of a partition.
+async fn warn_of_unread_records(client: &Client, rows: &[TrimRow], context: &mut Context) {
+    let topics = changed_topics(rows);
+    if topics.is_empty() {
+        return;
+    }
+    let (readers, knows_all) = known_readers(client, &topics).await;
+    if !knows_all {
+        context
+            .warn("warning: not all groups could be examined: some may lose records that they have not read");
+    }
+    let rows: BTreeMap<TopicPartition, &TrimRow> = rows.iter().map(|row| (row.place(), row)).collect();
+    let warning = |reader: &Reader| {
+        let unread = reader.consumed.iter().filter_map(|(place, committed)| {
+            let row = rows.get(place)?;
+            Some((row.start_after - committed.as_ref()?.offset.0.max(row.start_before)).max(0))
+        });
+        let unread = unread.fold(0, i64::saturating_add);
+        let group = &reader.group.id;
+        (unread > 0).then(|| {
+            format!("group \"{group}\" loses up to {} that it has not read", counted(unread, "record"))
+        })
+    };
+    change::warn(context, readers.iter().filter_map(warning));
+}
+
 fn plan(rows: &[TrimRow]) -> Plan<'static> {
     let hit: Vec<&TrimRow> = rows.iter().filter(|row| !row.is_idle()).collect();
     let effect = |row: &&TrimRow| {
@@ -234,14 +303,13 @@ fn plan(rows: &[TrimRow]) -> Plan<'static> {
             end - start_before
         )
     };
-    let mut targets: Vec<String> = hit.iter().map(|row| row.topic.clone()).collect();
-    targets.dedup();
     let records: i64 = hit.iter().map(|row| row.records).sum();
     Plan {
         action: format!("delete up to {} of {}", counted(records, "record"), counted(hit.len(), "partition")),
         operations: &[Operation::TOPIC_TRIM],
         risk: Risk::Lossy,
         effects: hit.iter().map(effect).collect(),
-        targets,
+        targets: changed_topics(rows).into_iter().map(str::to_owned).collect(),
+        partitions: hit.len(),
     }
 }
