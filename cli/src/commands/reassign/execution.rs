@@ -136,6 +136,7 @@ impl PlanExecution<'_> {
                 directories.entry(*node).or_default().insert(change.partition.clone(), directory.clone());
             }
         }
+        let mut unmoved = BTreeSet::new();
         for (broker, moves) in directories {
             for (name, result) in self.client.move_replicas(broker, &moves).await? {
                 // A replica that does not exist yet will be created in the requested directory.
@@ -143,9 +144,11 @@ impl PlanExecution<'_> {
                     && error.code() != Some(kr_client::ErrorCode::REPLICA_NOT_AVAILABLE)
                 {
                     report.failures.push(Failure::of(format!("{name} on broker {broker}"), &error));
+                    unmoved.insert(name);
                 }
             }
         }
+        started.retain(|change| change.from != change.to || !unmoved.contains(&change.partition));
         Ok(started)
     }
 
