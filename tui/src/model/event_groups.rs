@@ -88,8 +88,12 @@ pub fn add(event_groups: &mut VecDeque<EventGroup>, event: &Event, number: u64) 
     let key = (event.batch, event.source);
     let batch = event_groups.back().filter(|last| last.key == key).map_or(number, |last| last.batch);
     let event_group = EventGroup::of(event, number, batch);
+    if !is_folded(event_group.kind) {
+        event_groups.push_back(event_group);
+        return;
+    }
     let mut mine = event_groups.iter_mut().rev().take_while(|other| other.batch == batch);
-    match mine.find(|other| other.kind == event_group.kind && is_folded(event_group.kind)) {
+    match mine.find(|other| other.kind == event_group.kind) {
         Some(known) => known.add(event_group),
         None => event_groups.push_back(event_group),
     }
