@@ -8,56 +8,38 @@
 //! (KIP-1071) are implemented. The broker authorizes requests, checks that topics exist, and splits requests that
 //! concern several partitions.
 
-mod appends;
-mod changes;
-mod cluster_metadata;
-mod config;
-mod consumer;
-mod effects;
 mod group;
-mod inspect;
-mod load;
-mod modern;
 mod mutants;
-mod offsets;
 mod partition;
-mod request;
-mod routing;
-mod settle;
 mod shard;
 mod share;
-mod share_partition;
-mod share_state;
-mod streams;
 mod timers;
 mod txn;
 
-#[cfg(test)]
-mod tests;
-
-pub use appends::AppendId;
-pub use cluster_metadata::{ClusterMetadata, GroupOverrides, GroupSettings, TopicMetadata};
-pub use config::{
+pub use group::cluster_metadata::{ClusterMetadata, GroupOverrides, GroupSettings, TopicMetadata};
+pub use group::config::{
     ConsumerConfig, GroupConfig, GroupTimeOverrides, GroupTimes, MigrationPolicy, ShareGroupConfig,
 };
-pub use consumer::Assignor;
+pub use group::consumer::Assignor;
+pub use group::offsets::{join_offset_fetch, split_offset_fetch};
+pub use group::request::{Caller, GroupRequest, GroupResponse};
+pub use group::shard::{GroupShard, Output, TopicPartitions};
+pub use group::share::{ShareCallId, SharePartitionsOfTopic, ShareStateResults};
+pub use group::streams::{MISSING_INTERNAL_TOPICS, StreamsConfig, StreamsOverrides, topics_of};
 #[cfg(any(test, feature = "mutants"))]
 pub use mutants::Mutants;
-pub use offsets::{join_offset_fetch, split_offset_fetch};
 pub use partition::partition_for;
-pub use request::{Caller, GroupRequest, GroupResponse};
-pub use shard::{GroupShard, Output, Replayed, Token, TopicPartitions};
-pub use share::{ShareCallId, SharePartitionsOfTopic, ShareStateResults};
-pub use share_partition::{
+pub use shard::AppendId;
+pub use shard::{Replayed, Token};
+pub use share::partition::{
     AcknowledgeError, AcknowledgeType, Acknowledgement, AcquireMode, AcquireRequest, AcquiredRecords,
     DeadLetterCause, DeadLetters, FetchedBatch, ShareConfig, SharePartition, StateWrite, UpdateId,
     check_acknowledgements,
 };
-pub use share_state::{
+pub use share::state::{
     ShareState, ShareStateAction, ShareStateConfig, ShareStateOutput, ShareStateRequest, ShareStateResponse,
     ShareStateResult, ShareStateShard, ShareStateSummary,
 };
-pub use streams::{MISSING_INTERNAL_TOPICS, StreamsConfig, StreamsOverrides, topics_of};
 #[cfg(any(test, feature = "mutants"))]
 pub use txn::TxnMutants;
 pub use txn::{

@@ -1,74 +1,7 @@
-//! Share groups (KIP-932): members, assignments, and the partitions that have state. Kafka: `ShareGroup`.
+//! Delivery state of share groups (KIP-932). The leader of a partition keeps it in memory ([`partition`]), and the share
+//! coordinator stores it ([`state`]).
 //!
-//! Several members can read the same partition, so a member gets its target assignment with its next heartbeat and
-//! never waits for another member.
-//!
-//! The share coordinator stores the delivery state of each partition. A partition is assigned only after the share
-//! coordinator has created its state:
-//!
-//! ```text
-//!   subscribed ──► initializing ──(state is created)──► initialized ──► assigned
-//! ```
+//! Members and assignments belong to the group coordinator: see [`crate::group::share`].
 
-mod alter_offsets;
-mod assignor;
-mod calls;
-mod delete_state;
-mod describe;
-mod draft;
-mod heartbeat;
-mod replay;
-mod requests;
-mod state_partitions;
-
-use std::collections::{BTreeMap, BTreeSet};
-
-use kr_wire::ids::{PartitionId, TopicId};
-
-use crate::modern::{ModernGroup, ModernMember};
-
-pub(crate) use calls::{ShareCall, ShareCalls};
-pub use calls::{ShareCallId, ShareStateResults};
-pub use describe::SharePartitionsOfTopic;
-pub(crate) use draft::ShareDraft;
-use state_partitions::StatePartitions;
-
-/// Group with the share protocol.
-pub(crate) type ShareGroup = ModernGroup<Share>;
-
-/// Member of a share group.
-pub(crate) type ShareMember = ModernMember<Share>;
-
-/// State that only share groups have.
-#[derive(Clone, Debug, Default, PartialEq)]
-pub(crate) struct Share {
-    metadata_hash: i64,
-    state: StatePartitions,
-    /// Version of the cluster metadata that the subscriptions were last checked against. Not recorded.
-    compared_metadata: Option<i64>,
-}
-
-impl ShareGroup {
-    /// Returns true if a member subscribes to the topic.
-    pub(crate) fn is_subscribed_to(&self, topic: &str) -> bool {
-        self.subscribed_topics().contains(topic)
-    }
-
-    /// Returns the names of all subscribed topics.
-    fn subscribed_topics(&self) -> BTreeSet<&str> {
-        let names = self.members.values().flat_map(|member| &member.metadata.subscribed_topic_names);
-        names.map(String::as_str).collect()
-    }
-
-    /// Returns true if the assigned partitions of a subscribed topic are not the ones that have state.
-    fn has_outdated_partitions(&self) -> bool {
-        let mut assigned = BTreeMap::<TopicId, BTreeSet<PartitionId>>::new();
-        for (topic, partitions) in self.target.values().flat_map(|target| target.iter()) {
-            assigned.entry(*topic).or_default().extend(partitions);
-        }
-        let subscribed = self.subscribed_topics();
-        let mut ready =
-            self.own.state.initialized.iter().filter(|(_, topic)| subscribed.contains(topic.name.as_str()));
-        ready.any(|(id, topic)| assigned.get(id) != Some(&topic.partitions))
-    }
-}
+pub(crate) mod partition;
+pub(crate) mod state;

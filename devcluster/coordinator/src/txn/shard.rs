@@ -17,10 +17,8 @@ use super::init::{self, Init};
 use super::markers::Markers;
 use super::request::{AddPartitions, EndTransaction, InitProducer, TxnRequest, TxnResponse};
 use super::state::{Ending, State, TopicPartition, Transaction, tombstone};
-use crate::appends::AppendId;
-use crate::effects::append_error;
 use crate::mutants::mutant;
-use crate::shard::{Lifecycle, Token};
+use crate::shard::{AppendId, Lifecycle, Token, append_error};
 use crate::timers::Timers;
 
 /// Effect that the driver performs, in order.

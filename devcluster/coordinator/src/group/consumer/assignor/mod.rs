@@ -1,0 +1,75 @@
+//! Server-side assignors. They compute the target assignment of a group from the subscriptions and the previous target
+//! assignment.
+
+mod range;
+mod uniform;
+mod uniform_mixed;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use kr_wire::ids::TopicId;
+
+use super::member::Partitions;
+use crate::group::cluster_metadata::ClusterMetadata;
+
+/// Built-in assignor (`group.consumer.assignors`).
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Assignor {
+    /// Distributes the partitions evenly. Members keep their previous partitions where possible.
+    Uniform,
+    /// Assigns consecutive partitions of each topic to each member, and the same partition numbers in topics of the
+    /// same size.
+    Range,
+}
+
+impl Assignor {
+    /// Returns the assignor with this name.
+    pub fn from_name(name: &str) -> Option<Self> {
+        match name {
+            "uniform" => Some(Self::Uniform),
+            "range" => Some(Self::Range),
+            _ => None,
+        }
+    }
+
+    /// Returns the name used by members and in DescribeGroups.
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Uniform => "uniform",
+            Self::Range => "range",
+        }
+    }
+}
+
+/// Member of a group, as input for an assignor.
+#[derive(Clone, Debug)]
+pub(super) struct Subscriber {
+    pub(super) id: Arc<str>,
+    pub(super) instance_id: Option<String>,
+    /// Existing topics that the member subscribes to.
+    pub(super) topics: BTreeSet<TopicId>,
+    /// Previous target assignment.
+    pub(super) previous: Partitions,
+}
+
+/// Partitions of each member, by member id. Members without partitions may be missing.
+pub(super) type Targets = BTreeMap<Arc<str>, Partitions>;
+
+/// Computes the target assignment.
+pub(super) fn assign(assignor: Assignor, members: &[Subscriber], cluster: &ClusterMetadata) -> Targets {
+    let topics: BTreeMap<TopicId, i32> = members
+        .iter()
+        .flat_map(|member| &member.topics)
+        .filter_map(|id| Some((*id, cluster.topic_by_id(*id)?.partition_count())))
+        .collect();
+    let same_topics = members.windows(2).all(|pair| pair[0].topics == pair[1].topics);
+    match assignor {
+        Assignor::Range => range::assign(members, &topics),
+        Assignor::Uniform if same_topics => uniform::assign(members, &topics),
+        Assignor::Uniform => uniform_mixed::assign(members, &topics),
+    }
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,125 @@
+//! Deletion of offsets: OffsetDelete, DeleteGroups and deleted topics.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use kr_wire::error_code::ErrorCode;
+use kr_wire::messages::delete_groups_response::DeletableGroupResult;
+use kr_wire::messages::offset_delete_response::{OffsetDeleteResponsePartition, OffsetDeleteResponseTopic};
+use kr_wire::messages::{GroupId, OffsetDeleteRequest, OffsetDeleteResponse};
+use kr_wire::time::Now;
+
+use super::OffsetKey;
+use crate::group::appends::Completion;
+use crate::group::request::GroupResponse;
+use crate::group::shard::{Group, GroupShard, TopicPartitions};
+use crate::shard::Token;
+
+impl GroupShard {
+    /// Deletes offsets of topics that the group does not subscribe to (KIP-496).
+    pub(crate) fn offset_delete(&mut self, request: &OffsetDeleteRequest, token: Token, now: Now) {
+        if request.group_id.is_empty() {
+            let response = refused(ErrorCode::INVALID_GROUP_ID);
+            return self.fx.reply(token, GroupResponse::OffsetDelete(response));
+        }
+        let (response, to_delete) = match self.groups.get(request.group_id.as_str()) {
+            // The offsets of a share group are deleted with DeleteShareGroupOffsets.
+            None | Some(Group::Share(_)) => (refused(ErrorCode::GROUP_ID_NOT_FOUND), Vec::new()),
+            Some(group) if !group.is_empty() && !group.members_are_consumers() => {
+                (refused(ErrorCode::NON_EMPTY_GROUP), Vec::new())
+            }
+            Some(group) => {
+                let known = self.offsets.keys_of_group(&request.group_id);
+                choose(request, group, known)
+            }
+        };
+        if to_delete.is_empty() {
+            return self.fx.reply(token, GroupResponse::OffsetDelete(response));
+        }
+        self.delete_offsets(to_delete, Completion::OffsetDelete(token, response), now);
+    }
+
+    /// Deletes an empty group and its offsets. The share coordinators delete the state of a share group first.
+    pub(crate) fn delete_group(&mut self, id: &GroupId, token: Token, now: Now) {
+        if !self.delete_share_state(id, token, now) {
+            self.delete_group_records(id, token, now);
+        }
+    }
+
+    /// Writes the tombstones of an empty group and its offsets.
+    pub(crate) fn delete_group_records(&mut self, id: &GroupId, token: Token, now: Now) {
+        let error = match self.groups.get(id.as_str()) {
+            None => ErrorCode::GROUP_ID_NOT_FOUND,
+            Some(group) if !group.is_empty() => ErrorCode::NON_EMPTY_GROUP,
+            Some(_) => ErrorCode::NONE,
+        };
+        let entry = match error {
+            ErrorCode::NONE => self.groups.remove_entry(id.as_str()),
+            _ => None,
+        };
+        let Some((key, group)) = entry else {
+            let response = DeletableGroupResult::default().with_group_id(id.clone()).with_error_code(error.0);
+            return self.fx.reply(token, GroupResponse::Delete(response));
+        };
+        let to_delete = self.offsets.keys_of_group(&key);
+        let mut records: Vec<_> = to_delete.iter().map(|key| key.record(None)).collect();
+        records.extend(group.tombstones(&key));
+        let waiting = Completion::Delete(token, id.clone(), Box::new(group));
+        let append = self.fx.append(records, waiting, now);
+        self.offsets.stage(append, to_delete.into_iter().map(|key| (key, None)).collect());
+    }
+
+    /// Deletes the offsets of deleted partitions.
+    pub(crate) fn forget_partitions(&mut self, topics: &TopicPartitions, now: Now) {
+        let groups: Vec<Arc<str>> = self.offsets.groups().into_iter().cloned().collect();
+        for group in groups {
+            let is_gone =
+                |key: &OffsetKey| topics.get(&*key.topic).is_some_and(|gone| gone.contains(&key.partition));
+            let to_delete = self.offsets.keys_of_group(&group);
+            let to_delete: Vec<_> = to_delete.into_iter().filter(is_gone).collect();
+            if !to_delete.is_empty() {
+                self.delete_offsets(to_delete, Completion::Nothing, now);
+            }
+        }
+    }
+
+    fn delete_offsets(&mut self, to_delete: Vec<OffsetKey>, waiting: Completion, now: Now) {
+        let records = to_delete.iter().map(|key| key.record(None)).collect();
+        let append = self.fx.append(records, waiting, now);
+        self.offsets.stage(append, to_delete.into_iter().map(|key| (key, None)).collect());
+    }
+}
+
+fn refused(error: ErrorCode) -> OffsetDeleteResponse {
+    OffsetDeleteResponse::default().with_error_code(error.0)
+}
+
+/// Returns the response, and the offsets among `known` that are deleted.
+fn choose(
+    request: &OffsetDeleteRequest,
+    group: &Group,
+    known: Vec<OffsetKey>,
+) -> (OffsetDeleteResponse, Vec<OffsetKey>) {
+    let mut named = BTreeSet::new();
+    for topic in &request.topics {
+        named.extend(topic.partitions.iter().map(|p| (topic.name.as_str(), p.partition_index)));
+    }
+    let mut to_delete = known;
+    to_delete
+        .retain(|key| named.contains(&(&*key.topic, key.partition.0)) && !group.is_subscribed_to(&key.topic));
+    let topics = request.topics.iter().map(|topic| {
+        let error = match group.is_subscribed_to(&topic.name) {
+            true => ErrorCode::GROUP_SUBSCRIBED_TO_TOPIC,
+            false => ErrorCode::NONE,
+        };
+        let partitions = topic.partitions.iter().map(|partition| {
+            OffsetDeleteResponsePartition::default()
+                .with_partition_index(partition.partition_index)
+                .with_error_code(error.0)
+        });
+        OffsetDeleteResponseTopic::default()
+            .with_name(topic.name.clone())
+            .with_partitions(partitions.collect())
+    });
+    (OffsetDeleteResponse::default().with_topics(topics.collect()), to_delete)
+}

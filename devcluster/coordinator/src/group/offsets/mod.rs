@@ -1,0 +1,323 @@
+//! Committed offsets of groups, including those that are not replicated yet.
+//!
+//! Clients see only replicated offsets. A commit or deletion is staged until its append is replicated. Offsets that are
+//! committed in a transaction take effect when the transaction ends.
+
+mod commit;
+mod delete;
+mod expiry;
+mod fetch;
+
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::sync::Arc;
+
+use kr_wire::group_records::{GroupRecord, KeyValue, OffsetCommitKey, OffsetCommitValue};
+use kr_wire::ids::{PartitionId, ProducerId};
+
+use crate::shard::AppendId;
+
+pub(crate) use fetch::offset_fetch_error;
+pub use fetch::{join_offset_fetch, split_offset_fetch};
+
+/// Partition with a committed offset of a group.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct OffsetKey {
+    pub(crate) group: Arc<str>,
+    pub(crate) topic: Arc<str>,
+    pub(crate) partition: PartitionId,
+}
+
+impl OffsetKey {
+    /// Builds the record of an offset, or its tombstone.
+    pub(crate) fn record(&self, value: Option<OffsetCommitValue>) -> KeyValue {
+        let key = OffsetCommitKey {
+            group: self.group.to_string(),
+            topic: self.topic.to_string(),
+            partition: self.partition,
+        };
+        GroupRecord::OffsetCommit(key, value).encode()
+    }
+}
+
+impl From<OffsetCommitKey> for OffsetKey {
+    fn from(key: OffsetCommitKey) -> Self {
+        let OffsetCommitKey { group, topic, partition } = key;
+        Self { group: group.into(), topic: topic.into(), partition }
+    }
+}
+
+#[derive(Clone, Debug, Default)]
+struct Slot {
+    committed: Option<OffsetCommitValue>,
+    /// Changes that are not replicated yet, oldest first. `None` is a deletion.
+    staged: VecDeque<(AppendId, Option<OffsetCommitValue>)>,
+}
+
+type Topics = BTreeMap<Arc<str>, BTreeMap<PartitionId, Slot>>;
+
+/// Offsets of all groups of a shard.
+#[derive(Debug, Default)]
+pub(crate) struct Offsets {
+    groups: BTreeMap<Arc<str>, Topics>,
+    staged: BTreeMap<AppendId, Vec<OffsetKey>>,
+    /// Transactional offsets that are not replicated yet.
+    staged_open: BTreeMap<AppendId, (ProducerId, OpenCommits)>,
+    /// Replicated offsets of open transactions.
+    open: BTreeMap<ProducerId, OpenCommits>,
+}
+
+/// Offsets committed in a transaction. `None` if a later commit outside the transaction replaced the offset.
+type OpenCommits = BTreeMap<OffsetKey, Option<OffsetCommitValue>>;
+
+impl Offsets {
+    /// Returns the committed offset of a partition.
+    pub(crate) fn committed(&self, group: &str, topic: &str, at: PartitionId) -> Option<&OffsetCommitValue> {
+        self.groups.get(group)?.get(topic)?.get(&at)?.committed.as_ref()
+    }
+
+    /// Returns the committed offsets of a group, ordered by topic and partition.
+    pub(crate) fn of_group(
+        &self,
+        group: &str,
+    ) -> impl Iterator<Item = (&Arc<str>, PartitionId, &OffsetCommitValue)> {
+        let slots = self.groups.get(group).into_iter().flatten();
+        slots.flat_map(|(topic, partitions)| {
+            partitions.iter().filter_map(move |(at, slot)| Some((topic, *at, slot.committed.as_ref()?)))
+        })
+    }
+
+    /// Returns the partitions that will have an offset after all pending changes are replicated and all transactions
+    /// are committed.
+    pub(crate) fn keys_of_group(&self, group: &str) -> Vec<OffsetKey> {
+        let open = self.in_transactions().filter(|(key, value)| value.is_some() && &*key.group == group);
+        let mut keys: BTreeSet<OffsetKey> = open.map(|(key, _)| key.clone()).collect();
+        let Some((group, topics)) = self.groups.get_key_value(group) else {
+            return keys.into_iter().collect();
+        };
+        for (topic, partitions) in topics {
+            for (partition, slot) in partitions {
+                let key = OffsetKey { group: group.clone(), topic: topic.clone(), partition: *partition };
+                match slot.staged.back() {
+                    Some((_, None)) => {
+                        keys.remove(&key);
+                    }
+                    None if slot.committed.is_none() => {}
+                    _ => {
+                        keys.insert(key);
+                    }
+                }
+            }
+        }
+        keys.into_iter().collect()
+    }
+
+    /// Returns the groups that have offsets, including those in open transactions.
+    pub(crate) fn groups(&self) -> BTreeSet<&Arc<str>> {
+        self.groups.keys().chain(self.in_transactions().map(|(key, _)| &key.group)).collect()
+    }
+
+    /// Returns the offsets of all open transactions, replicated or not.
+    fn in_transactions(&self) -> impl Iterator<Item = (&OffsetKey, &Option<OffsetCommitValue>)> {
+        let staged = self.staged_open.values().flat_map(|(_, commits)| commits);
+        self.open.values().flatten().chain(staged)
+    }
+
+    /// Returns the partitions of a group that have offsets in an open transaction.
+    pub(crate) fn unstable(&self, group: &str) -> BTreeSet<&OffsetKey> {
+        self.in_transactions().map(|(key, _)| key).filter(|key| &*key.group == group).collect()
+    }
+
+    /// Stages offsets or deletions (`None`) until their append is replicated.
+    pub(crate) fn stage(&mut self, append: AppendId, changes: Vec<(OffsetKey, Option<OffsetCommitValue>)>) {
+        let mut keys = Vec::with_capacity(changes.len());
+        for (key, value) in changes {
+            self.slot(&key).staged.push_back((append, value));
+            keys.push(key);
+        }
+        self.staged.entry(append).or_default().extend(keys);
+    }
+
+    /// Stages offsets of a transaction until their append is replicated. They take effect when the transaction is
+    /// committed.
+    pub(crate) fn stage_open(
+        &mut self,
+        append: AppendId,
+        producer: ProducerId,
+        commits: Vec<(OffsetKey, Option<OffsetCommitValue>)>,
+    ) {
+        self.staged_open.insert(append, (producer, commits.into_iter().collect()));
+    }
+
+    /// Applies the staged changes of an append, or discards them if it failed.
+    pub(crate) fn settle(&mut self, append: AppendId, replicated: bool) {
+        if let Some((producer, commits)) = self.staged_open.remove(&append)
+            && replicated
+        {
+            self.open.entry(producer).or_default().extend(commits);
+        }
+        for key in self.staged.remove(&append).unwrap_or_default() {
+            let slot = self.slot(&key);
+            while let Some(index) = slot.staged.iter().position(|(id, _)| *id == append) {
+                let Some((_, value)) = slot.staged.remove(index) else { break };
+                if replicated {
+                    slot.committed = value;
+                }
+            }
+            if replicated {
+                self.supersede(&key);
+            }
+            self.prune(&key);
+        }
+    }
+
+    /// Applies a record. An offset of a transaction takes effect when the transaction ends.
+    pub(crate) fn replay(
+        &mut self,
+        key: OffsetKey,
+        value: Option<OffsetCommitValue>,
+        producer: Option<ProducerId>,
+    ) {
+        if let Some(producer) = producer {
+            self.open.entry(producer).or_default().insert(key, value);
+            return;
+        }
+        self.slot(&key).committed = value;
+        self.supersede(&key);
+        self.prune(&key);
+    }
+
+    /// Ends a transaction: applies its offsets if it was committed, otherwise discards them.
+    pub(crate) fn end_transaction(&mut self, producer: ProducerId, committed: bool) {
+        for (key, value) in self.open.remove(&producer).unwrap_or_default() {
+            if committed && value.is_some() {
+                self.slot(&key).committed = value;
+            }
+        }
+    }
+
+    /// Handles an offset that is newer than those in open transactions. The older ones no longer take effect, because
+    /// compaction keeps only the latest record, but the partition stays unstable. A deletion removes them completely.
+    fn supersede(&mut self, later: &OffsetKey) {
+        if self.slot(later).committed.is_none() {
+            return self.open.values_mut().for_each(|commits| drop(commits.remove(later)));
+        }
+        self.open.values_mut().filter_map(|commits| commits.get_mut(later)).for_each(|value| *value = None);
+    }
+
+    fn slot(&mut self, key: &OffsetKey) -> &mut Slot {
+        let topics = self.groups.entry(key.group.clone()).or_default();
+        topics.entry(key.topic.clone()).or_default().entry(key.partition).or_default()
+    }
+
+    /// Removes an empty slot, and its topic and group if they are empty too.
+    fn prune(&mut self, key: &OffsetKey) {
+        let Some(topics) = self.groups.get_mut(&key.group) else { return };
+        let Some(partitions) = topics.get_mut(&key.topic) else { return };
+        let is_empty = |slot: &Slot| slot.committed.is_none() && slot.staged.is_empty();
+        if partitions.get(&key.partition).is_some_and(is_empty) {
+            partitions.remove(&key.partition);
+        }
+        if partitions.is_empty() {
+            topics.remove(&key.topic);
+        }
+        if topics.is_empty() {
+            self.groups.remove(&key.group);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use kr_wire::ids::Offset;
+
+    use super::*;
+
+    fn key(partition: i32) -> OffsetKey {
+        let partition = PartitionId(partition);
+        OffsetKey { group: "g".into(), topic: "t".into(), partition }
+    }
+
+    fn at(offset: i64) -> OffsetCommitValue {
+        OffsetCommitValue { offset: Offset(offset), ..Default::default() }
+    }
+
+    fn offset(offsets: &Offsets) -> Option<i64> {
+        offsets.committed("g", "t", PartitionId(0)).map(|committed| committed.offset.0)
+    }
+
+    #[test]
+    fn commit_is_visible_once_it_is_replicated() {
+        let mut offsets = Offsets::default();
+        offsets.stage(AppendId(0), vec![(key(0), Some(at(5)))]);
+        assert_eq!(offset(&offsets), None);
+        offsets.settle(AppendId(0), true);
+        assert_eq!(offset(&offsets), Some(5));
+    }
+
+    #[test]
+    fn failed_commit_keeps_the_previous_offset() {
+        let mut offsets = Offsets::default();
+        offsets.replay(key(0), Some(at(1)), None);
+        offsets.stage(AppendId(0), vec![(key(0), Some(at(5)))]);
+        offsets.stage(AppendId(1), vec![(key(0), Some(at(7)))]);
+        offsets.settle(AppendId(0), false);
+        assert_eq!(offset(&offsets), Some(1));
+        offsets.settle(AppendId(1), true);
+        assert_eq!(offset(&offsets), Some(7));
+    }
+
+    #[test]
+    fn last_commit_in_an_append_wins() {
+        let mut offsets = Offsets::default();
+        offsets.stage(AppendId(0), vec![(key(0), Some(at(5))), (key(0), Some(at(6)))]);
+        offsets.settle(AppendId(0), true);
+        assert_eq!(offset(&offsets), Some(6));
+    }
+
+    #[test]
+    fn deleted_offset_leaves_no_entry() {
+        let mut offsets = Offsets::default();
+        offsets.replay(key(0), Some(at(1)), None);
+        offsets.stage(AppendId(0), vec![(key(0), None)]);
+        assert!(offsets.keys_of_group("g").is_empty());
+        assert_eq!(offsets.groups().len(), 1);
+        offsets.settle(AppendId(0), true);
+        assert_eq!(offsets.groups().len(), 0);
+    }
+
+    #[test]
+    fn transactional_offsets_take_effect_on_commit() {
+        let mut offsets = Offsets::default();
+        offsets.replay(key(0), Some(at(3)), Some(ProducerId(1)));
+        offsets.replay(key(0), Some(at(4)), Some(ProducerId(2)));
+        assert!(offsets.unstable("g").contains(&key(0)));
+        offsets.end_transaction(ProducerId(2), false);
+        assert_eq!(offset(&offsets), None);
+        offsets.end_transaction(ProducerId(1), true);
+        assert_eq!(offset(&offsets), Some(3));
+        assert!(!offsets.unstable("g").contains(&key(0)));
+    }
+
+    #[test]
+    fn later_commit_outside_the_transaction_wins() {
+        let mut offsets = Offsets::default();
+        offsets.replay(key(0), Some(at(3)), Some(ProducerId(1)));
+        offsets.replay(key(0), Some(at(7)), None);
+        offsets.end_transaction(ProducerId(1), true);
+        assert_eq!(offset(&offsets), Some(7));
+    }
+
+    #[test]
+    fn offsets_of_a_transaction_are_unstable_before_they_are_replicated() {
+        let mut offsets = Offsets::default();
+        offsets.stage_open(AppendId(0), ProducerId(1), vec![(key(0), Some(at(3)))]);
+        assert!(offsets.unstable("g").contains(&key(0)));
+        offsets.settle(AppendId(0), true);
+        assert!(offsets.unstable("g").contains(&key(0)));
+        offsets.end_transaction(ProducerId(1), true);
+        assert_eq!(offset(&offsets), Some(3));
+        offsets.stage_open(AppendId(1), ProducerId(1), vec![(key(0), Some(at(9)))]);
+        offsets.settle(AppendId(1), false);
+        assert!(!offsets.unstable("g").contains(&key(0)));
+    }
+}

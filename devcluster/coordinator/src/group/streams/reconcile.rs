@@ -1,0 +1,137 @@
+//! Next step of a member towards its target assignment. Kafka: `CurrentAssignmentBuilder` of streams groups.
+//!
+//! ```text
+//!            must revoke tasks                revoked them
+//!   Stable ---------------------> Unrevoked ---------------+
+//!     ^  |                                                 |
+//!     |  +--> others still have tasks of the target        v
+//!     +---------------------- Unreleased <----------- next step
+//! ```
+//!
+//! An active task is assigned only when no other member has it. A process runs a task in one role only. A member that
+//! already has a standby or warm-up task keeps it until it gets the task in its new role, so that the state is reused.
+
+use kr_wire::error_code::ErrorCode;
+
+use super::StreamsMember;
+use super::tasks::{AssignedTasks, TaskId, TaskSet, Tasks};
+use crate::group::modern::{MemberState, Refusal};
+
+/// Tasks that other members have or may still have.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct TakenTasks {
+    /// Active tasks of all other members.
+    pub(crate) active: TaskSet,
+    /// Tasks in any role of other members in the same process.
+    pub(crate) in_process: TaskSet,
+}
+
+/// Input for the next step of a member.
+pub(crate) struct Reconciliation<'a> {
+    /// Target assignment of the member.
+    pub(crate) target: &'a Tasks,
+    /// Epoch of the target assignment.
+    pub(crate) target_epoch: i32,
+    /// Tasks that the member reports; `None` if it does not report them.
+    pub(crate) owned: Option<&'a Tasks>,
+    pub(crate) taken: TakenTasks,
+}
+
+impl Reconciliation<'_> {
+    /// Returns the member after its next step. The member is unchanged if there is nothing to do.
+    pub(crate) fn next(&self, member: &StreamsMember) -> Result<StreamsMember, Refusal> {
+        match member.state {
+            MemberState::Stable if member.epoch == self.target_epoch => Ok(member.clone()),
+            MemberState::Unrevoked if self.still_has_any(&member.pending_revocation) => Ok(member.clone()),
+            // The member advances by one epoch, even if it must revoke more tasks now.
+            MemberState::Unrevoked => {
+                Ok(self.step(member, member.epoch.saturating_add(1).min(self.target_epoch)))
+            }
+            MemberState::Stable | MemberState::Unreleased => Ok(self.step(member, member.epoch)),
+            MemberState::Unknown(_) if self.owned.is_some_and(Tasks::is_empty) => {
+                Ok(self.step(member, self.target_epoch))
+            }
+            MemberState::Unknown(_) => Err(Refusal::new(
+                ErrorCode::FENCED_MEMBER_EPOCH,
+                "the member is in a state of a newer version; it must give up its tasks and rejoin",
+            )),
+        }
+    }
+
+    /// Returns whether the member may still run any of these tasks. A member that does not report may run all.
+    fn still_has_any(&self, tasks: &AssignedTasks) -> bool {
+        !tasks.is_empty() && self.owned.is_none_or(|owned| owned.contains_any(tasks))
+    }
+
+    fn step(&self, member: &StreamsMember, epoch: i32) -> StreamsMember {
+        let (had, target) = (&member.assigned, self.target);
+        let mut next = member.clone();
+        next.previous_epoch = member.epoch;
+        next.assigned.active.retain(|task, _| target.active.contains(task));
+        next.assigned.standby.retain(|task| target.standby.contains(task));
+        next.assigned.warmup.retain(|task| target.warmup.contains(task));
+
+        // A standby or warm-up task that the member keeps in another role is not revoked.
+        let is_kept = |task: &TaskId, other: &TaskSet| target.active.contains(task) || other.contains(task);
+        let mut revoked = had.clone();
+        revoked.active.retain(|task, _| !target.active.contains(task));
+        revoked.standby.retain(|task| !target.standby.contains(task) && !is_kept(task, &target.warmup));
+        revoked.warmup.retain(|task| !target.warmup.contains(task) && !is_kept(task, &target.standby));
+
+        // A task whose state the member already has can change its role immediately.
+        let has_state = |task: &&TaskId| had.standby.contains(*task) || had.warmup.contains(*task);
+        let was_active = |task: &&TaskId| had.active.contains_key(*task);
+        let standby = target.standby.iter().filter(|task| was_active(task) || has_state(task));
+        next.assigned.standby.extend(standby.cloned());
+        next.assigned.warmup.extend(target.warmup.iter().filter(has_state).cloned());
+
+        if self.still_has_any(&revoked) {
+            next.epoch = epoch;
+            next.state = MemberState::Unrevoked;
+            next.pending_revocation = revoked;
+            self.keep_until_active(had, &mut next);
+            return next;
+        }
+        next.epoch = self.target_epoch;
+        next.pending_revocation = AssignedTasks::default();
+        next.state = match self.assign_free_tasks(&mut next.assigned) {
+            true => MemberState::Stable,
+            false => MemberState::Unreleased,
+        };
+        self.keep_until_active(had, &mut next);
+        next
+    }
+
+    /// Assigns the tasks of the target that no other member has. Returns whether the target is complete.
+    fn assign_free_tasks(&self, assigned: &mut AssignedTasks) -> bool {
+        let mut is_complete = true;
+        let mut is_free = |is_free: bool| {
+            is_complete &= is_free;
+            is_free
+        };
+        for task in &self.target.active {
+            let is_taken = self.taken.active.contains(task) || self.taken.in_process.contains(task);
+            if !assigned.active.contains_key(task) && is_free(!is_taken) {
+                assigned.active.insert(task.clone(), self.target_epoch);
+            }
+        }
+        for (target, assigned) in
+            [(&self.target.standby, &mut assigned.standby), (&self.target.warmup, &mut assigned.warmup)]
+        {
+            for task in target {
+                if !assigned.contains(task) && is_free(!self.taken.in_process.contains(task)) {
+                    assigned.insert(task.clone());
+                }
+            }
+        }
+        is_complete
+    }
+
+    /// Keeps standby and warm-up tasks until their promotion to active tasks.
+    fn keep_until_active(&self, had: &AssignedTasks, next: &mut StreamsMember) {
+        let active = &next.assigned.active;
+        let waits = |task: &&TaskId| self.target.active.contains(*task) && !active.contains_key(*task);
+        next.assigned.standby.extend(had.standby.iter().filter(waits).cloned());
+        next.assigned.warmup.extend(had.warmup.iter().filter(waits).cloned());
+    }
+}
