@@ -269,7 +269,7 @@ impl ConsumerGroup {
     fn needs_join(&self, cluster: &ClusterMetadata) -> bool {
         self.members().all(|member| member.is_classic())
             && (self.is_assignment_outdated()
-                || self.own.metadata_hash != metadata_hash(&self.subscribed_topics(), cluster))
+                || self.protocol_state.metadata_hash != metadata_hash(&self.subscribed_topics(), cluster))
     }
 
     /// Returns the classic member that sent a request, and checks its generation.

@@ -28,7 +28,7 @@ impl Draft {
     pub(crate) fn write_group(&mut self, group: &ConsumerGroup) {
         let ConsumerGroup { epoch, assignment_epoch, assignment_timestamp, .. } = *group;
         group.members().for_each(|member| self.write_member(member));
-        let value = ConsumerGroupMetadataValue { epoch, metadata_hash: group.own.metadata_hash };
+        let value = ConsumerGroupMetadataValue { epoch, metadata_hash: group.protocol_state.metadata_hash };
         self.write(GroupRecord::ConsumerGroupMetadata(group_key(&self.id), Some(value)));
         group.target.iter().for_each(|(member, target)| self.write_target(member, target));
         let value = TargetAssignmentMetadataValue { assignment_epoch, assignment_timestamp };
@@ -65,13 +65,13 @@ impl Draft {
     pub(super) fn update_subscriptions(&mut self, must_bump: bool, context: &GroupContext) {
         let regexes_changed = self.resolve_regexes(context);
         let hash = metadata_hash(&self.group.subscribed_topics(), &context.cluster);
-        if must_bump || regexes_changed || hash != self.group.own.metadata_hash {
+        if must_bump || regexes_changed || hash != self.group.protocol_state.metadata_hash {
             self.bump_epoch(hash);
         }
-        if self.group.own.has_partition_metadata {
+        if self.group.protocol_state.has_partition_metadata {
             self.write(GroupRecord::ConsumerGroupPartitionMetadata(group_key(&self.id), None));
         }
-        Arc::make_mut(&mut self.group).own.compared_metadata = Some(context.cluster.version());
+        Arc::make_mut(&mut self.group).protocol_state.compared_metadata = Some(context.cluster.version());
     }
 
     /// Increments the group epoch.
@@ -84,7 +84,8 @@ impl Draft {
     pub(super) fn delete_unused_regexes(&mut self) {
         let group = Arc::clone(&self.group);
         let subscribed = group.subscribed_regexes();
-        for unused in group.own.regexes.keys().filter(|regex| !subscribed.contains(regex.as_str())) {
+        for unused in group.protocol_state.regexes.keys().filter(|regex| !subscribed.contains(regex.as_str()))
+        {
             self.write(GroupRecord::ConsumerGroupRegularExpression(regex_key(&self.id, unused), None));
         }
     }
@@ -99,7 +100,7 @@ impl Draft {
         let mut changed = false;
         for pattern in group.subscribed_regexes() {
             let topics = regex::matching_topics(pattern, &context.cluster);
-            if group.own.regexes.get(pattern).is_some_and(|resolved| resolved.topics == topics) {
+            if group.protocol_state.regexes.get(pattern).is_some_and(|resolved| resolved.topics == topics) {
                 continue;
             }
             changed = true;

@@ -128,7 +128,8 @@ impl Draft {
         let default = context.settings.default_assignor.name();
         let assignor = self.group.preferred_assignor().unwrap_or(default);
         let assignor_changed = assignor != before.assignor.as_deref().unwrap_or(default);
-        let topics_may_differ = self.group.own.compared_metadata != Some(context.cluster.version());
+        let topics_may_differ =
+            self.group.protocol_state.compared_metadata != Some(context.cluster.version());
         if subscription_changed || assignor_changed || topics_may_differ {
             self.update_subscriptions(subscription_changed || assignor_changed, context);
         }

@@ -105,7 +105,7 @@ fn converted(group: &ClassicGroup, cluster: &ClusterMetadata) -> Result<Option<C
         upgraded.target.insert(member.id.clone(), Arc::new(partitions));
         upgraded.members.insert(member.id.clone(), Arc::new(member));
     }
-    upgraded.own.metadata_hash = metadata_hash(&upgraded.subscribed_topics(), cluster);
+    upgraded.protocol_state.metadata_hash = metadata_hash(&upgraded.subscribed_topics(), cluster);
     Ok(Some(upgraded))
 }
 

@@ -58,7 +58,7 @@ pub(crate) struct Consumer {
 impl ConsumerGroup {
     /// Returns the names of the topics that a member subscribes to, by name or regular expression.
     fn subscription<'a>(&'a self, member: &'a ConsumerMember) -> impl Iterator<Item = &'a str> {
-        let resolved = member.regex().and_then(|regex| self.own.regexes.get(regex));
+        let resolved = member.regex().and_then(|regex| self.protocol_state.regexes.get(regex));
         let matched = resolved.into_iter().flat_map(|resolved| &resolved.topics);
         member.metadata.subscribed_topic_names.iter().chain(matched).map(String::as_str)
     }

@@ -61,23 +61,23 @@ impl ModernProtocol for Consumer {
         match record {
             GroupRecord::ConsumerGroupMetadata(_, Some(value)) => {
                 group.epoch = value.epoch;
-                group.own.metadata_hash = value.metadata_hash;
+                group.protocol_state.metadata_hash = value.metadata_hash;
             }
             GroupRecord::ConsumerGroupPartitionMetadata(_, value) => {
-                group.own.has_partition_metadata = value.is_some();
+                group.protocol_state.has_partition_metadata = value.is_some();
             }
             GroupRecord::ConsumerGroupRegularExpression(key, Some(value)) => {
-                group.own.regexes.insert(key.regular_expression.clone(), value.clone());
+                group.protocol_state.regexes.insert(key.regular_expression.clone(), value.clone());
             }
             GroupRecord::ConsumerGroupRegularExpression(key, None) => {
-                group.own.regexes.remove(&key.regular_expression);
+                group.protocol_state.regexes.remove(&key.regular_expression);
             }
             _ => {}
         }
     }
 
     fn tombstones(group: &ConsumerGroup, id: &str) -> Vec<GroupRecord> {
-        let regexes = group.own.regexes.keys().map(|regex| regex_key(id, regex));
+        let regexes = group.protocol_state.regexes.keys().map(|regex| regex_key(id, regex));
         let mut records: Vec<GroupRecord> =
             regexes.map(|key| GroupRecord::ConsumerGroupRegularExpression(key, None)).collect();
         records.push(GroupRecord::ConsumerGroupPartitionMetadata(group_key(id), None));

@@ -19,9 +19,9 @@ impl<P: ModernProtocol> ModernGroup<P> {
         instance_id: Option<&str>,
         max_size: usize,
     ) -> Result<(), Refusal> {
-        let has_place = self.members.contains_key(member_id)
+        let is_member = self.members.contains_key(member_id)
             || instance_id.is_some_and(|instance_id| self.static_member(instance_id).is_some());
-        if has_place || self.members.len() < max_size {
+        if is_member || self.members.len() < max_size {
             return Ok(());
         }
         let message = format!("the group has {max_size} members, which is the maximum");

@@ -131,7 +131,7 @@ pub(crate) struct ModernGroup<P: ModernProtocol> {
     pub(crate) members: BTreeMap<Arc<str>, Arc<ModernMember<P>>>,
     pub(crate) target: BTreeMap<Arc<str>, Arc<P::Target>>,
     /// State that only groups of this protocol have.
-    pub(crate) own: P,
+    pub(crate) protocol_state: P,
 }
 
 impl<P: ModernProtocol> Default for ModernGroup<P> {
@@ -142,7 +142,7 @@ impl<P: ModernProtocol> Default for ModernGroup<P> {
             assignment_timestamp: 0,
             members: BTreeMap::new(),
             target: BTreeMap::new(),
-            own: P::default(),
+            protocol_state: P::default(),
         }
     }
 }

@@ -57,9 +57,9 @@ fn distribute(members: &[&Subscriber], partitions: &BTreeSet<TopicPartition>, ta
         return;
     }
     let readers = members.len().div_ceil(partitions.len());
-    let places = readers * partitions.len();
+    let slots = readers * partitions.len();
     let quota = |index: usize| {
-        (places * (index + 1)).div_ceil(members.len()) - (places * index).div_ceil(members.len())
+        (slots * (index + 1)).div_ceil(members.len()) - (slots * index).div_ceil(members.len())
     };
     let mut free: BTreeMap<TopicPartition, usize> = partitions.iter().map(|at| (*at, readers)).collect();
     let mut assigned: Vec<BTreeSet<TopicPartition>> = Vec::new();
@@ -68,9 +68,9 @@ fn distribute(members: &[&Subscriber], partitions: &BTreeSet<TopicPartition>, ta
         let mut kept = BTreeSet::new();
         for at in previous {
             if kept.len() < quota(index)
-                && let Some(places) = free.get_mut(&at).filter(|places| **places > 0)
+                && let Some(slots) = free.get_mut(&at).filter(|slots| **slots > 0)
             {
-                *places -= 1;
+                *slots -= 1;
                 kept.insert(at);
             }
         }
@@ -78,8 +78,8 @@ fn distribute(members: &[&Subscriber], partitions: &BTreeSet<TopicPartition>, ta
     }
     let mut unfilled: VecDeque<usize> =
         (0..members.len()).filter(|index| assigned[*index].len() < quota(*index)).collect();
-    for (at, places) in free {
-        let mut left = places;
+    for (at, slots) in free {
+        let mut left = slots;
         for _ in 0..unfilled.len() {
             if left == 0 {
                 break;

@@ -139,7 +139,7 @@ impl GroupShard {
         let Some(Group::Share(group)) = self.groups.get(id) else { return };
         let retry_interval = self.fx.config.share.initialize_retry_interval;
         let is_asked = self.share_calls.asked_at(id).is_some_and(|at| now.mono < at + retry_interval);
-        if group.is_empty() || group.own.state.initializing.is_empty() || is_asked {
+        if group.is_empty() || group.protocol_state.state.initializing.is_empty() || is_asked {
             return;
         }
         let requests = group.initialize_requests(id);
@@ -165,8 +165,8 @@ impl GroupShard {
 impl ShareGroup {
     fn initialize_requests(&self, id: &str) -> Vec<ShareStateRequest> {
         let mut requests = Vec::new();
-        for (topic, known) in &self.own.state.initializing {
-            let start_offset = match self.own.state.initialized.contains_key(topic) {
+        for (topic, known) in &self.protocol_state.state.initializing {
+            let start_offset = match self.protocol_state.state.initialized.contains_key(topic) {
                 true => FROM_THE_START,
                 false => BY_RESET_POLICY,
             };

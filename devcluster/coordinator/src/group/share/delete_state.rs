@@ -104,7 +104,7 @@ impl ShareGroup {
     /// Returns the partitions of a topic that have state, or whose state could not be deleted earlier.
     fn state_of(&self, topic: &TopicMetadata) -> Option<BTreeSet<PartitionId>> {
         let mut partitions: BTreeSet<PartitionId> = self
-            .own
+            .protocol_state
             .state
             .initialized
             .get(&topic.id)
@@ -112,7 +112,7 @@ impl ShareGroup {
             .flat_map(|t| &t.partitions)
             .copied()
             .collect();
-        if partitions.is_empty() && self.own.state.deleting.contains_key(&topic.id) {
+        if partitions.is_empty() && self.protocol_state.state.deleting.contains_key(&topic.id) {
             partitions = (0..topic.partition_count()).map(PartitionId).collect();
         }
         (!partitions.is_empty()).then_some(partitions)
@@ -120,7 +120,7 @@ impl ShareGroup {
 
     /// Returns every partition of an existing topic that can have state.
     fn all_state(&self, cluster: &ClusterMetadata) -> Partitions {
-        let state = &self.own.state;
+        let state = &self.protocol_state.state;
         let topics: BTreeSet<&TopicId> =
             state.initializing.keys().chain(state.initialized.keys()).chain(state.deleting.keys()).collect();
         let known = topics.into_iter().filter_map(|id| cluster.topic_by_id(*id));

@@ -38,7 +38,7 @@ impl ShareGroup {
 
     /// Returns the partitions with state, without deleted topics.
     pub(super) fn initialized_partitions(&self, cluster: &ClusterMetadata) -> Vec<SharePartitionsOfTopic> {
-        let topics = self.own.state.initialized.iter().filter_map(|(id, known)| {
+        let topics = self.protocol_state.state.initialized.iter().filter_map(|(id, known)| {
             let name = cluster.topic_by_id(*id)?.name.to_string();
             Some(SharePartitionsOfTopic { id: *id, name, partitions: known.partitions.clone() })
         });

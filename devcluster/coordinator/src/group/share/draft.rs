@@ -31,15 +31,15 @@ impl ShareDraft {
 
     /// Starts a new group epoch if `must_bump` is set or the subscribed topics have changed. Returns true if it did.
     pub(super) fn update_subscriptions(&mut self, must_bump: bool, cluster: &ClusterMetadata) -> bool {
-        if !must_bump && self.group.own.compared_metadata == Some(cluster.version()) {
+        if !must_bump && self.group.protocol_state.compared_metadata == Some(cluster.version()) {
             return false;
         }
         let hash = metadata_hash(&self.group.subscribed_topics(), cluster);
-        let bumps = must_bump || hash != self.group.own.metadata_hash;
+        let bumps = must_bump || hash != self.group.protocol_state.metadata_hash;
         if bumps {
             self.bump_epoch(hash);
         }
-        Arc::make_mut(&mut self.group).own.compared_metadata = Some(cluster.version());
+        Arc::make_mut(&mut self.group).protocol_state.compared_metadata = Some(cluster.version());
         bumps
     }
 
@@ -61,7 +61,7 @@ impl ShareDraft {
             previous: group.target_of(&member.id),
         };
         let subscribers: Vec<Subscriber> = group.members().map(subscriber).collect();
-        let initialized = group.own.state.initialized.iter();
+        let initialized = group.protocol_state.state.initialized.iter();
         let partitions = initialized.map(|(topic, known)| (*topic, known.partitions.clone())).collect();
         self.write_targets(assign(&subscribers, &partitions), context.now);
     }
@@ -93,9 +93,9 @@ impl ShareDraft {
 
     /// Changes the partitions with state, and writes them if they differ.
     pub(super) fn change_state(&mut self, change: impl FnOnce(&mut StatePartitions)) {
-        let mut state = self.group.own.state.clone();
+        let mut state = self.group.protocol_state.state.clone();
         change(&mut state);
-        if state != self.group.own.state {
+        if state != self.group.protocol_state.state {
             let value = Some(state.record());
             self.write(GroupRecord::ShareGroupStatePartitionMetadata(group_key(&self.id), value));
         }

@@ -67,8 +67,12 @@ impl ShareGroup {
             assigned.entry(*topic).or_default().extend(partitions);
         }
         let subscribed = self.subscribed_topics();
-        let mut ready =
-            self.own.state.initialized.iter().filter(|(_, topic)| subscribed.contains(topic.name.as_str()));
+        let mut ready = self
+            .protocol_state
+            .state
+            .initialized
+            .iter()
+            .filter(|(_, topic)| subscribed.contains(topic.name.as_str()));
         ready.any(|(id, topic)| assigned.get(id) != Some(&topic.partitions))
     }
 }

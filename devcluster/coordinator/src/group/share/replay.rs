@@ -59,10 +59,10 @@ impl ModernProtocol for Share {
         match record {
             GroupRecord::ShareGroupMetadata(_, Some(value)) => {
                 group.epoch = value.epoch;
-                group.own.metadata_hash = value.metadata_hash;
+                group.protocol_state.metadata_hash = value.metadata_hash;
             }
             GroupRecord::ShareGroupStatePartitionMetadata(_, value) => {
-                group.own.state = value.as_ref().map(StatePartitions::restore).unwrap_or_default();
+                group.protocol_state.state = value.as_ref().map(StatePartitions::restore).unwrap_or_default();
             }
             _ => {}
         }

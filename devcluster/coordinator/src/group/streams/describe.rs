@@ -28,7 +28,9 @@ impl StreamsGroup {
             .with_group_epoch(self.epoch)
             .with_assignment_epoch(self.assignment_epoch)
             .with_assignor_name(Some(ASSIGNOR.into()))
-            .with_topology(self.own.topology.as_deref().map(|topology| self.describe_topology(topology)))
+            .with_topology(
+                self.protocol_state.topology.as_deref().map(|topology| self.describe_topology(topology)),
+            )
             .with_members(self.members().map(|member| self.describe_member(member)).collect())
     }
 
@@ -69,7 +71,8 @@ impl StreamsGroup {
             .user_endpoint
             .as_ref()
             .map(|endpoint| Endpoint::default().with_host(text(&endpoint.host)).with_port(endpoint.port));
-        let offsets = self.own.unrecorded.task_offsets.get(&member.id).cloned().unwrap_or_default();
+        let offsets =
+            self.protocol_state.unrecorded.task_offsets.get(&member.id).cloned().unwrap_or_default();
         let tags = metadata.client_tags.iter().map(|tag| key_value(&tag.key, &tag.value)).collect();
         Member::default()
             .with_member_id(text(&member.id))

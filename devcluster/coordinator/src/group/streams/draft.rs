@@ -37,7 +37,7 @@ impl Draft {
 
     /// Increments the group epoch and records what it is based on.
     pub(super) fn bump_epoch(&mut self, change: impl FnOnce(&mut StreamsGroupMetadataValue)) {
-        let mut value = self.group.own.metadata.clone();
+        let mut value = self.group.protocol_state.metadata.clone();
         value.epoch = self.group.epoch + 1;
         change(&mut value);
         self.write(GroupRecord::StreamsGroupMetadata(group_key(&self.id), Some(value)));
@@ -88,7 +88,7 @@ impl StreamsGroup {
             id: member.id.clone(),
             process: member.metadata.process_id.clone(),
             assigned: member.assigned.clone(),
-            offsets: match self.own.unrecorded.task_offsets.get(&member.id) {
+            offsets: match self.protocol_state.unrecorded.task_offsets.get(&member.id) {
                 Some(offsets) => offsets.restored.clone(),
                 None => BTreeMap::new(),
             },

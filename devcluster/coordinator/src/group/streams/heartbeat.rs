@@ -60,7 +60,7 @@ pub(super) fn heartbeat(
     }
     if request.task_offsets.is_some() || request.task_end_offsets.is_some() {
         let group = Arc::make_mut(&mut draft.group);
-        group.own.unrecorded.task_offsets.entry(member_id.clone()).or_default().update(request)?;
+        group.protocol_state.unrecorded.task_offsets.entry(member_id.clone()).or_default().update(request)?;
     }
 
     let must_bump = member_changed && (request.instance_id.is_none() || is_relevant(&before, &member));
@@ -136,7 +136,7 @@ fn update_topology(
     member: &StreamsMember,
 ) -> Result<Option<Problem>, Refusal> {
     let sent = request.topology.as_ref().map(topology::record);
-    let known = draft.group.own.topology.clone();
+    let known = draft.group.protocol_state.topology.clone();
     match (known, sent) {
         (None, Some(sent)) => {
             let record = GroupRecord::StreamsGroupTopology(group_key(&draft.id), Some(sent));
@@ -168,17 +168,18 @@ fn configure_topology(
 ) -> Result<(i64, Arc<ConfiguredTopology>), Refusal> {
     let version = context.cluster.version();
     let group = &draft.group;
-    if let Some((compared, configured)) = &group.own.unrecorded.configured
+    if let Some((compared, configured)) = &group.protocol_state.unrecorded.configured
         && *compared == version
     {
-        return Ok((group.own.metadata.metadata_hash, Arc::clone(configured)));
+        return Ok((group.protocol_state.metadata.metadata_hash, Arc::clone(configured)));
     }
-    let Some(topology) = &group.own.topology else {
+    let Some(topology) = &group.protocol_state.topology else {
         return Err(Refusal::new(ErrorCode::UNKNOWN_SERVER_ERROR, "the group has no topology"));
     };
     let hash = metadata_hash(&topology::required_topics(topology), &context.cluster);
     let configured = Arc::new(ConfiguredTopology::new(topology, &context.cluster)?);
-    Arc::make_mut(&mut draft.group).own.unrecorded.configured = Some((version, Arc::clone(&configured)));
+    Arc::make_mut(&mut draft.group).protocol_state.unrecorded.configured =
+        Some((version, Arc::clone(&configured)));
     Ok((hash, configured))
 }
 
@@ -190,10 +191,10 @@ fn update_epoch(
     configured: &ConfiguredTopology,
     context: &GroupContext,
 ) {
-    let topology_epoch = draft.group.own.topology.as_ref().map_or(-1, |topology| topology.epoch);
+    let topology_epoch = draft.group.protocol_state.topology.as_ref().map_or(-1, |topology| topology.epoch);
     let validated = if configured.is_ready() { topology_epoch } else { -1 };
     let configs = recorded_configs(&context.settings);
-    let known = &draft.group.own.metadata;
+    let known = &draft.group.protocol_state.metadata;
     if must_bump
         || hash != known.metadata_hash
         || validated != known.validated_topology_epoch
@@ -209,12 +210,12 @@ fn update_epoch(
 
 /// Remembers the first member that requested the shutdown of the application.
 pub(super) fn request_shutdown(draft: &mut Draft, member_id: &Arc<str>) {
-    let unrecorded = &mut Arc::make_mut(&mut draft.group).own.unrecorded;
+    let unrecorded = &mut Arc::make_mut(&mut draft.group).protocol_state.unrecorded;
     unrecorded.shutdown_requested_by.get_or_insert_with(|| Arc::clone(member_id));
 }
 
 fn shutdown_status(draft: &Draft) -> Option<Problem> {
-    let member = draft.group.own.unrecorded.shutdown_requested_by.as_ref()?;
+    let member = draft.group.protocol_state.unrecorded.shutdown_requested_by.as_ref()?;
     let detail = format!("Member {member} had a fatal error and requested the shutdown of the application.");
     Some(Problem::new(status::SHUTDOWN_APPLICATION, detail))
 }
@@ -256,9 +257,9 @@ fn respond_to(
     }
     let endpoint = &member.metadata.user_endpoint;
     if *endpoint != before.metadata.user_endpoint || tasks_changed && endpoint.is_some() {
-        Arc::make_mut(&mut draft.group).own.unrecorded.endpoint_epoch += 1;
+        Arc::make_mut(&mut draft.group).protocol_state.unrecorded.endpoint_epoch += 1;
     }
-    let endpoint_epoch = draft.group.own.unrecorded.endpoint_epoch;
+    let endpoint_epoch = draft.group.protocol_state.unrecorded.endpoint_epoch;
     if endpoint_epoch != request.endpoint_information_epoch {
         response.partitions_by_user_endpoint = Some(draft.group.partitions_by_endpoint(&context.cluster));
     }

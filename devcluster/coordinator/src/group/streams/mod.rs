@@ -74,12 +74,12 @@ impl StreamsGroup {
     /// Returns whether the topology reads a topic.
     pub(crate) fn is_subscribed_to(&self, topic: &str) -> bool {
         let reads = |known: &Arc<StreamsGroupTopologyValue>| topology::reader_of(known, topic).is_some();
-        !self.is_empty() && self.own.topology.as_ref().is_some_and(reads)
+        !self.is_empty() && self.protocol_state.topology.as_ref().is_some_and(reads)
     }
 
     /// Topology with the topics of the cluster, if it was compared with them.
     fn configured(&self) -> Option<&Arc<ConfiguredTopology>> {
-        self.own.unrecorded.configured.as_ref().map(|(_, configured)| configured)
+        self.protocol_state.unrecorded.configured.as_ref().map(|(_, configured)| configured)
     }
 
     /// Tasks that other members have or may still have.
@@ -104,7 +104,7 @@ impl StreamsGroup {
         topic: &str,
         partition: PartitionId,
     ) -> Option<i32> {
-        let subtopology = topology::reader_of(self.own.topology.as_ref()?, topic)?;
+        let subtopology = topology::reader_of(self.protocol_state.topology.as_ref()?, topic)?;
         let task = TaskId { subtopology: subtopology.subtopology_id.as_str().into(), partition };
         let active = member.assigned.active.get(&task);
         active.or_else(|| member.pending_revocation.active.get(&task)).copied()
@@ -117,7 +117,7 @@ impl StreamsGroup {
     pub(crate) fn is_recorded_like(&self, other: &Self) -> bool {
         let recorded = |group: &Self| {
             let mut group = group.clone();
-            group.own.unrecorded = Unrecorded::default();
+            group.protocol_state.unrecorded = Unrecorded::default();
             group
         };
         recorded(self) == recorded(other)

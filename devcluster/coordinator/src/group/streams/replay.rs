@@ -60,11 +60,11 @@ impl ModernProtocol for Streams {
         match record {
             GroupRecord::StreamsGroupMetadata(_, Some(value)) => {
                 group.epoch = value.epoch;
-                group.own.metadata = value.clone();
+                group.protocol_state.metadata = value.clone();
             }
             GroupRecord::StreamsGroupTopology(_, value) => {
-                group.own.topology = value.clone().map(Arc::new);
-                group.own.unrecorded.configured = None;
+                group.protocol_state.topology = value.clone().map(Arc::new);
+                group.protocol_state.unrecorded.configured = None;
             }
             _ => {}
         }
@@ -78,7 +78,7 @@ impl ModernProtocol for Streams {
     }
 
     fn member_deleted(group: &mut StreamsGroup, member_id: &str) {
-        let unrecorded = &mut group.own.unrecorded;
+        let unrecorded = &mut group.protocol_state.unrecorded;
         unrecorded.task_offsets.remove(member_id);
         if group.members.is_empty() {
             unrecorded.shutdown_requested_by = None;
@@ -86,8 +86,10 @@ impl ModernProtocol for Streams {
     }
 
     fn state(group: &StreamsGroup) -> &'static str {
-        let topology_epoch = group.own.topology.as_ref().map(|topology| topology.epoch);
-        match group.is_empty() || topology_epoch == Some(group.own.metadata.validated_topology_epoch) {
+        let topology_epoch = group.protocol_state.topology.as_ref().map(|topology| topology.epoch);
+        match group.is_empty()
+            || topology_epoch == Some(group.protocol_state.metadata.validated_topology_epoch)
+        {
             true => group.assignment_state(),
             false => "NotReady",
         }
