@@ -6,8 +6,8 @@ use kr_log::Log;
 use kr_metadata::Image;
 use kr_wire::ids::{BrokerEpoch, LeaderEpoch, NodeId, Offset, PartitionId, TopicId};
 
+use crate::broker::replica::partition::Partition;
 use crate::node::Node;
-use crate::replica::partition::Partition;
 
 /// View of a node between two events.
 #[derive(Clone, Copy)]

@@ -5,39 +5,28 @@
 //! clock, sockets or threads. It accesses the disk synchronously through [`kr_log::Disk`], except for flushes, which
 //! are outputs.
 
-mod action;
-mod apis;
-mod auto_create;
+mod api;
 mod broker;
 mod config;
-mod conns;
-mod dispatch;
-mod drive;
+mod controller;
 mod event;
-mod forward;
-mod handlers;
 mod inspect;
-mod lifecycle;
-mod links;
+mod log_dirs;
 mod log_limit;
 #[cfg(feature = "mutants")]
 mod mutants;
+mod network;
 mod node;
 mod output;
-mod peers;
-mod producer_ids;
-mod refused_clients;
-mod replica;
-mod request;
+mod quorum;
 mod seed;
-mod share;
 mod start;
 mod status;
 mod view;
 
 pub use kr_metadata::snapshot::SnapshotError;
 
-pub use apis::{served, versions};
+pub use api::table::{served, versions};
 pub use config::{BadProperty, NodeConfig, Profile, Roles, Settings, Voter, check_property};
 pub use event::{CleaningToken, ConnId, Event, FlushToken, LinkDownReason, LinkId, Listener};
 pub use inspect::{CoordinatorView, Inspection, ReplicaView};

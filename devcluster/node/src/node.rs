@@ -15,20 +15,20 @@ use kr_wire::time::{Mono, Now};
 use rand_chacha::ChaCha8Rng;
 use rand_chacha::rand_core::Rng;
 
+use crate::api::refused_clients::RefusedClients;
 use crate::broker::Broker;
+use crate::broker::replica::partition::PartitionKey;
+use crate::broker::replica::preload::Joining;
 use crate::config::{NodeConfig, Settings};
-use crate::conns::Conns;
-use crate::drive::controller::ControllerDrive;
-use crate::drive::raft::Quorum;
+use crate::controller::ControllerDrive;
 use crate::event::{ConnId, Event, FlushToken, LinkDownReason, LinkId};
-use crate::forward::Forwards;
-use crate::links::{CallReply, CallTag, Ended, Links};
+use crate::log_dirs::LogDirs;
 use crate::log_limit::LogLimit;
+use crate::network::conns::Conns;
+use crate::network::forward::Forwards;
+use crate::network::links::{CallReply, CallTag, Ended, Links};
 use crate::output::{Level, Output};
-use crate::refused_clients::RefusedClients;
-use crate::replica::log_dirs::LogDirs;
-use crate::replica::partition::PartitionKey;
-use crate::replica::preload::Joining;
+use crate::quorum::Quorum;
 use crate::status::{BrokerStatus, ControllerStatus, NodeStatus, QuorumStatus};
 use crate::view::ClusterView;
 
@@ -455,7 +455,7 @@ impl Node {
     }
 
     /// Handles a heartbeat of a broker. If its connection closes, the broker is assumed to have failed.
-    pub(crate) fn heartbeat_received(&mut self, ctx: &crate::request::Context, broker: NodeId) {
+    pub(crate) fn heartbeat_received(&mut self, ctx: &crate::network::request::Context, broker: NodeId) {
         self.lost.remove(&broker);
         self.conns.heartbeat_received(ctx.token, broker);
     }

@@ -15,14 +15,14 @@ use rand_chacha::ChaCha8Rng;
 use rand_chacha::rand_core::{Rng, SeedableRng};
 
 use crate::broker::Broker;
+use crate::broker::replica::Found;
 use crate::config::{BadProperty, NodeConfig, Settings};
-use crate::drive::controller::ControllerDrive;
-use crate::drive::raft::Quorum;
-use crate::drive::raft_store::{QuorumStore, StoreError};
-use crate::drive::snapshots::Snapshots;
+use crate::controller::ControllerDrive;
+use crate::log_dirs::LogDirs;
 use crate::node::{Node, Parts};
-use crate::replica::Found;
-use crate::replica::log_dirs::LogDirs;
+use crate::quorum::Quorum;
+use crate::quorum::snapshots::Snapshots;
+use crate::quorum::store::{QuorumStore, StoreError};
 
 /// Reason why a node cannot start.
 #[derive(Debug, thiserror::Error)]

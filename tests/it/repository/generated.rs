@@ -12,13 +12,13 @@ use kr_wire::api::{self, ApiRow};
 use crate::tree;
 
 const PAGE: &str = "docs/protocol.md";
-const HANDLERS: &str = "devcluster/node/src/handlers";
+const HANDLERS: &str = "devcluster/node/src/api/handlers";
 
 const INTRODUCTION: &str = "\
 # Protocol
 
 The APIs and versions of Apache Kafka 4.4 that the nodes of `kr dev` support. `.ci/refresh` generates this page from the tables and
-file headers in `devcluster/node/src/handlers`.
+file headers in `devcluster/node/src/api/handlers`.
 
 Nodes advertise only the APIs they implement. Brokers pass *forwarded* requests to the active controller (KIP-590). Produce is
 advertised from version 0, which older versions of librdkafka require, but versions below the listed one are rejected.

@@ -47,7 +47,7 @@ struct Manifest {
 
 #[test]
 fn api_handlers_do_not_use_the_whole_node() {
-    let handlers = tree::files("devcluster/node/src/handlers", &[".rs"]);
+    let handlers = tree::files("devcluster/node/src/api/handlers", &[".rs"]);
     assert!(!handlers.is_empty());
     for file in handlers {
         assert!(

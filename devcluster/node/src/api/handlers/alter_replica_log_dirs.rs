@@ -1,0 +1,72 @@
+//! AlterReplicaLogDirs: moves replicas between the log directories of the broker.
+//!
+//! versions: 1-2
+//! behaviours: copies the log in the background, then replaces it; a request for the current directory cancels the move;
+//! for a replica that does not exist yet, remembers the directory and returns REPLICA_NOT_AVAILABLE
+//! kips: 113, 858
+//! left out: throttling
+
+use std::path::Path;
+
+use kr_metadata::image::Image;
+use kr_wire::error_code::ErrorCode;
+use kr_wire::message::ResponseKind;
+use kr_wire::messages::alter_replica_log_dirs_response::{
+    AlterReplicaLogDirPartitionResult, AlterReplicaLogDirTopicResult,
+};
+use kr_wire::messages::{AlterReplicaLogDirsRequest, AlterReplicaLogDirsResponse};
+use kr_wire::topic_ref::TopicRef;
+
+use crate::api::action::Action;
+use crate::broker::replica::Replicas;
+use crate::log_dirs::LogDirs;
+use crate::network::request::Answer;
+
+/// Handles AlterReplicaLogDirs.
+pub(crate) fn handle(
+    image: &Image,
+    replicas: &Replicas,
+    dirs: &mut LogDirs,
+    request: &AlterReplicaLogDirsRequest,
+) -> Action {
+    let (mut results, mut moves) = (Vec::new(), Vec::new());
+    for dir in &request.dirs {
+        let to = Path::new(dir.path.as_str());
+        for topic in &dir.topics {
+            let partitions = topic.partitions.iter().map(|index| {
+                let found =
+                    replicas.find_partition(image, &TopicRef::Name(topic.name.0.clone()), (*index).into());
+                let code = match (check_dir(dirs, to), found) {
+                    (Err(code), _) => code,
+                    (Ok(()), Ok(key)) => {
+                        moves.push((key, to.to_owned()));
+                        ErrorCode::NONE
+                    }
+                    (Ok(()), Err(_)) => {
+                        dirs.want(topic.name.as_str(), (*index).into(), to.to_owned());
+                        ErrorCode::REPLICA_NOT_AVAILABLE
+                    }
+                };
+                AlterReplicaLogDirPartitionResult::default()
+                    .with_partition_index(*index)
+                    .with_error_code(code.0)
+            });
+            results.push(
+                AlterReplicaLogDirTopicResult::default()
+                    .with_topic_name(topic.name.clone())
+                    .with_partitions(partitions.collect()),
+            );
+        }
+    }
+    let response = AlterReplicaLogDirsResponse::default().with_results(results);
+    Action::MoveLogs(moves, Answer::now(ResponseKind::AlterReplicaLogDirs(response)))
+}
+
+/// Checks that a directory exists and works.
+fn check_dir(dirs: &LogDirs, path: &Path) -> Result<(), ErrorCode> {
+    match dirs.iter().find(|dir| dir.path == path) {
+        None => Err(ErrorCode::LOG_DIR_NOT_FOUND),
+        Some(dir) if !dir.is_online => Err(ErrorCode::KAFKA_STORAGE_ERROR),
+        Some(_) => Ok(()),
+    }
+}

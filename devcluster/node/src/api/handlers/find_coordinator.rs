@@ -1,0 +1,149 @@
+//! FindCoordinator: broker that coordinates a group, a transactional id or a share partition.
+//!
+//! versions: 0-6
+//! behaviours: leader of the partition of `__consumer_offsets`, `__transaction_state` or `__share_group_state` (v6); the
+//! topic is created if it does not exist; several keys per request (v4); COORDINATOR_NOT_AVAILABLE while the topic or its
+//! leader is missing
+//! kips: 98, 699, 890, 932
+//! left out: authorization
+
+use kr_metadata::topic_name::{CONSUMER_OFFSETS, SHARE_GROUP_STATE, TRANSACTION_STATE};
+use kr_wire::error_code::ErrorCode;
+use kr_wire::message::{ResponseKind, StrBytes};
+use kr_wire::messages::find_coordinator_response::Coordinator;
+use kr_wire::messages::{BrokerId, FindCoordinatorRequest, FindCoordinatorResponse};
+use kr_wire::share_records::SharePartitionKey;
+
+use crate::broker::auto_create::AutoCreate;
+use crate::network::advertised::{self, Advertised};
+use crate::network::request::{Answer, Context};
+use crate::view::ClusterView;
+
+/// First version with several coordinators per request.
+const FIRST_BATCHED: i16 = 4;
+/// First version with an error message.
+const FIRST_WITH_MESSAGE: i16 = 1;
+/// First version that finds share coordinators.
+const FIRST_WITH_SHARE: i16 = 6;
+
+/// Handles FindCoordinator.
+pub(crate) fn handle(
+    view: &ClusterView<'_>,
+    auto_create: &mut AutoCreate,
+    ctx: &Context,
+    request: &FindCoordinatorRequest,
+) -> Answer {
+    if ctx.version >= FIRST_BATCHED {
+        let keys = request.coordinator_keys.iter();
+        let coordinators = keys
+            .map(|key| batched(key, coordinator(view, auto_create, request.key_type, key, ctx)))
+            .collect();
+        let response =
+            FindCoordinatorResponse::default().with_error_message(None).with_coordinators(coordinators);
+        return Answer::now(ResponseKind::FindCoordinator(response));
+    }
+    let response = match coordinator(view, auto_create, request.key_type, &request.key, ctx) {
+        Ok(found) => FindCoordinatorResponse::default()
+            .with_error_message(None)
+            .with_node_id(BrokerId(found.id.0))
+            .with_host(found.host)
+            .with_port(found.port),
+        Err(failure) => FindCoordinatorResponse::default()
+            .with_error_code(failure.code.0)
+            .with_error_message(failure.message().filter(|_| ctx.version >= FIRST_WITH_MESSAGE))
+            .with_node_id(BrokerId(-1))
+            .with_port(-1),
+    };
+    Answer::now(ResponseKind::FindCoordinator(response))
+}
+
+fn batched(key: &StrBytes, found: Result<Advertised, Failure>) -> Coordinator {
+    let coordinator = Coordinator::default().with_key(key.clone());
+    match found {
+        Ok(found) => coordinator
+            .with_error_message(None)
+            .with_node_id(BrokerId(found.id.0))
+            .with_host(found.host)
+            .with_port(found.port),
+        Err(failure) => coordinator
+            .with_error_code(failure.code.0)
+            .with_error_message(failure.message())
+            .with_node_id(BrokerId(-1))
+            .with_port(-1),
+    }
+}
+
+/// Reason why no coordinator was found.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+struct Failure {
+    code: ErrorCode,
+    message: &'static str,
+}
+
+impl Failure {
+    const fn new(code: ErrorCode, message: &'static str) -> Self {
+        Self { code, message }
+    }
+
+    fn message(self) -> Option<StrBytes> {
+        Some(StrBytes::from_static_str(self.message))
+    }
+}
+
+/// Returns the topic whose partition leaders are the coordinators for this type of key, and the key to be hashed.
+fn topic_of(key_type: i8, key: &str, version: i16) -> Result<(&'static str, String), Failure> {
+    match key_type {
+        0 => Ok((CONSUMER_OFFSETS, key.to_owned())),
+        1 => Ok((TRANSACTION_STATE, key.to_owned())),
+        2 if version >= FIRST_WITH_SHARE => match SharePartitionKey::parse(key) {
+            Some(key) => Ok((SHARE_GROUP_STATE, key.to_string())),
+            None => Err(Failure::new(
+                ErrorCode::INVALID_REQUEST,
+                "the key is not in the form group:topic-id:partition",
+            )),
+        },
+        2 => Err(Failure::new(ErrorCode::INVALID_REQUEST, "share coordinators are found from version 6 on")),
+        _ => Err(Failure::new(ErrorCode::INVALID_REQUEST, "the key type is unknown")),
+    }
+}
+
+fn coordinator(
+    view: &ClusterView<'_>,
+    auto_create: &mut AutoCreate,
+    key_type: i8,
+    key: &str,
+    ctx: &Context,
+) -> Result<Advertised, Failure> {
+    const NO_TOPIC: Failure =
+        Failure::new(ErrorCode::COORDINATOR_NOT_AVAILABLE, "the coordinator's topic is being created");
+    const NO_LEADER: Failure =
+        Failure::new(ErrorCode::COORDINATOR_NOT_AVAILABLE, "the coordinator's partition has no leader");
+    let (name, key) = topic_of(key_type, key, ctx.version)?;
+    let image = view.image;
+    let Some(topic) = image.topic_by_name(name) else {
+        auto_create.want(name, view.now.mono);
+        return Err(NO_TOPIC);
+    };
+    let count = i32::try_from(topic.partitions.len()).unwrap_or(i32::MAX);
+    let partition = topic.partitions.get(&kr_coordinator::partition_for(&key, count)).ok_or(NO_LEADER)?;
+    let leader = partition.leader.ok_or(NO_LEADER)?;
+    advertised::alive_broker(image, leader, ctx).ok_or(NO_LEADER)
+}
+
+#[cfg(test)]
+mod tests {
+    use kr_wire::ids::{TopicId, Uuid};
+
+    use super::*;
+
+    #[test]
+    fn share_coordinators_are_found_by_a_valid_key_from_version_6_on() {
+        let key = format!("workers:{}:07", TopicId(Uuid::from_u128(9)));
+        let (topic, hashed) = topic_of(2, &key, 6).expect("a share partition");
+        assert_eq!((topic, hashed), (SHARE_GROUP_STATE, key.replace(":07", ":7")));
+        for (key_type, key, version) in [(2, &*key, 5), (2, "workers", 6), (3, &*key, 6), (-1, &*key, 6)] {
+            let failure = topic_of(key_type, key, version).expect_err("refused");
+            assert_eq!(failure.code, ErrorCode::INVALID_REQUEST, "{key_type} {key} {version}");
+        }
+    }
+}

@@ -1,0 +1,53 @@
+//! InitProducerId: producer id and epoch of an idempotent or transactional producer.
+//!
+//! versions: 0-5
+//! behaviours: without a transactional id, each request gets a new producer id with epoch 0; with one, the transaction
+//! coordinator fences earlier producers and aborts their transaction; if the broker has no producer ids left, the
+//! request waits for the controller, and fails with COORDINATOR_LOAD_IN_PROGRESS if it does not respond
+//! kips: 98, 360, 730, 890
+//! left out: two-phase commit (KIP-939)
+
+use kr_coordinator::{InitProducer, Producer};
+use kr_wire::error_code::ErrorCode;
+use kr_wire::ids::ProducerId;
+use kr_wire::messages::InitProducerIdRequest;
+
+use crate::api::action::Action;
+use crate::broker::txn::responses::init_refused;
+use crate::network::request::Answer;
+
+/// Handles InitProducerId.
+pub(crate) fn handle(request: &InitProducerIdRequest) -> Action {
+    let expected = match expected(request) {
+        Ok(expected) => expected,
+        Err(code) => return Answer::now(init_refused(code)).into(),
+    };
+    let Some(transactional_id) = &request.transactional_id else { return Action::InitIdempotentProducer };
+    let transactional_id = transactional_id.to_string();
+    let request = InitProducer { transactional_id, timeout_ms: request.transaction_timeout_ms, expected };
+    Action::InitTransactionalProducer(request)
+}
+
+/// Returns the current producer if the request recovers from an error. Id and epoch must be both set or both absent.
+fn expected(request: &InitProducerIdRequest) -> Result<Option<Producer>, ErrorCode> {
+    match (ProducerId::from_wire(request.producer_id.0), request.producer_epoch) {
+        (None, ..0) => Ok(None),
+        (Some(id), epoch @ 0..) => Ok(Some(Producer { id, epoch })),
+        _ => Err(ErrorCode::INVALID_REQUEST),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn id_and_epoch_belong_together() {
+        let request = InitProducerIdRequest::default;
+        assert_eq!(expected(&request()), Ok(None));
+        let both = request().with_producer_id(7.into()).with_producer_epoch(1);
+        assert_eq!(expected(&both), Ok(Some(Producer { id: ProducerId(7), epoch: 1 })));
+        assert_eq!(expected(&request().with_producer_id(7.into())), Err(ErrorCode::INVALID_REQUEST));
+        assert_eq!(expected(&request().with_producer_epoch(1)), Err(ErrorCode::INVALID_REQUEST));
+    }
+}

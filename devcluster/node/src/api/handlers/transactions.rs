@@ -1,0 +1,140 @@
+//! Requests to the transaction coordinator: the broker's part, without the coordinator.
+//!
+//! versions: AddPartitionsToTxn 0-5, AddOffsetsToTxn 0-4, EndTxn 0-5, DescribeTransactions 0, ListTransactions 0-2
+//! behaviours: requests for several transactional ids are split by coordinator, and the responses are merged; unknown
+//! partitions are rejected, and the others of the same transaction are not attempted
+//! kips: 98, 360, 447, 664, 890, 994, 1152
+//! left out: authorization, two-phase commit (KIP-939)
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use kr_coordinator::{
+    AddPartitions, EndTransaction, Ending, Producer, TopicPartition, TxnRequest, TxnResponse,
+};
+use kr_metadata::image::Image;
+use kr_metadata::topic_name::CONSUMER_OFFSETS;
+use kr_wire::error_code::ErrorCode;
+use kr_wire::ids::ProducerId;
+use kr_wire::message::RequestKind;
+use kr_wire::messages::add_partitions_to_txn_request::{
+    AddPartitionsToTxnTopic, AddPartitionsToTxnTransaction,
+};
+use kr_wire::messages::{AddOffsetsToTxnRequest, AddPartitionsToTxnRequest, EndTxnRequest};
+
+use crate::api::action::Action;
+use crate::broker::txn::responses::{FIRST_BATCHED, TxnApi};
+use crate::network::request::{Answer, Context};
+use crate::view::ClusterView;
+
+/// First version of EndTxn in which clients get a new epoch for each transaction (KIP-890).
+const FIRST_WITH_EPOCH_BUMP: i16 = 5;
+/// `transaction.version` of clients that get a new epoch for each transaction, and of older clients.
+const IMPLICIT: i16 = 2;
+const EXPLICIT: i16 = 0;
+
+/// Kafka's names for the states of a transaction.
+const STATES: [&str; 8] = [
+    "Empty",
+    "Ongoing",
+    "PrepareCommit",
+    "PrepareAbort",
+    "CompleteCommit",
+    "CompleteAbort",
+    "Dead",
+    "PrepareEpochFence",
+];
+
+/// Handles all requests for transaction coordinators.
+pub(crate) fn handle(view: &ClusterView<'_>, ctx: &Context, request: RequestKind) -> Action {
+    let (api, requests) = match request {
+        RequestKind::AddPartitionsToTxn(r) => return add_partitions(view.image, ctx, r),
+        RequestKind::AddOffsetsToTxn(r) => (TxnApi::AddOffsets, vec![TxnRequest::Add(add_offsets(view, &r))]),
+        RequestKind::EndTxn(r) => (TxnApi::End, vec![TxnRequest::End(end(&r, ctx.version))]),
+        RequestKind::DescribeTransactions(r) => {
+            (TxnApi::Describe, r.transactional_ids.into_iter().map(TxnRequest::Describe).collect())
+        }
+        RequestKind::ListTransactions(r) => {
+            let unknown = r.state_filters.iter().filter(|state| !STATES.contains(&state.as_str()));
+            return Action::ListTransactions(TxnApi::List(unknown.cloned().collect()), Box::new(r));
+        }
+        _ => return Answer::HangUp(format!("API key {} is not about transactions", ctx.api_key)).into(),
+    };
+    Action::AskTransactions(api, requests.into_iter().map(Ok).collect())
+}
+
+fn add_offsets(view: &ClusterView<'_>, request: &AddOffsetsToTxnRequest) -> AddPartitions {
+    let partition = view.offsets_partition(request.group_id.as_str());
+    AddPartitions {
+        transactional_id: request.transactional_id.to_string(),
+        producer: Producer { id: ProducerId(request.producer_id.0), epoch: request.producer_epoch },
+        partitions: BTreeSet::from([TopicPartition { topic: CONSUMER_OFFSETS.to_owned(), partition }]),
+        client_version: EXPLICIT,
+    }
+}
+
+fn end(request: &EndTxnRequest, version: i16) -> EndTransaction {
+    EndTransaction {
+        transactional_id: request.transactional_id.to_string(),
+        producer: Producer { id: ProducerId(request.producer_id.0), epoch: request.producer_epoch },
+        ending: if request.committed { Ending::Commit } else { Ending::Abort },
+        client_version: if version >= FIRST_WITH_EPOCH_BUMP { IMPLICIT } else { EXPLICIT },
+    }
+}
+
+fn add_partitions(image: &Image, ctx: &Context, request: AddPartitionsToTxnRequest) -> Action {
+    let transactions = match ctx.version >= FIRST_BATCHED {
+        true => request.transactions,
+        false => vec![
+            AddPartitionsToTxnTransaction::default()
+                .with_transactional_id(request.v3_and_below_transactional_id)
+                .with_producer_id(request.v3_and_below_producer_id)
+                .with_producer_epoch(request.v3_and_below_producer_epoch)
+                .with_topics(request.v3_and_below_topics),
+        ],
+    };
+    let (mut named, mut parts) = (Vec::new(), Vec::new());
+    for transaction in transactions {
+        let partitions = partitions(&transaction.topics);
+        named.push((transaction.transactional_id.clone(), partitions.clone()));
+        if let Some(refused) = refuse_unknown(image, &partitions) {
+            parts.push(Err(TxnResponse::Verify(refused)));
+            continue;
+        }
+        let producer =
+            Producer { id: ProducerId(transaction.producer_id.0), epoch: transaction.producer_epoch };
+        let request = AddPartitions {
+            transactional_id: transaction.transactional_id.to_string(),
+            producer,
+            partitions,
+            client_version: if ctx.version >= FIRST_BATCHED { IMPLICIT } else { EXPLICIT },
+        };
+        parts.push(Ok(match transaction.verify_only {
+            true => TxnRequest::Verify(request),
+            false => TxnRequest::Add(request),
+        }));
+    }
+    Action::AskTransactions(TxnApi::AddPartitions(named), parts)
+}
+
+/// Returns error codes for all partitions if any of them does not exist. In this case, none is added.
+fn refuse_unknown(
+    image: &Image,
+    partitions: &BTreeSet<TopicPartition>,
+) -> Option<BTreeMap<TopicPartition, ErrorCode>> {
+    let code = |at: &TopicPartition| match image.partition_by_name(&at.topic, at.partition) {
+        Some(_) => ErrorCode::OPERATION_NOT_ATTEMPTED,
+        None => ErrorCode::UNKNOWN_TOPIC_OR_PARTITION,
+    };
+    let codes: BTreeMap<_, _> = partitions.iter().map(|at| (at.clone(), code(at))).collect();
+    let is_unknown = |code: &ErrorCode| *code == ErrorCode::UNKNOWN_TOPIC_OR_PARTITION;
+    codes.values().any(is_unknown).then_some(codes)
+}
+
+fn partitions(topics: &[AddPartitionsToTxnTopic]) -> BTreeSet<TopicPartition> {
+    let of_topic = |topic: &AddPartitionsToTxnTopic| {
+        let name = topic.name.to_string();
+        let at = move |index: &i32| TopicPartition { topic: name.clone(), partition: (*index).into() };
+        topic.partitions.iter().map(at).collect::<Vec<_>>()
+    };
+    topics.iter().flat_map(of_topic).collect()
+}

@@ -1,0 +1,402 @@
+//! Driver of the group, transaction and share coordinators. Each kind keeps its data in an internal topic and has one
+//! shard for each partition of the topic that this broker leads.
+//!
+//! It loads a shard when the broker becomes the leader, appends its records, reports their replication, and unloads the
+//! shard when another broker leads. What differs between the kinds is in the files `group`, `txn` and `share_state`.
+
+use std::collections::BTreeMap;
+
+use kr_coordinator::{AppendId, GroupShard, Producer, Replayed, ShareStateShard, TxnShard};
+use kr_log::Origin;
+use kr_metadata::Delta;
+use kr_wire::batch::{Batch, BatchBuilder, Batches, Limit};
+use kr_wire::control::ControlRecord;
+use kr_wire::error_code::ErrorCode;
+use kr_wire::group_records::KeyValue;
+use kr_wire::ids::{LeaderEpoch, Offset, PartitionId, ProducerId};
+use kr_wire::primitives::DecodeError;
+use kr_wire::time::{Mono, Now};
+
+use super::Broker;
+use super::replica::partition::{Partition, PartitionKey};
+use super::replica::waits::{CoordinatorKind, Owner, ShardAppend};
+use crate::network::conns::Token;
+use crate::node::Node;
+use crate::output::Level;
+
+/// Number of bytes read at once while a coordinator is loaded.
+const LOAD_BYTES: usize = 4 << 20;
+
+/// State machine of the coordinators of one kind, as the driver uses it.
+pub(crate) trait Shard: Sized {
+    const KIND: CoordinatorKind;
+    /// Topic with the data of the coordinators.
+    const TOPIC: &'static str;
+    /// Configs and other data for new shards.
+    type Setup;
+    /// Effect that the driver performs.
+    type Output;
+
+    /// Returns the coordinators of this kind.
+    fn coordinators(broker: &mut Broker) -> &mut Coordinators<Self>;
+
+    /// Creates a shard that will be loaded.
+    fn create(setup: &mut Self::Setup) -> Self;
+
+    /// Applies a record of the partition, in log order.
+    fn replay(&mut self, record: Replayed<'_>, at: Offset) -> Result<(), DecodeError>;
+
+    /// Applies the end of a transaction in the partition.
+    fn replay_end_transaction(&mut self, _producer: ProducerId, _committed: bool) {}
+
+    /// Activates the shard after all records were replayed.
+    fn activate(&mut self, node: &mut Node);
+
+    /// Rejects all pending requests, because another broker is the leader.
+    fn unload(&mut self);
+
+    fn next_deadline(&self) -> Option<Mono>;
+
+    fn tick(&mut self, now: Now);
+
+    /// Reports the result of an append: the offset of its first record, or the error.
+    fn appended(&mut self, id: AppendId, result: Result<Offset, ErrorCode>, now: Now);
+
+    fn poll_output(&mut self) -> Option<Self::Output>;
+
+    /// Performs an output of the shard with this leadership.
+    fn perform(node: &mut Node, led: Leadership, output: Self::Output);
+}
+
+/// Implements the methods of [`Shard`] that every shard also has itself, with the same names.
+macro_rules! call_own_methods {
+    () => {
+        fn unload(&mut self) {
+            Self::unload(self);
+        }
+
+        fn next_deadline(&self) -> Option<kr_wire::time::Mono> {
+            Self::next_deadline(self)
+        }
+
+        fn tick(&mut self, now: Now) {
+            Self::tick(self, now);
+        }
+
+        fn poll_output(&mut self) -> Option<Self::Output> {
+            Self::poll_output(self)
+        }
+    };
+}
+pub(crate) use call_own_methods;
+
+/// Coordinators of one kind on a broker.
+pub(crate) struct Coordinators<S: Shard> {
+    pub(crate) setup: S::Setup,
+    shards: BTreeMap<PartitionId, Coordinator<S>>,
+    /// Unanswered requests, by the ids that were passed to the shards. Each belongs to a client's request, and has a
+    /// position within the response to it.
+    requests: BTreeMap<u64, (Token, usize)>,
+    next_request: u64,
+}
+
+struct Coordinator<S> {
+    shard: S,
+    led: Leadership,
+    loaded: bool,
+}
+
+/// Leadership of a partition, to which a shard belongs.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Leadership {
+    pub(crate) key: PartitionKey,
+    pub(crate) epoch: LeaderEpoch,
+}
+
+impl<S: Shard> Coordinators<S> {
+    pub(crate) fn new(setup: S::Setup) -> Self {
+        Self { setup, shards: BTreeMap::new(), requests: BTreeMap::new(), next_request: 0 }
+    }
+
+    pub(crate) fn next_deadline(&self) -> Option<Mono> {
+        self.loaded().filter_map(|(_, shard)| shard.next_deadline()).min()
+    }
+
+    /// Returns the partitions that this broker coordinates, loaded or not.
+    pub(crate) fn coordinated(&self) -> Vec<PartitionId> {
+        self.shards.keys().copied().collect()
+    }
+
+    /// Returns the shards that are loaded.
+    pub(crate) fn loaded(&self) -> impl Iterator<Item = (Leadership, &S)> {
+        self.shards.values().filter(|c| c.loaded).map(|c| (c.led, &c.shard))
+    }
+
+    /// Returns the shard of a partition, loaded or not.
+    pub(crate) fn shard_of(&mut self, key: PartitionKey) -> Option<&mut S> {
+        self.shards.get_mut(&key.partition).filter(|c| c.led.key == key).map(|c| &mut c.shard)
+    }
+
+    /// Returns all shards, loaded or not.
+    pub(crate) fn all_mut(&mut self) -> impl Iterator<Item = &mut S> {
+        self.shards.values_mut().map(|c| &mut c.shard)
+    }
+
+    /// Returns the shard of a partition if this broker coordinates it, with an id for a request to the shard.
+    /// [`answered`](Self::answered) returns `to` for this id.
+    pub(crate) fn accept(
+        &mut self,
+        partition: PartitionId,
+        to: (Token, usize),
+    ) -> Option<(&mut S, kr_coordinator::Token)> {
+        let coordinator = self.shards.get_mut(&partition)?;
+        let id = self.next_request;
+        self.next_request += 1;
+        self.requests.insert(id, to);
+        Some((&mut coordinator.shard, kr_coordinator::Token(id)))
+    }
+
+    /// Removes a request that a shard has answered. Returns the client's request, and the position of the shard's
+    /// response within the response to it.
+    pub(crate) fn answered(&mut self, id: kr_coordinator::Token) -> Option<(Token, usize)> {
+        self.requests.remove(&id.0)
+    }
+}
+
+impl Node {
+    /// Returns the error code for a request to a coordinator that this broker does not have.
+    pub(crate) fn missing_coordinator<S: Shard>(&self) -> ErrorCode {
+        match self.quorum.image().topic_by_name(S::TOPIC) {
+            Some(_) => ErrorCode::NOT_COORDINATOR,
+            None => ErrorCode::COORDINATOR_NOT_AVAILABLE,
+        }
+    }
+
+    /// Changes the shard of a partition if this broker coordinates it, and performs the resulting outputs.
+    pub(crate) fn change_shard<S: Shard>(&mut self, partition: PartitionId, change: impl FnOnce(&mut S)) {
+        if let Some(broker) = &mut self.broker
+            && let Some(coordinator) = S::coordinators(broker).shards.get_mut(&partition)
+        {
+            change(&mut coordinator.shard);
+            self.drain_shard::<S>(partition);
+        }
+    }
+
+    /// Like [`change_shard`](Self::change_shard), if the shard still belongs to the same leadership.
+    pub(crate) fn change_shard_of<S: Shard>(&mut self, led: Leadership, change: impl FnOnce(&mut S)) {
+        let coordinators = self.broker.as_mut().map(S::coordinators);
+        let current = coordinators.and_then(|all| all.shards.get(&led.key.partition)).map(|c| c.led);
+        if current == Some(led) {
+            self.change_shard(led.key.partition, change);
+        }
+    }
+
+    /// Changes all loaded shards that `is_affected` selects, and performs the resulting outputs.
+    pub(crate) fn change_shards<S: Shard>(
+        &mut self,
+        is_affected: impl Fn(&S) -> bool,
+        change: impl Fn(&mut S),
+    ) {
+        let Some(broker) = &mut self.broker else { return };
+        let affected = S::coordinators(broker).loaded().filter(|(_, shard)| is_affected(shard));
+        let partitions: Vec<PartitionId> = affected.map(|(led, _)| led.key.partition).collect();
+        for partition in partitions {
+            self.change_shard(partition, &change);
+        }
+    }
+
+    /// Performs the outputs of a shard.
+    pub(crate) fn drain_shard<S: Shard>(&mut self, partition: PartitionId) {
+        while let Some(broker) = &mut self.broker
+            && let Some(coordinator) = S::coordinators(broker).shards.get_mut(&partition)
+            && let Some(output) = coordinator.shard.poll_output()
+        {
+            let led = coordinator.led;
+            S::perform(self, led, output);
+        }
+    }
+
+    /// Appends records of a shard to its partition as one batch, in a transaction if `transaction` is set.
+    pub(crate) fn append_of_shard<S: Shard>(
+        &mut self,
+        led: Leadership,
+        id: AppendId,
+        records: &[KeyValue],
+        transaction: Option<Producer>,
+    ) {
+        let now = self.now;
+        let Leadership { key, epoch } = led;
+        let batch = BatchBuilder::new(Offset::ZERO);
+        let mut batch = match transaction {
+            Some(Producer { id, epoch }) => batch.producer(id, epoch, None).transactional(),
+            None => batch.base_sequence(0),
+        };
+        for (record_key, value) in records {
+            batch.push(now.wall_ms, Some(record_key), value.as_deref(), &[]);
+        }
+        let Some(broker) = &mut self.broker else { return };
+        let appended = broker.replicas.append_own(key, epoch, &batch.build(), Origin::Coordinator, now);
+        self.handle_storage_errors();
+        let Some(broker) = &mut self.broker else { return };
+        match appended {
+            Ok(end) => {
+                let count = i64::try_from(records.len()).unwrap_or(i64::MAX);
+                let (partition, first) = (key.partition, Offset(end.0 - count));
+                let owner = Owner::Coordinator(ShardAppend { kind: S::KIND, partition, id, first });
+                // The shards have their own timeouts for requests.
+                broker.replicas.appends.add(key, end, epoch, owner, Mono(u64::MAX));
+                if let (Some(producer), Some(partition)) = (transaction, broker.replicas.untouched(key)) {
+                    partition.verified.transaction_began(producer.id);
+                }
+                self.advance_high_watermark(key);
+            }
+            Err(code) => {
+                if let Some(coordinator) = S::coordinators(broker).shards.get_mut(&key.partition) {
+                    coordinator.shard.appended(id, Err(code), now);
+                }
+            }
+        }
+    }
+
+    /// Reports the result of an append to its shard.
+    pub(crate) fn shard_append_decided(&mut self, append: ShardAppend, code: ErrorCode) {
+        let result = match code {
+            // The high watermark has passed the records, so they are in the log even if the ISR has shrunk since then.
+            ErrorCode::NOT_ENOUGH_REPLICAS_AFTER_APPEND => Ok(append.first),
+            code => code.ok().map(|()| append.first),
+        };
+        match append.kind {
+            CoordinatorKind::Groups => self.append_ended::<GroupShard>(append, result),
+            CoordinatorKind::Transactions => self.append_ended::<TxnShard>(append, result),
+            CoordinatorKind::ShareStates => self.append_ended::<ShareStateShard>(append, result),
+        }
+    }
+
+    fn append_ended<S: Shard>(&mut self, append: ShardAppend, result: Result<Offset, ErrorCode>) {
+        let now = self.now;
+        self.change_shard(append.partition, |shard: &mut S| shard.appended(append.id, result, now));
+    }
+
+    /// Runs the timers of all shards.
+    pub(crate) fn tick_coordinators<S: Shard>(&mut self) {
+        let now = self.now;
+        let is_due = |shard: &S| shard.next_deadline().is_some_and(|at| at <= now.mono);
+        self.change_shards(is_due, |shard| shard.tick(now));
+    }
+
+    /// Creates and unloads shards, because they move with the leaders of their partitions and end with their topic.
+    pub(crate) fn move_coordinators<S: Shard>(&mut self, delta: &Delta) {
+        for topic in delta.deleted.iter().filter(|topic| &*topic.name == S::TOPIC) {
+            for partition in topic.partitions.keys() {
+                self.move_coordinator::<S>(PartitionKey { topic: topic.id, partition: *partition });
+            }
+        }
+        for change in delta.partitions.iter().filter(|change| &*change.topic == S::TOPIC) {
+            self.move_coordinator::<S>(PartitionKey { topic: change.topic_id, partition: change.partition });
+        }
+    }
+
+    fn move_coordinator<S: Shard>(&mut self, key: PartitionKey) {
+        let Some(broker) = &mut self.broker else { return };
+        let led = broker.replicas.get(key).filter(|p| p.is_leader()).map(|p| p.assignment.leader_epoch);
+        let known = S::coordinators(broker).shards.get(&key.partition).map(|c| c.led.epoch);
+        if led == known {
+            return;
+        }
+        self.change_shard(key.partition, S::unload);
+        let Some(broker) = &mut self.broker else { return };
+        let coordinators = S::coordinators(broker);
+        coordinators.shards.remove(&key.partition);
+        if let Some(epoch) = led {
+            let shard = S::create(&mut coordinators.setup);
+            let coordinator = Coordinator { shard, led: Leadership { key, epoch }, loaded: false };
+            coordinators.shards.insert(key.partition, coordinator);
+        }
+    }
+
+    /// Loads the shards whose partitions can be read completely. Returns `true` if there was one.
+    ///
+    /// The high watermark of a new leader may be behind that of the previous one. A shard is therefore loaded only after
+    /// all records of earlier epochs are known to be committed.
+    pub(crate) fn load_coordinators<S: Shard>(&mut self) -> bool {
+        let Some(broker) = &mut self.broker else { return false };
+        let unloaded = S::coordinators(broker).shards.values().filter(|c| !c.loaded);
+        let mut ready: Vec<PartitionKey> = unloaded.map(|c| c.led.key).collect();
+        ready.retain(|key| {
+            let partition = broker.replicas.get(*key);
+            partition.is_some_and(|p| p.leader().is_some_and(|l| p.high_watermark() >= l.epoch_start))
+        });
+        for key in &ready {
+            let partition = key.partition;
+            if let Err(reason) = self.load_coordinator::<S>(*key) {
+                self.log(Level::Error, format!("cannot load {}-{partition}: {reason}", S::TOPIC));
+            }
+            self.drain_shard::<S>(partition);
+        }
+        !ready.is_empty()
+    }
+
+    fn load_coordinator<S: Shard>(&mut self, key: PartitionKey) -> Result<(), String> {
+        let Some(broker) = self.broker.as_mut().filter(|b| b.replicas.get(key).is_some()) else {
+            return Ok(());
+        };
+        let Some(mut coordinator) = S::coordinators(broker).shards.remove(&key.partition) else {
+            return Ok(());
+        };
+        let replay = |replica| replay_batches(replica, |batch| replay(&mut coordinator.shard, batch));
+        let result = broker.replicas.get(key).map_or(Ok(()), replay);
+        coordinator.loaded = true;
+        coordinator.shard.activate(self);
+        if let Some(broker) = &mut self.broker {
+            S::coordinators(broker).shards.insert(key.partition, coordinator);
+        }
+        result
+    }
+}
+
+/// Calls `each` for the batches of a partition up to its high watermark. Batches that cause an error are skipped,
+/// because later ones must still be applied. Returns the first error.
+fn replay_batches(
+    replica: &Partition,
+    mut each: impl FnMut(&Batch<'_>) -> Result<(), String>,
+) -> Result<(), String> {
+    let end = replica.high_watermark();
+    let mut at = replica.log.start_offset();
+    let mut result = Ok(());
+    while at < end {
+        let bytes = replica.log.read(at, LOAD_BYTES, true, end).map_err(|error| error.to_string())?;
+        let before = at;
+        for batch in Batches::new(&bytes) {
+            let batch = batch.map_err(|error| error.to_string())?;
+            at = batch.header.next_offset();
+            result = result.and(each(&batch));
+        }
+        if at == before {
+            break;
+        }
+    }
+    result
+}
+
+/// Replays a batch. Unreadable records are skipped, and the first error is returned.
+fn replay<S: Shard>(shard: &mut S, batch: &Batch<'_>) -> Result<(), String> {
+    let header = &batch.header;
+    let payload = batch.payload(Limit::default()).map_err(|error| error.to_string())?;
+    let producer = header.producer_id.filter(|_| header.attributes.is_transactional());
+    let mut result = Ok(());
+    for record in payload.records() {
+        let record = record.map_err(|error| error.to_string())?;
+        if header.attributes.is_control() {
+            let marker =
+                ControlRecord::decode(record.key, record.value).map_err(|error| error.to_string())?;
+            if let Some(producer) = producer {
+                shard.replay_end_transaction(producer, matches!(marker, ControlRecord::Commit(_)));
+            }
+            continue;
+        }
+        let Some(key) = record.key else { continue };
+        let replayed = Replayed { key, value: record.value, producer };
+        result = result.and(shard.replay(replayed, record.offset).map_err(|error| error.to_string()));
+    }
+    result
+}

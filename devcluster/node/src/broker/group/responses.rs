@@ -1,0 +1,251 @@
+//! Combines the responses of several group coordinators to one response for the client.
+
+use std::collections::BTreeMap;
+
+use kr_coordinator::{GroupRequest, GroupResponse, join_offset_fetch};
+use kr_wire::error_code::ErrorCode;
+use kr_wire::message::ResponseKind;
+use kr_wire::messages::describe_share_group_offsets_request::DescribeShareGroupOffsetsRequestGroup;
+use kr_wire::messages::offset_commit_response::OffsetCommitResponseTopic;
+use kr_wire::messages::offset_delete_response::OffsetDeleteResponseTopic;
+use kr_wire::messages::offset_fetch_response::OffsetFetchResponseTopics;
+use kr_wire::messages::txn_offset_commit_response::{
+    TxnOffsetCommitResponsePartition, TxnOffsetCommitResponseTopic,
+};
+use kr_wire::messages::{
+    ConsumerGroupDescribeResponse, DeleteGroupsResponse, DescribeGroupsResponse, ListGroupsResponse,
+    OffsetCommitRequest, OffsetCommitResponse, ShareGroupDescribeResponse, StreamsGroupDescribeResponse,
+    TxnOffsetCommitResponse,
+};
+
+use crate::network::conns::Token;
+use crate::network::request::Answer;
+
+/// Request that waits for responses of several coordinators.
+#[derive(Debug)]
+pub(crate) struct GroupWait {
+    pub(crate) version: i16,
+    pub(crate) api: GroupApi,
+    pub(crate) parts: Vec<Option<GroupResponse>>,
+    /// Number of parts without a response.
+    pub(crate) missing: usize,
+}
+
+/// Method to combine the responses of the coordinators.
+#[derive(Debug)]
+pub(crate) enum GroupApi {
+    /// The only response is returned unchanged.
+    Single,
+    /// The results for topics that the broker rejected are added to the only response.
+    Commit {
+        refused: Vec<OffsetCommitResponseTopic>,
+        is_transactional: bool,
+    },
+    OffsetDelete(Vec<OffsetDeleteResponseTopic>),
+    /// The results for topics that the broker rejected are added, group by group.
+    OffsetFetch(Vec<Vec<OffsetFetchResponseTopics>>),
+    List,
+    Describe,
+    ConsumerDescribe,
+    StreamsDescribe {
+        /// `true` if the client asks for the description of the topology.
+        wants_description: bool,
+    },
+    ShareDescribe,
+    /// The parts name partitions, whose offsets are read next.
+    ShareOffsets(Vec<DescribeShareGroupOffsetsRequestGroup>),
+    Delete,
+}
+
+/// Returns the content of all responses. Leaves the function with `None` if one has another type.
+macro_rules! all {
+    ($parts:ident, GroupResponse::$variant:ident) => {{
+        let parts = $parts.map(|part| match part {
+            GroupResponse::$variant(content) => Some(content),
+            _ => None,
+        });
+        parts.collect::<Option<Vec<_>>>()?
+    }};
+}
+
+/// Requests that wait for responses of coordinators.
+pub(crate) type GroupWaits = BTreeMap<Token, GroupWait>;
+
+impl GroupWait {
+    /// Combines the responses. Returns `None` if one has an unexpected type.
+    pub(crate) fn answer(self) -> Option<ResponseKind> {
+        let version = self.version;
+        let mut parts = self.parts.into_iter().flatten();
+        Some(match self.api {
+            GroupApi::Single => single(parts.next()?)?,
+            GroupApi::Commit { refused, is_transactional } => match parts.next()? {
+                GroupResponse::OffsetCommit(mut r) => {
+                    add_refused(&mut r.topics, refused);
+                    if is_transactional { txn_commit_response(r) } else { ResponseKind::OffsetCommit(r) }
+                }
+                _ => return None,
+            },
+            GroupApi::OffsetDelete(refused) => match parts.next()? {
+                GroupResponse::OffsetDelete(mut r) => {
+                    if r.error_code == 0 {
+                        add_refused_deletions(&mut r.topics, refused);
+                    }
+                    ResponseKind::OffsetDelete(r)
+                }
+                _ => return None,
+            },
+            GroupApi::OffsetFetch(refused) => {
+                let groups = parts.zip(refused).map(|(part, refused)| match part {
+                    GroupResponse::OffsetFetch(mut group) => {
+                        if group.error_code == 0 {
+                            group.topics.extend(refused);
+                        }
+                        Some(group)
+                    }
+                    _ => None,
+                });
+                ResponseKind::OffsetFetch(join_offset_fetch(groups.collect::<Option<Vec<_>>>()?, version))
+            }
+            api @ (GroupApi::Describe
+            | GroupApi::ConsumerDescribe
+            | GroupApi::StreamsDescribe { .. }
+            | GroupApi::ShareDescribe) => descriptions(&api, parts)?,
+            // Its answer is put together elsewhere.
+            GroupApi::ShareOffsets(_) => return None,
+            GroupApi::Delete => {
+                DeleteGroupsResponse::default().with_results(all!(parts, GroupResponse::Delete)).into()
+            }
+            GroupApi::List => ResponseKind::ListGroups(list(parts)?),
+        })
+    }
+}
+
+/// Combines the descriptions of groups. Returns `None` if a response has an unexpected type.
+fn descriptions(api: &GroupApi, parts: impl Iterator<Item = GroupResponse>) -> Option<ResponseKind> {
+    Some(match api {
+        GroupApi::Describe => {
+            DescribeGroupsResponse::default().with_groups(all!(parts, GroupResponse::Describe)).into()
+        }
+        GroupApi::ConsumerDescribe => {
+            let groups = all!(parts, GroupResponse::ConsumerDescribe);
+            ConsumerGroupDescribeResponse::default().with_groups(groups).into()
+        }
+        GroupApi::StreamsDescribe { wants_description } => described(parts, *wants_description)?,
+        GroupApi::ShareDescribe => ShareGroupDescribeResponse::default()
+            .with_groups(all!(parts, GroupResponse::ShareDescribe))
+            .into(),
+        _ => return None,
+    })
+}
+
+/// Converts the response of a coordinator that is returned to the client unchanged.
+fn single(response: GroupResponse) -> Option<ResponseKind> {
+    Some(match response {
+        GroupResponse::Join(r) => ResponseKind::JoinGroup(r),
+        GroupResponse::Sync(r) => ResponseKind::SyncGroup(r),
+        GroupResponse::Heartbeat(r) => ResponseKind::Heartbeat(r),
+        GroupResponse::Leave(r) => ResponseKind::LeaveGroup(r),
+        GroupResponse::ConsumerHeartbeat(r) => ResponseKind::ConsumerGroupHeartbeat(r),
+        GroupResponse::StreamsHeartbeat(r, _) => ResponseKind::StreamsGroupHeartbeat(*r),
+        GroupResponse::ShareHeartbeat(r) => ResponseKind::ShareGroupHeartbeat(r),
+        GroupResponse::AlterShareOffsets(r) => ResponseKind::AlterShareGroupOffsets(r),
+        GroupResponse::DeleteShareOffsets(r) => ResponseKind::DeleteShareGroupOffsets(r),
+        _ => return None,
+    })
+}
+
+/// Adds the results for topics that the broker rejected to the response of the coordinator.
+fn add_refused(topics: &mut Vec<OffsetCommitResponseTopic>, refused: Vec<OffsetCommitResponseTopic>) {
+    for topic in refused {
+        let is_same =
+            |t: &&mut OffsetCommitResponseTopic| t.name == topic.name && t.topic_id == topic.topic_id;
+        match topics.iter_mut().find(is_same) {
+            Some(known) => known.partitions.extend(topic.partitions),
+            None => topics.push(topic),
+        }
+    }
+}
+
+/// Like [`add_refused`], for deleted offsets.
+fn add_refused_deletions(
+    topics: &mut Vec<OffsetDeleteResponseTopic>,
+    refused: Vec<OffsetDeleteResponseTopic>,
+) {
+    for topic in refused {
+        match topics.iter_mut().find(|t| t.name == topic.name) {
+            Some(known) => known.partitions.extend(topic.partitions),
+            None => topics.push(topic),
+        }
+    }
+}
+
+/// Combines the lists of all coordinators. As in Kafka, returns an error if one of them is still loading.
+fn list(parts: impl Iterator<Item = GroupResponse>) -> Option<ListGroupsResponse> {
+    let mut groups = Vec::new();
+    for part in parts {
+        match part {
+            GroupResponse::List(Ok(listed)) => groups.extend(listed),
+            GroupResponse::List(Err(ErrorCode::COORDINATOR_LOAD_IN_PROGRESS)) => {
+                let code = ErrorCode::COORDINATOR_LOAD_IN_PROGRESS.0;
+                return Some(ListGroupsResponse::default().with_error_code(code));
+            }
+            GroupResponse::List(Err(_)) => {}
+            _ => return None,
+        }
+    }
+    groups.sort_by(|a, b| a.group_id.cmp(&b.group_id));
+    Some(ListGroupsResponse::default().with_groups(groups))
+}
+
+/// `TopologyDescriptionStatus` of a group for which the cluster stores no description.
+const NO_DESCRIPTION: i8 = 1;
+
+/// Combines the descriptions of several groups. Returns `None` if a response has another type.
+fn described(parts: impl Iterator<Item = GroupResponse>, wants_description: bool) -> Option<ResponseKind> {
+    let groups = parts.map(|part| match part {
+        GroupResponse::StreamsDescribe(group) if wants_description && group.error_code == 0 => {
+            Some(group.with_topology_description_status(NO_DESCRIPTION))
+        }
+        GroupResponse::StreamsDescribe(group) => Some(*group),
+        _ => None,
+    });
+    let response = StreamsGroupDescribeResponse::default().with_groups(groups.collect::<Option<Vec<_>>>()?);
+    Some(ResponseKind::StreamsGroupDescribe(response))
+}
+
+/// Commit that contains only existing topics and partitions.
+#[derive(Debug)]
+pub(crate) struct KnownCommit {
+    pub(crate) request: OffsetCommitRequest,
+    /// Results for unknown topics and partitions.
+    pub(crate) refused: Vec<OffsetCommitResponseTopic>,
+}
+
+impl KnownCommit {
+    /// Rejects the commit for all existing partitions.
+    pub(crate) fn refuse(self, code: ErrorCode) -> Answer {
+        match GroupRequest::OffsetCommit(self.request).refuse(code, 0) {
+            GroupResponse::OffsetCommit(mut answer) => {
+                add_refused(&mut answer.topics, self.refused);
+                Answer::now(txn_commit_response(answer))
+            }
+            _ => Answer::HangUp("a refusal of another request".to_owned()),
+        }
+    }
+}
+
+/// Converts the response of the group coordinator.
+fn txn_commit_response(response: OffsetCommitResponse) -> ResponseKind {
+    let topics = response.topics.into_iter().map(|topic| {
+        let partitions = topic.partitions.into_iter().map(|partition| {
+            TxnOffsetCommitResponsePartition::default()
+                .with_partition_index(partition.partition_index)
+                .with_error_code(partition.error_code)
+        });
+        TxnOffsetCommitResponseTopic::default()
+            .with_name(topic.name)
+            .with_topic_id(topic.topic_id)
+            .with_partitions(partitions.collect())
+    });
+    ResponseKind::TxnOffsetCommit(TxnOffsetCommitResponse::default().with_topics(topics.collect()))
+}

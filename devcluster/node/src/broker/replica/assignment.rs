@@ -1,0 +1,277 @@
+//! Assigns, opens and deletes the replicas of a broker after metadata has changed.
+
+use std::collections::BTreeSet;
+use std::path::PathBuf;
+
+use kr_log::{Log, LogConfig, OpenLog, Recovered};
+use kr_metadata::configs::Scope;
+use kr_metadata::{Delta, PartitionDelta, ResourceType, Topic};
+use kr_wire::ids::{NodeId, Offset, PartitionId, TopicId};
+
+use super::log_config::PartitionSettings;
+use super::partition::{Assignment, Partition, PartitionKey, Turn};
+use super::preload::OpenedLog;
+use crate::log_dirs::Place;
+use crate::node::Node;
+use crate::output::Level;
+
+/// Maximum number of logs opened per turn.
+const OPENED_PER_TURN: usize = 64;
+
+impl Node {
+    /// Updates the partitions of this broker for committed metadata.
+    pub(crate) fn publish_to_replicas(&mut self, delta: &Delta) {
+        for topic in &delta.deleted {
+            for partition in topic.partitions.keys() {
+                self.delete_replica(key_of(topic.id, *partition));
+            }
+        }
+        delta.partitions.iter().for_each(|change| self.partition_changed(change));
+        if !delta.configs.is_empty() {
+            self.reconfigure_logs(delta);
+        }
+        if !delta.brokers.is_empty() {
+            self.brokers_changed(&delta.brokers);
+        }
+    }
+
+    /// Assigns or deletes the replica of a partition.
+    pub(crate) fn partition_changed(&mut self, change: &PartitionDelta) {
+        let key = key_of(change.topic_id, change.partition);
+        if !change.after.replicas.contains(&self.config.node_id) {
+            return self.delete_replica(key);
+        }
+        let assignment = Assignment {
+            replicas: change.after.replicas.to_vec(),
+            isr: change.after.isr.to_vec(),
+            leader: change.after.leader,
+            leader_epoch: change.after.leader_epoch,
+            partition_epoch: change.after.partition_epoch,
+            recovering: change.after.recovering,
+        };
+        self.assign_replica(key, &change.topic, assignment);
+    }
+
+    fn assign_replica(&mut self, key: PartitionKey, topic: &str, assignment: Assignment) {
+        if self.broker.as_ref().is_some_and(|b| b.replicas.get(key).is_none())
+            && !self.open_replica(key, topic)
+        {
+            return;
+        }
+        let now = self.now;
+        let Some(broker) = &mut self.broker else { return };
+        let Some(partition) = broker.replicas.touch(key) else { return };
+        let (turn, failed) = match partition.assign(assignment, now) {
+            Ok(turn) => (turn, None),
+            Err(error) => (Turn::Waits, Some(error)),
+        };
+        let leader = partition.assignment.leader;
+        match turn {
+            // The high watermark may have waited for a replica that left the ISR.
+            Turn::Stays => self.advance_high_watermark(key),
+            Turn::Leads => {
+                broker.replicas.fetchers.remove(key);
+                self.advance_high_watermark(key);
+            }
+            Turn::Follows => {
+                let leader = leader.expect("a follower has a leader");
+                broker.replicas.fetchers.follow(key, leader);
+            }
+            Turn::Waits => broker.replicas.fetchers.remove(key),
+        }
+        if let Some(error) = failed {
+            self.storage_failed(&error, &format!("write the log of {topic}-{}", key.partition));
+        }
+        // The directory may be unknown to the controller.
+        self.log_placed(key);
+    }
+
+    fn open_replica(&mut self, key: PartitionKey, topic: &str) -> bool {
+        let ahead = self.broker.as_mut().and_then(|broker| broker.replicas.preload.take(key));
+        let Some((mut log, high_watermark)) = ahead.or_else(|| self.open_log(key, topic)) else {
+            return false;
+        };
+        let Some(settings) = self.partition_settings(topic) else { return false };
+        log.set_config(settings.log);
+        let mut partition =
+            Partition::new(self.config.node_id, topic.to_owned(), key, log, high_watermark, settings.min_isr);
+        partition.flush_interval = settings.flush_interval;
+        if let Some(broker) = &mut self.broker {
+            broker.replicas.index.update(key, Some(&partition));
+            broker.replicas.partitions.insert(key, Box::new(partition));
+        }
+        if let Some(to) = self.log_dirs.take_interrupted(key) {
+            self.move_log(key, &to);
+        }
+        true
+    }
+
+    /// Opens the log of a partition with the data from the checkpoints. If that fails, its log directory goes offline,
+    /// or the node stops.
+    fn open_log(&mut self, key: PartitionKey, topic: &str) -> Option<OpenedLog> {
+        let name = (topic.to_owned(), key.partition);
+        let config = self.partition_settings(topic)?.log;
+        let Place { dir, is_new, is_stray } = self.place_log(key, topic)?;
+        let broker = self.broker.as_mut()?;
+        // The checkpoints identify logs by topic name and describe the logs at startup. They must not be used for a
+        // later log of a new topic with the same name.
+        let found = &mut broker.replicas.found;
+        let recovery_point = found.recovery_points.remove(&name).filter(|_| !is_stray);
+        let high_watermark =
+            found.high_watermarks.remove(&name).filter(|_| !is_stray).unwrap_or(Offset::ZERO);
+        let log_start = found.log_starts.remove(&name).filter(|_| !is_stray);
+        let cleaned_to = found.cleaned.remove(&name).filter(|_| !is_stray);
+        let clean = found.clean.is_some();
+        let open = self.open_at(key, dir, config, recovery_point.unwrap_or(Offset::ZERO))?;
+        let open = OpenLog { clean, log_start, high_watermark, ..open };
+        #[cfg(feature = "mutants")]
+        kr_log::mutants::plant(self.config.mutants.log);
+        let opened = match is_new {
+            true => Log::open_new(open).map(|log| (log, Recovered::default())),
+            false => Log::open(open),
+        };
+        match opened {
+            Ok((mut log, recovered)) => {
+                cleaned_to.into_iter().for_each(|offset| log.set_cleaned_to(offset));
+                if recovered.truncated_bytes > 0 {
+                    let message = format!(
+                        "recovered {topic}-{}: {} bytes of a torn tail cut off",
+                        key.partition, recovered.truncated_bytes
+                    );
+                    self.log(Level::Warn, message);
+                }
+                for file in recovered.repaired {
+                    let message = format!("{} was damaged or missing and is rebuilt", file.display());
+                    self.log(Level::Warn, message);
+                }
+                Some((log, high_watermark))
+            }
+            Err(error) => {
+                self.storage_failed(&error, &format!("open the log of {topic}-{}", key.partition));
+                None
+            }
+        }
+    }
+
+    /// Returns the parameters for opening a log as after a crash.
+    pub(super) fn open_at(
+        &self,
+        key: PartitionKey,
+        dir: PathBuf,
+        config: LogConfig,
+        recovery_point: Offset,
+    ) -> Option<OpenLog> {
+        Some(OpenLog {
+            disk: std::sync::Arc::clone(&self.disk),
+            dir,
+            topic_id: key.topic,
+            config,
+            tail: self.broker.as_ref()?.replicas.tail.clone(),
+            clean: false,
+            recovery_point,
+            log_start: None,
+            high_watermark: Offset::ZERO,
+            now: self.now,
+        })
+    }
+
+    /// Stops a replica that is no longer assigned to this broker. Its files are deleted later.
+    fn delete_replica(&mut self, key: PartitionKey) {
+        self.cancel_move(key);
+        let id = self.random_uuid();
+        let Some(broker) = &mut self.broker else { return };
+        let Some(partition) = broker.replicas.partitions.remove(&key) else { return };
+        broker.replicas.fetchers.remove(key);
+        broker.replicas.touched.insert(key);
+        let label = format!("{}-{}", partition.topic, key.partition);
+        match partition.log.mark_deleted(id) {
+            Ok(Some(dir)) => self.schedule_dir_deletion(dir),
+            Ok(None) => {}
+            Err(error) => self.storage_failed(&error, &format!("delete the log of {label}")),
+        }
+    }
+
+    /// Applies changed configs of topics or brokers to the partitions.
+    fn reconfigure_logs(&mut self, delta: &Delta) {
+        let Some(broker) = &self.broker else { return };
+        let image = self.quorum.image();
+        let mut topics: Vec<&Topic> = if delta.configs.iter().any(|(kind, _)| *kind == ResourceType::Broker) {
+            image.topics().collect()
+        } else {
+            let named = delta.configs.iter().filter(|(kind, _)| *kind == ResourceType::Topic);
+            named.filter_map(|(_, name)| image.topic_by_name(name)).collect()
+        };
+        // Partitions of new topics were opened with these configs.
+        let created: BTreeSet<TopicId> = delta.created.iter().copied().collect();
+        topics.retain(|topic| !created.contains(&topic.id));
+        let keys =
+            topics.iter().flat_map(|topic| topic.partitions.keys().map(|index| key_of(topic.id, *index)));
+        let hosted = keys.filter_map(|key| broker.replicas.get(key));
+        let hit: Vec<(PartitionKey, String)> = hosted.map(|p| (p.key, p.topic.clone())).collect();
+        for (key, topic) in hit {
+            let Some(settings) = self.partition_settings(&topic) else { return };
+            let Some(partition) = self.broker.as_mut().and_then(|b| b.replicas.touch(key)) else { continue };
+            partition.log.set_config(settings.log);
+            partition.min_isr = settings.min_isr;
+            partition.flush_interval = settings.flush_interval;
+            self.advance_high_watermark(key);
+        }
+    }
+
+    /// Handles changed brokers. They may affect high watermarks and the ISRs that replicas may join.
+    fn brokers_changed(&mut self, changed: &[NodeId]) {
+        let Some(broker) = &mut self.broker else { return };
+        let image = self.quorum.image();
+        for id in changed {
+            let address =
+                image.broker(*id).and_then(|b| b.endpoint("PLAINTEXT")).map(|e| (e.host.clone(), e.port));
+            broker.replicas.fetchers.moved(*id, address);
+        }
+        // If all replicas are in sync, none can join, and the high watermark does not depend on brokers.
+        for key in broker.replicas.index.under_replicated.clone() {
+            for id in changed {
+                self.try_expand_isr(key, *id);
+            }
+            self.advance_high_watermark(key);
+        }
+    }
+
+    /// Returns the settings for the partitions of a topic.
+    fn partition_settings(&mut self, topic: &str) -> Option<PartitionSettings> {
+        let configs = self.quorum.image().configs();
+        let scope = Scope { configs, node: self.config.node_id, static_config: &self.properties };
+        Some(self.broker.as_mut()?.replicas.last_settings.of(topic, &scope))
+    }
+
+    /// Schedules the logs that must be opened before the broker takes part.
+    pub(crate) fn expect_logs(&mut self, delta: &Delta) {
+        if let Some(broker) = &mut self.broker {
+            broker.replicas.preload.expect(delta, self.config.node_id, &self.log_dirs, self.now.mono);
+        }
+    }
+
+    /// Opens the next group of logs before the broker takes part.
+    pub(crate) fn open_logs_ahead(&mut self) {
+        if self.broker.as_ref().is_none_or(|broker| broker.is_serving) {
+            return;
+        }
+        for _ in 0..OPENED_PER_TURN {
+            let Some(broker) = &mut self.broker else { return };
+            let Some((key, topic)) = broker.replicas.preload.next(self.now.mono) else { return };
+            let Some(opened) = self.open_log(key, &topic) else { return };
+            if let Some(broker) = &mut self.broker {
+                broker.replicas.preload.add(key, opened);
+            }
+        }
+    }
+
+    /// Assigns the next group of replicas just before the broker takes part.
+    pub(crate) fn assign_next_replicas(&mut self) {
+        let Some(joining) = self.broker.as_mut().and_then(|broker| broker.joining.as_mut()) else { return };
+        joining.next_group().iter().for_each(|change| self.partition_changed(change));
+    }
+}
+
+fn key_of(topic: TopicId, partition: PartitionId) -> PartitionKey {
+    PartitionKey { topic, partition }
+}

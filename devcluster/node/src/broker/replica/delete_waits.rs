@@ -1,0 +1,132 @@
+//! DeleteRecords requests that wait for the low watermark of partitions (Kafka: `DelayedDeleteRecords`).
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use kr_wire::ids::Offset;
+use kr_wire::messages::DeleteRecordsResponse;
+use kr_wire::time::Mono;
+
+use super::partition::PartitionKey;
+use crate::api::handlers::delete_records::complete_delete_records;
+use crate::network::conns::Token;
+use crate::node::Node;
+
+/// Requests that wait for the low watermark of partitions (Kafka: `DelayedDeleteRecords`).
+#[derive(Debug, Default)]
+pub(crate) struct DeleteRecordsWaits {
+    waits: BTreeMap<Token, DeleteRecordsWait>,
+    watchers: BTreeSet<(PartitionKey, Token)>,
+    deadlines: BTreeSet<(Mono, Token)>,
+}
+
+#[derive(Debug)]
+pub(crate) struct DeleteRecordsWait {
+    pub(crate) deadline: Mono,
+    pub(crate) response: DeleteRecordsResponse,
+    pub(crate) pending: Vec<PendingDeletion>,
+}
+
+/// Partition whose low watermark has not reached the requested offset.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct PendingDeletion {
+    pub(crate) key: PartitionKey,
+    /// Offset that the low watermark must reach.
+    pub(crate) offset: Offset,
+    /// Indexes of topic and partition in the response.
+    pub(crate) place: (usize, usize),
+}
+
+impl DeleteRecordsWaits {
+    pub(crate) fn next_deadline(&self) -> Option<Mono> {
+        self.deadlines.first().map(|(at, _)| *at)
+    }
+
+    pub(crate) fn add(&mut self, token: Token, wait: DeleteRecordsWait) {
+        self.watchers.extend(wait.pending.iter().map(|p| (p.key, token)));
+        self.deadlines.insert((wait.deadline, token));
+        self.waits.insert(token, wait);
+    }
+
+    pub(crate) fn remove(&mut self, token: Token) -> Option<DeleteRecordsWait> {
+        let wait = self.waits.remove(&token)?;
+        for pending in &wait.pending {
+            self.watchers.remove(&(pending.key, token));
+        }
+        self.deadlines.remove(&(wait.deadline, token));
+        Some(wait)
+    }
+
+    pub(crate) fn watching(&self, key: PartitionKey) -> Vec<Token> {
+        let all = (key, Token(0))..=(key, Token(u64::MAX));
+        self.watchers.range(all).map(|(_, token)| *token).collect()
+    }
+
+    pub(crate) fn late(&self, now: Mono) -> Vec<Token> {
+        self.deadlines.iter().take_while(|(at, _)| *at <= now).map(|(_, token)| *token).collect()
+    }
+}
+
+impl Node {
+    /// Checks the requests that wait for the low watermark of a partition again, because the partition has changed.
+    pub(crate) fn wake_delete_records(&mut self, key: PartitionKey) {
+        let Some(broker) = &self.broker else { return };
+        for token in broker.replicas.deletions.watching(key) {
+            self.retry_delete_records(token, false);
+        }
+    }
+
+    /// Answers the requests that have timed out.
+    pub(crate) fn tick_delete_records(&mut self) {
+        let Some(broker) = &self.broker else { return };
+        for token in broker.replicas.deletions.late(self.now.mono) {
+            self.retry_delete_records(token, true);
+        }
+    }
+
+    fn retry_delete_records(&mut self, token: Token, give_up: bool) {
+        let Some(broker) = &mut self.broker else { return };
+        let Some(wait) = broker.replicas.deletions.remove(token) else { return };
+        if self.conns.is_waiting(token) {
+            let answer =
+                complete_delete_records(self.quorum.image(), &mut broker.replicas, token, wait, give_up);
+            self.answer(token, answer);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use kr_wire::ids::{PartitionId, TopicId};
+
+    use super::*;
+
+    fn key(index: i32) -> PartitionKey {
+        PartitionKey { topic: TopicId::METADATA, partition: PartitionId(index) }
+    }
+
+    fn wait(deadline: u64, partitions: &[i32]) -> DeleteRecordsWait {
+        let pending =
+            partitions.iter().map(|p| PendingDeletion { key: key(*p), offset: Offset(5), place: (0, 0) });
+        DeleteRecordsWait {
+            deadline: Mono(deadline),
+            response: DeleteRecordsResponse::default(),
+            pending: pending.collect(),
+        }
+    }
+
+    #[test]
+    fn requests_are_found_by_partition_until_they_are_removed() {
+        let mut waits = DeleteRecordsWaits::default();
+        waits.add(Token(1), wait(100, &[0, 1]));
+        waits.add(Token(2), wait(50, &[1]));
+        assert_eq!(waits.watching(key(0)), [Token(1)]);
+        assert_eq!(waits.watching(key(1)), [Token(1), Token(2)]);
+        assert!(waits.watching(key(2)).is_empty());
+        assert_eq!(waits.next_deadline(), Some(Mono(50)));
+        assert_eq!(waits.late(Mono(50)), [Token(2)]);
+        assert!(waits.remove(Token(1)).is_some());
+        assert!(waits.watching(key(0)).is_empty());
+        assert!(waits.remove(Token(2)).is_some());
+        assert_eq!(waits.next_deadline(), None);
+    }
+}

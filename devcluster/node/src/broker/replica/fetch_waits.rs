@@ -1,0 +1,200 @@
+//! Fetch requests that wait for records (Kafka: `DelayedFetch`).
+//!
+//! The handler of the request decides when it can be answered.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::net::IpAddr;
+
+use kr_wire::error_code::ErrorCode;
+use kr_wire::fetch::{FetchPartition, FetchReplica, IsolationLevel};
+use kr_wire::ids::Offset;
+use kr_wire::message::StrBytes;
+use kr_wire::time::Mono;
+use kr_wire::topic_ref::TopicRef;
+
+use super::partition::{Partition, PartitionKey};
+use crate::api::handlers::fetch::complete_fetch;
+use crate::network::conns::Token;
+use crate::node::Node;
+
+/// Fetch request that may have to wait for records.
+#[derive(Debug)]
+pub(crate) struct FetchWait {
+    pub(crate) deadline: Mono,
+    pub(crate) version: i16,
+    pub(crate) correlation_id: i32,
+    /// Address that the client connected to.
+    pub(crate) local: IpAddr,
+    pub(crate) replica: Option<FetchReplica>,
+    pub(crate) isolation: IsolationLevel,
+    /// Rack of the consumer. Empty if unknown.
+    pub(crate) rack: StrBytes,
+    pub(crate) min_bytes: usize,
+    pub(crate) max_bytes: usize,
+    pub(crate) session_id: i32,
+    pub(crate) incremental: bool,
+    pub(crate) targets: Vec<Target>,
+}
+
+/// Partition in a fetch request.
+#[derive(Debug)]
+pub(crate) struct Target {
+    pub(crate) topic: TopicRef,
+    pub(crate) found: Result<PartitionKey, ErrorCode>,
+    pub(crate) asked: FetchPartition,
+}
+
+impl FetchWait {
+    /// Returns the partitions that the fetch waits for, with their indexes in the request.
+    pub(crate) fn keys(&self) -> impl Iterator<Item = (PartitionKey, usize)> + '_ {
+        self.targets.iter().enumerate().filter_map(|(place, target)| Some((target.found.ok()?, place)))
+    }
+
+    /// Returns the id of the fetch session, or 0 if there is none.
+    pub(crate) fn session_id(&self) -> i32 {
+        self.session_id
+    }
+
+    /// Adds a partition of the fetch session that may have news again. Returns its index in the request.
+    pub(crate) fn add(&mut self, target: Target) -> usize {
+        self.targets.push(target);
+        self.targets.len() - 1
+    }
+
+    /// Returns true if a change of this partition may complete the fetch. `place` is its index in the request.
+    pub(crate) fn concerns(&self, place: usize, partition: Option<&Partition>) -> bool {
+        let (Some(partition), Some(Target { asked, .. })) = (partition, self.targets.get(place)) else {
+            return true;
+        };
+        asked.current_leader_epoch.is_some_and(|e| e != partition.assignment.leader_epoch)
+            || self.replica.is_some() && !partition.is_leader()
+            || self.bound(partition) > asked.fetch_offset
+    }
+
+    /// Returns the offset below which the client may read.
+    pub(crate) fn bound(&self, partition: &Partition) -> Offset {
+        match (self.replica, self.isolation) {
+            (Some(_), _) => partition.log.end_offset(),
+            (None, IsolationLevel::ReadUncommitted) => partition.high_watermark(),
+            (None, IsolationLevel::ReadCommitted) => partition.last_stable_offset(),
+        }
+    }
+}
+
+/// Waiting fetch requests of a broker.
+#[derive(Debug, Default)]
+pub(crate) struct FetchWaits {
+    waits: BTreeMap<Token, FetchWait>,
+    /// Latest waiting request of each fetch session.
+    of_session: BTreeMap<i32, Token>,
+    /// Requests that wait for each partition, with the index of the partition in the request.
+    watchers: BTreeMap<PartitionKey, BTreeSet<(Token, usize)>>,
+    deadlines: BTreeSet<(Mono, Token)>,
+}
+
+impl FetchWaits {
+    pub(crate) fn add(&mut self, token: Token, wait: FetchWait) {
+        for (key, place) in wait.keys() {
+            self.watchers.entry(key).or_default().insert((token, place));
+        }
+        self.deadlines.insert((wait.deadline, token));
+        if wait.session_id() != 0 {
+            self.of_session.insert(wait.session_id(), token);
+        }
+        self.waits.insert(token, wait);
+    }
+
+    /// Adds a partition to the waiting request of a fetch session, if there is one. Returns the request if it can be
+    /// answered now, because the partition has been deleted.
+    fn extend(&mut self, session_id: i32, target: Target) -> Option<Token> {
+        let token = *self.of_session.get(&session_id)?;
+        let wait = self.waits.get_mut(&token)?;
+        let found = target.found;
+        let place = wait.add(target);
+        match found {
+            Ok(key) => self.watchers.entry(key).or_default().insert((token, place)),
+            Err(_) => return Some(token),
+        };
+        None
+    }
+
+    pub(crate) fn remove(&mut self, token: Token) -> Option<FetchWait> {
+        let wait = self.waits.remove(&token)?;
+        for (key, place) in wait.keys() {
+            if let Some(watchers) = self.watchers.get_mut(&key) {
+                watchers.remove(&(token, place));
+                if watchers.is_empty() {
+                    self.watchers.remove(&key);
+                }
+            }
+        }
+        self.deadlines.remove(&(wait.deadline, token));
+        if self.of_session.get(&wait.session_id()) == Some(&token) {
+            self.of_session.remove(&wait.session_id());
+        }
+        Some(wait)
+    }
+
+    pub(crate) fn next_deadline(&self) -> Option<Mono> {
+        self.deadlines.first().map(|(at, _)| *at)
+    }
+}
+
+impl Node {
+    /// Includes a changed partition in the fetches of its followers again.
+    fn include_in_fetches(&mut self, key: PartitionKey) {
+        let Some(broker) = &mut self.broker else { return };
+        let topic = TopicRef::Id(key.topic);
+        for due in broker.fetch_sessions.partition_changed(&topic, key.partition) {
+            let Some(broker) = &mut self.broker else { return };
+            let target = broker.replicas.fetch_target(self.quorum.image(), topic.clone(), due.asked);
+            if let Some(partition) = broker.replicas.untouched(key) {
+                partition.follower_was_caught_up(due.follower, due.fetched_at);
+            }
+            if let Some(token) = broker.replicas.fetches.extend(due.session_id, target) {
+                self.retry_fetch(token, false);
+            }
+        }
+    }
+
+    /// Checks the fetches that wait for a partition again.
+    pub(crate) fn wake_fetches(&mut self, key: PartitionKey) {
+        self.include_in_fetches(key);
+        let Some(broker) = &self.broker else { return };
+        let fetches = &broker.replicas.fetches;
+        let Some(watchers) = fetches.watchers.get(&key) else { return };
+        let partition = broker.replicas.get(key);
+        let woken: Vec<Token> = watchers
+            .iter()
+            .filter(|(token, place)| {
+                fetches.waits.get(token).is_some_and(|wait| wait.concerns(*place, partition))
+            })
+            .map(|(token, _)| *token)
+            .collect();
+        for token in woken {
+            self.retry_fetch(token, false);
+        }
+    }
+
+    /// Answers fetches that have timed out with the available records.
+    pub(crate) fn tick_fetches(&mut self) {
+        let now = self.now.mono;
+        while let Some(broker) = &self.broker
+            && let Some((at, token)) = broker.replicas.fetches.deadlines.first().copied()
+            && at <= now
+        {
+            self.retry_fetch(token, true);
+        }
+    }
+
+    fn retry_fetch(&mut self, token: Token, give_up: bool) {
+        let Some(wait) = self.broker.as_mut().and_then(|b| b.replicas.fetches.remove(token)) else { return };
+        if !self.conns.is_waiting(token) {
+            return;
+        }
+        let Some((view, broker)) = self.broker_parts() else { return };
+        let answer =
+            complete_fetch(&view, &mut broker.replicas, &mut broker.fetch_sessions, token, wait, give_up);
+        self.answer(token, answer);
+    }
+}

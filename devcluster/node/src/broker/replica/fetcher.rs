@@ -1,0 +1,442 @@
+//! Replication of partitions from their leaders (Kafka: `ReplicaFetcherThread`, KIP-227, KIP-595 truncation on fetch).
+//!
+//! There is one fetch session and one pending request per leader. A request contains only the partitions that have changed
+//! since the previous one, and only these are examined: a broker can follow 100,000 partitions. The truncation rules are in
+//! [`super::partition`].
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use bytes::Bytes;
+use kr_wire::error_code::ErrorCode;
+use kr_wire::fetch::{
+    FetchPartition, FetchPartitionResponse, FetchReplica, FetchRequest, FetchResponse, FetchTopic,
+    ForgottenTopic, IsolationLevel,
+};
+use kr_wire::ids::{NodeId, Offset};
+use kr_wire::message::StrBytes;
+use kr_wire::time::Mono;
+use kr_wire::topic_ref::TopicRef;
+
+use super::partition::{Partition, PartitionKey};
+use crate::network::links::{Call, CallBody, CallFailure, CallReply, CallTag, Purpose};
+use crate::node::Node;
+
+/// Fetchers of a broker, one per leader.
+#[derive(Debug, Default)]
+pub(crate) struct Fetchers {
+    by_leader: BTreeMap<NodeId, Fetcher>,
+    of_partition: BTreeMap<PartitionKey, NodeId>,
+    next_generation: u64,
+}
+
+/// Fetcher for one leader.
+#[derive(Debug, Default)]
+struct Fetcher {
+    partitions: BTreeMap<PartitionKey, State>,
+    /// Partitions in the fetch session of the leader.
+    in_session: BTreeMap<PartitionKey, FetchPartition>,
+    /// Partitions whose entry in the session may be missing or outdated.
+    changed: BTreeSet<PartitionKey>,
+    /// Partitions that are paused after an error, by the end of the pause.
+    paused: BTreeSet<(Mono, PartitionKey)>,
+    session_id: i32,
+    session_epoch: i32,
+    /// True if the leader has no room for a session. Each request must then contain all partitions.
+    is_session_refused: bool,
+    /// Number of the latest request, which identifies responses to earlier, abandoned requests.
+    generation: u64,
+    in_flight: bool,
+    retry_at: Option<Mono>,
+    /// Last known address of the leader.
+    address: Option<(String, u16)>,
+}
+
+/// Replication state of a partition.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum State {
+    Fetching,
+    /// Paused until this time after an error.
+    BackedOff(Mono),
+    /// Paused until the metadata changes.
+    Fenced,
+}
+
+impl Fetchers {
+    /// Starts to replicate a partition from a leader.
+    pub(crate) fn follow(&mut self, key: PartitionKey, leader: NodeId) {
+        if self.of_partition.get(&key).is_some_and(|old| *old != leader) {
+            self.remove(key);
+        }
+        self.of_partition.insert(key, leader);
+        let fetcher = self.by_leader.entry(leader).or_default();
+        fetcher.partitions.insert(key, State::Fetching);
+        fetcher.changed.insert(key);
+    }
+
+    /// Checks a partition again before the next request, because its log or its leader epoch may have changed.
+    pub(crate) fn check(&mut self, key: PartitionKey) {
+        if let Some(leader) = self.of_partition.get(&key)
+            && let Some(fetcher) = self.by_leader.get_mut(leader)
+        {
+            fetcher.changed.insert(key);
+        }
+    }
+
+    /// Stops the replication of a partition.
+    pub(crate) fn remove(&mut self, key: PartitionKey) {
+        if let Some(leader) = self.of_partition.remove(&key)
+            && let Some(fetcher) = self.by_leader.get_mut(&leader)
+        {
+            fetcher.partitions.remove(&key);
+            fetcher.changed.insert(key);
+        }
+    }
+
+    /// Updates the address of a broker, and retries a failed connection immediately.
+    pub(crate) fn moved(&mut self, leader: NodeId, address: Option<(String, u16)>) {
+        if let Some(fetcher) = self.by_leader.get_mut(&leader) {
+            fetcher.retry_at = None;
+            fetcher.address = address;
+        }
+    }
+
+    pub(crate) fn next_deadline(&self) -> Option<Mono> {
+        self.by_leader
+            .values()
+            .filter(|f| !f.in_flight && !f.partitions.is_empty())
+            .filter_map(Fetcher::next_deadline)
+            .min()
+    }
+}
+
+impl Fetcher {
+    fn next_deadline(&self) -> Option<Mono> {
+        if self.retry_at.is_some() {
+            return self.retry_at;
+        }
+        self.paused.first().map(|(until, _)| *until)
+    }
+
+    /// Pauses a partition until a time.
+    fn pause(&mut self, key: PartitionKey, until: Mono) {
+        self.partitions.insert(key, State::BackedOff(until));
+        self.paused.insert((until, key));
+        self.changed.insert(key);
+    }
+
+    /// Ends the pauses that are over.
+    fn resume(&mut self, now: Mono) {
+        while let Some((until, key)) = self.paused.first().copied().filter(|(until, _)| *until <= now) {
+            self.paused.pop_first();
+            if let Some(state) = self.partitions.get_mut(&key).filter(|s| **s == State::BackedOff(until)) {
+                *state = State::Fetching;
+                self.changed.insert(key);
+            }
+        }
+    }
+
+    /// Forgets the session, so that the next request contains all partitions.
+    fn forget_session(&mut self) {
+        self.changed.extend(std::mem::take(&mut self.in_session).into_keys());
+        self.session_id = 0;
+        self.session_epoch = 0;
+    }
+}
+
+/// Maximum number of partitions that a request adds to the fetch session or changes in it. Both brokers need some
+/// milliseconds for them, during which they answer no other requests.
+const MAX_CHANGES: usize = 500;
+
+/// Builds the next request of the fetch session, which contains only changes, and updates the local copy of the
+/// session.
+fn changes(
+    fetcher: &mut Fetcher,
+    partitions: &BTreeMap<PartitionKey, Box<Partition>>,
+    max_bytes: i32,
+) -> FetchRequest {
+    let mut topics: Vec<FetchTopic> = Vec::new();
+    let mut forgotten: Vec<ForgottenTopic> = Vec::new();
+    let mut left = if fetcher.is_session_refused { usize::MAX } else { MAX_CHANGES };
+    while left > 0 {
+        let Some(key) = fetcher.changed.pop_first() else { break };
+        let topic = TopicRef::Id(key.topic);
+        let is_fetched = fetcher.partitions.get(&key) == Some(&State::Fetching);
+        let Some(partition) = partitions.get(&key).filter(|_| is_fetched) else {
+            if fetcher.in_session.remove(&key).is_some() {
+                left -= 1;
+                match forgotten.last_mut().filter(|last| last.topic == topic) {
+                    Some(last) => last.partitions.push(key.partition),
+                    None => forgotten.push(ForgottenTopic { topic, partitions: vec![key.partition] }),
+                }
+            }
+            continue;
+        };
+        let wanted = position(partition, max_bytes);
+        if fetcher.in_session.insert(key, wanted) != Some(wanted) {
+            left -= 1;
+            match topics.last_mut().filter(|last| last.topic == topic) {
+                Some(last) => last.partitions.push(wanted),
+                None => topics.push(FetchTopic { topic, partitions: vec![wanted] }),
+            }
+        }
+    }
+    FetchRequest {
+        isolation_level: IsolationLevel::ReadUncommitted,
+        session_id: fetcher.session_id,
+        session_epoch: fetcher.session_epoch,
+        topics,
+        forgotten,
+        rack: StrBytes::new(),
+        ..FetchRequest::default()
+    }
+}
+
+/// Returns the entry of a partition in a request.
+fn position(partition: &Partition, max_bytes: i32) -> FetchPartition {
+    FetchPartition {
+        index: partition.key.partition,
+        current_leader_epoch: Some(partition.assignment.leader_epoch),
+        fetch_offset: partition.log.end_offset(),
+        last_fetched_epoch: partition.log.epochs().latest(),
+        log_start_offset: Some(partition.log.start_offset()),
+        max_bytes,
+        replica_directory: None,
+        high_watermark: None,
+    }
+}
+
+/// Time in addition to the maximum wait time within which a leader must answer.
+const FETCH_GRACE: Duration = Duration::from_secs(2);
+
+impl Node {
+    /// Sends a fetch to each leader that has no pending one. Returns `true` if any was sent.
+    pub(crate) fn run_fetchers(&mut self) -> bool {
+        let now = self.now.mono;
+        let Some(broker) = &mut self.broker else { return false };
+        let ready: Vec<NodeId> = broker
+            .replicas
+            .fetchers
+            .by_leader
+            .iter()
+            .filter(|(_, f)| !f.in_flight && f.retry_at.is_none_or(|at| at <= now))
+            .filter(|(_, f)| !f.partitions.is_empty())
+            .map(|(id, _)| *id)
+            .collect();
+        let mut sent = false;
+        for leader in ready {
+            sent |= self.send_fetch(leader);
+        }
+        sent
+    }
+
+    fn send_fetch(&mut self, leader: NodeId) -> bool {
+        let address = self
+            .quorum
+            .image()
+            .broker(leader)
+            .and_then(|b| b.endpoint("PLAINTEXT"))
+            .map(|e| (e.host.clone(), e.port));
+        let now = self.now;
+        let Some(broker) = &mut self.broker else { return false };
+        let epoch = broker.lifecycle.epoch();
+        let replicas = &mut broker.replicas;
+        let Some(fetcher) = replicas.fetchers.by_leader.get_mut(&leader) else { return false };
+        let Some((host, port)) = address else {
+            fetcher.retry_at = Some(now.mono + self.settings.replica_fetch_backoff);
+            return false;
+        };
+        fetcher.resume(now.mono);
+        let mut request = changes(fetcher, &replicas.partitions, self.settings.replica_fetch_bytes);
+        if fetcher.in_session.is_empty() && request.forgotten.is_empty() {
+            // The pause is over but there is nothing to fetch. Partitions that are backed off have their own deadlines.
+            fetcher.retry_at = None;
+            return false;
+        }
+        request.replica = Some(FetchReplica { id: self.config.node_id, epoch });
+        // If there are more changes, the leader answers immediately, and the next request contains them.
+        let wait = if fetcher.changed.is_empty() { self.settings.replica_fetch_wait } else { Duration::ZERO };
+        request.max_wait_ms = i32::try_from(wait.as_millis()).unwrap_or(i32::MAX);
+        request.min_bytes = 1;
+        request.max_bytes = self.settings.replica_fetch_response_bytes;
+        replicas.fetchers.next_generation += 1;
+        fetcher.generation = replicas.fetchers.next_generation;
+        fetcher.in_flight = true;
+        fetcher.retry_at = None;
+        let tag = CallTag::ReplicaFetch { leader, generation: fetcher.generation };
+        let timeout = self.settings.replica_fetch_wait + FETCH_GRACE;
+        let call = Call { tag, body: CallBody::Fetch(Box::new(request)), timeout };
+        let purpose = Purpose::Replica(leader);
+        if let Some(ended) = self.links.call(purpose, (&host, port), call, now, &mut self.out) {
+            self.call_ended(ended.tag, ended.result);
+        }
+        true
+    }
+
+    /// Handles the response of a leader, or the failure of the request.
+    pub(crate) fn replica_fetched(
+        &mut self,
+        leader: NodeId,
+        generation: u64,
+        result: Result<CallReply, CallFailure>,
+    ) {
+        let retry_at = self.now.mono + self.settings.replica_fetch_backoff;
+        let Some(fetcher) = self.broker.as_mut().and_then(|b| b.replicas.fetchers.by_leader.get_mut(&leader))
+        else {
+            return;
+        };
+        if fetcher.generation != generation {
+            return;
+        }
+        fetcher.in_flight = false;
+        let response = match result {
+            Ok(CallReply::Fetch(response)) => *response,
+            _ => {
+                fetcher.forget_session();
+                fetcher.retry_at = Some(retry_at);
+                return;
+            }
+        };
+        if !response.error.is_ok() {
+            fetcher.forget_session();
+            if response.error != ErrorCode::FETCH_SESSION_ID_NOT_FOUND
+                && response.error != ErrorCode::INVALID_FETCH_SESSION_EPOCH
+            {
+                fetcher.retry_at = Some(retry_at);
+            }
+            return;
+        }
+        fetcher.session_id = response.session_id;
+        fetcher.session_epoch = match response.session_id {
+            0 => 0,
+            _ if fetcher.session_epoch == i32::MAX => 1,
+            _ => fetcher.session_epoch + 1,
+        };
+        let is_sessionless = response.session_id == 0;
+        fetcher.is_session_refused = is_sessionless;
+        self.copy(leader, response);
+        // The partitions are removed only now, because they are needed to interpret the response.
+        if is_sessionless
+            && let Some(fetcher) =
+                self.broker.as_mut().and_then(|b| b.replicas.fetchers.by_leader.get_mut(&leader))
+        {
+            fetcher.changed.extend(std::mem::take(&mut fetcher.in_session).into_keys());
+        }
+    }
+
+    fn copy(&mut self, leader: NodeId, response: FetchResponse) {
+        for topic in response.topics {
+            let TopicRef::Id(id) = topic.topic else { continue };
+            for answer in topic.partitions {
+                let key = PartitionKey { topic: id, partition: answer.index };
+                self.copy_partition(leader, key, answer);
+            }
+        }
+    }
+
+    fn copy_partition(&mut self, leader: NodeId, key: PartitionKey, answer: FetchPartitionResponse) {
+        let now = self.now;
+        let backoff = now.mono + self.settings.replica_fetch_backoff;
+        let Some(broker) = &mut self.broker else { return };
+        let replicas = &mut broker.replicas;
+        let Some(fetcher) = replicas.fetchers.by_leader.get_mut(&leader) else { return };
+        let Some(asked) = fetcher.in_session.get(&key).copied() else { return };
+        if !fetcher.partitions.contains_key(&key) {
+            return;
+        }
+        let Some(partition) = replicas.partitions.get(&key) else { return };
+        // The response is outdated, because the leader epoch or the log has changed since the request.
+        if asked.current_leader_epoch != Some(partition.assignment.leader_epoch)
+            || asked.fetch_offset != partition.log.end_offset()
+            || partition.is_leader()
+        {
+            fetcher.changed.insert(key);
+            return;
+        }
+        match answer.error {
+            ErrorCode::NONE if self.copy_records(key, &answer) => return,
+            ErrorCode::OFFSET_OUT_OF_RANGE => self.out_of_range(key, &answer),
+            _ => {}
+        }
+        let Some(broker) = &mut self.broker else { return };
+        let Some(fetcher) = broker.replicas.fetchers.by_leader.get_mut(&leader) else { return };
+        if answer.error == ErrorCode::FENCED_LEADER_EPOCH {
+            fetcher.partitions.insert(key, State::Fenced);
+            fetcher.changed.insert(key);
+        } else {
+            fetcher.pause(key, backoff);
+        }
+    }
+
+    /// Appends records from the leader, or truncates the log where it diverges. Returns `false` if the batches are
+    /// invalid.
+    fn copy_records(&mut self, key: PartitionKey, answer: &FetchPartitionResponse) -> bool {
+        let now = self.now;
+        #[cfg(feature = "mutants")]
+        let by_high_watermark = self.config.mutants.truncate_to_high_watermark;
+        let Some(partition) = self.broker.as_mut().and_then(|b| b.replicas.touch(key)) else { return true };
+        let label = format!("{}-{}", partition.topic, key.partition);
+        let recovery_point = partition.log.recovery_point();
+        let result = (|| {
+            if let Some(diverging) = answer.diverging_epoch {
+                let to = partition.divergence_point(diverging.epoch, diverging.end_offset);
+                #[cfg(feature = "mutants")]
+                let to = if by_high_watermark { partition.high_watermark() } else { to };
+                return partition.truncate(to).map_err(kr_log::AppendError::Storage);
+            }
+            if let Some(records) = answer.records.as_ref().filter(|r: &&Bytes| !r.is_empty()) {
+                partition.log.append_as_follower(records, partition.assignment.leader_epoch, now)?;
+            }
+            if let Some(start) = answer.log_start_offset.filter(|s| *s > partition.log.start_offset()) {
+                partition.log.advance_start(start)?;
+                partition.lift_high_watermark_to_start();
+            }
+            if let Some(high_watermark) = answer.high_watermark {
+                partition.follow_high_watermark(high_watermark);
+            }
+            Ok(())
+        })();
+        let went_back = partition.log.recovery_point() < recovery_point;
+        if went_back {
+            // The recovery point has decreased, so the old one must not be used at the next start.
+            self.checkpoint_recovery_points();
+        }
+        match result {
+            Ok(()) => true,
+            Err(kr_log::AppendError::Storage(error)) => {
+                self.storage_failed(&error, &format!("write the log of {label}"));
+                true
+            }
+            // Corrupt or unexpected batches are fetched again after a pause.
+            Err(error) => {
+                self.log(
+                    crate::output::Level::Warn,
+                    format!("fetched batch of {label} was not appended: {error}"),
+                );
+                false
+            }
+        }
+    }
+
+    /// Handles an out-of-range error: the leader lost the end of its log, or has deleted the records that come next.
+    fn out_of_range(&mut self, key: PartitionKey, answer: &FetchPartitionResponse) {
+        let Some(partition) = self.broker.as_mut().and_then(|b| b.replicas.touch(key)) else { return };
+        let label = format!("{}-{}", partition.topic, key.partition);
+        let end = partition.log.end_offset();
+        let leaders_start = answer.log_start_offset.unwrap_or(Offset::ZERO);
+        let result = if leaders_start > end {
+            partition.restart_at(leaders_start)
+        } else {
+            match answer.high_watermark {
+                // Records that the leader has lost are lost for all replicas, so the log is truncated even below its
+                // start.
+                Some(leaders) if leaders < end => partition.truncate(leaders),
+                _ => Ok(()),
+            }
+        };
+        if let Err(error) = result {
+            return self.storage_failed(&error, &format!("write the log of {label}"));
+        }
+        self.checkpoint_recovery_points();
+    }
+}

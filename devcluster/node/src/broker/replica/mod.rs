@@ -1,0 +1,383 @@
+//! State of the partitions of a broker, including the requests that wait for them.
+//!
+//! [`assignment`] applies metadata changes, [`isr`] advances high watermarks and updates ISRs according to the rules in
+//! [`partition`], and [`upkeep`] runs periodic tasks and answers waiting requests as soon as possible.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::{Path, PathBuf};
+
+use kr_log::checkpoint::{self, Offsets};
+use kr_log::clean_shutdown::CleanShutdown;
+use kr_log::{CleaningId, Disk, Log, LogError, TailCache, layout};
+use kr_wire::ids::Offset;
+use kr_wire::time::{Mono, Now};
+
+use self::delete_waits::DeleteRecordsWaits;
+use self::fetch_waits::FetchWaits;
+use self::fetcher::Fetchers;
+use self::index::PartitionIndex;
+use self::log_config::LastSettings;
+use self::partition::{Partition, PartitionKey};
+use self::placements::Placements;
+use self::preload::Preload;
+use self::waits::AppendWaits;
+use crate::config::Settings;
+use crate::event::CleaningToken;
+
+mod assignment;
+mod cleaner;
+mod delayed_deletions;
+pub(crate) mod delete_waits;
+pub(crate) mod fetch_waits;
+pub(crate) mod fetcher;
+mod flushes;
+mod index;
+mod isr;
+pub(crate) mod log_config;
+pub(crate) mod lookup;
+mod moves;
+pub(crate) mod nearest;
+mod own_appends;
+pub(crate) mod partition;
+mod placements;
+pub(crate) mod preload;
+pub(crate) mod sessions;
+mod storage;
+mod upkeep;
+pub(crate) mod verified;
+pub(crate) mod waits;
+
+/// Maximum size of recent batches cached for followers and consumers, in total and per log.
+const TAIL_BYTES: usize = 32 << 20;
+const TAIL_BYTES_PER_LOG: usize = 4 << 20;
+
+/// Broker state found in the log directories at startup.
+pub(crate) struct Found {
+    pub(crate) clean: Option<CleanShutdown>,
+    pub(crate) recovery_points: Offsets,
+    pub(crate) log_starts: Offsets,
+    pub(crate) high_watermarks: Offsets,
+    pub(crate) cleaned: Offsets,
+}
+
+/// Partitions of a broker.
+pub(crate) struct Replicas {
+    /// Boxed, because a search is several times as fast in a small tree.
+    partitions: BTreeMap<PartitionKey, Box<Partition>>,
+    pub(crate) appends: AppendWaits,
+    pub(crate) produces: BTreeMap<crate::network::conns::Token, waits::ProduceWait>,
+    pub(crate) markers: waits::MarkerWaits,
+    pub(crate) deletions: DeleteRecordsWaits,
+    pub(crate) fetches: FetchWaits,
+    pub(crate) fetchers: Fetchers,
+    pub(crate) isr: IsrSender,
+    pub(crate) moves: Moves,
+    pub(crate) last_settings: LastSettings,
+    placements: Placements,
+    index: PartitionIndex,
+    /// Partitions that changed in this turn.
+    touched: BTreeSet<PartitionKey>,
+    /// Disk errors that the node has not handled yet, each with the operation that failed.
+    pub(crate) storage_errors: Vec<(LogError, String)>,
+    found: Found,
+    pub(crate) preload: Preload,
+    tail: TailCache,
+    pub(crate) cleaner: Cleaner,
+    delayed_deletions: DelayedDeletions,
+    next_shrink: Mono,
+    next_high_watermarks: Mono,
+    next_recovery_points: Mono,
+    next_log_starts: Mono,
+    next_flush: Mono,
+    next_retention: Mono,
+    next_producer_expiration: Mono,
+}
+
+impl Replicas {
+    pub(crate) fn new(found: Found, settings: &Settings, now: Now) -> Self {
+        Self {
+            cleaner: Cleaner::new(found.cleaned.clone(), now),
+            partitions: BTreeMap::new(),
+            appends: AppendWaits::default(),
+            produces: BTreeMap::new(),
+            markers: BTreeMap::new(),
+            deletions: DeleteRecordsWaits::default(),
+            fetches: FetchWaits::default(),
+            fetchers: Fetchers::default(),
+            isr: IsrSender::default(),
+            moves: Moves::default(),
+            last_settings: LastSettings::default(),
+            placements: Placements::default(),
+            index: PartitionIndex::default(),
+            touched: BTreeSet::new(),
+            storage_errors: Vec::new(),
+            found,
+            preload: Preload::default(),
+            tail: TailCache::new(TAIL_BYTES, TAIL_BYTES_PER_LOG),
+            delayed_deletions: DelayedDeletions::default(),
+            next_shrink: now.mono + settings.replica_lag_max / 2,
+            next_high_watermarks: now.mono + settings.high_watermark_checkpoint_interval,
+            next_recovery_points: now.mono + settings.recovery_checkpoint_interval,
+            next_log_starts: now.mono + settings.log_start_checkpoint_interval,
+            next_flush: now.mono,
+            next_retention: now.mono + settings.retention_check_interval,
+            next_producer_expiration: now.mono + settings.producer_expiration_check_interval,
+        }
+    }
+
+    /// Returns true if the previous run of the node ended with a clean stop.
+    pub(crate) fn were_clean(&self) -> bool {
+        self.found.clean.is_some()
+    }
+
+    pub(crate) fn get(&self, key: PartitionKey) -> Option<&Partition> {
+        self.partitions.get(&key).map(Box::as_ref)
+    }
+
+    /// Returns a partition for a change. Requests that wait for it are checked again in this turn.
+    pub(crate) fn touch(&mut self, key: PartitionKey) -> Option<&mut Partition> {
+        let partition = self.partitions.get_mut(&key)?;
+        self.touched.insert(key);
+        Some(&mut **partition)
+    }
+
+    /// Returns a partition for a change that no request waits for.
+    pub(crate) fn untouched(&mut self, key: PartitionKey) -> Option<&mut Partition> {
+        self.partitions.get_mut(&key).map(Box::as_mut)
+    }
+
+    pub(crate) fn iter(&self) -> impl Iterator<Item = &Partition> {
+        self.partitions.values().map(Box::as_ref)
+    }
+
+    /// Returns the partitions that have or had records.
+    fn written(&self) -> impl Iterator<Item = &Partition> {
+        self.index.written.iter().filter_map(|key| self.get(*key))
+    }
+
+    pub(crate) fn len(&self) -> usize {
+        self.partitions.len()
+    }
+
+    pub(crate) fn leading(&self) -> usize {
+        self.index.led.len()
+    }
+
+    pub(crate) fn under_replicated(&self) -> usize {
+        self.index.under_replicated.len()
+    }
+
+    pub(crate) fn next_deadline(&self) -> Option<Mono> {
+        let fixed = [
+            self.next_shrink,
+            self.next_high_watermarks,
+            self.next_recovery_points,
+            self.next_log_starts,
+            self.next_flush,
+            self.next_retention,
+            self.next_producer_expiration,
+        ];
+        [
+            self.appends.next_deadline(),
+            self.deletions.next_deadline(),
+            self.fetches.next_deadline(),
+            self.fetchers.next_deadline(),
+            self.isr.next_deadline(),
+            self.moves.next_deadline(),
+            self.placements.next_deadline(),
+            self.delayed_deletions.next_deadline(),
+            self.cleaner.next_deadline(),
+        ]
+        .into_iter()
+        .flatten()
+        .chain(fixed)
+        .min()
+    }
+
+    pub(crate) fn controller_moved(&mut self) {
+        self.isr.controller_moved();
+    }
+
+    /// Returns an offset of each partition in a log directory, for a checkpoint.
+    fn offsets_in(&self, dir: &Path, offset: impl Fn(&Partition) -> Option<Offset>) -> Offsets {
+        let name = |p: &Partition| (p.topic.clone(), p.key.partition);
+        let known = self.written().filter_map(|p| Some((p, offset(p)?)));
+        let in_dir = known.filter(|(p, _)| p.log.dir().parent() == Some(dir));
+        in_dir.map(|(p, offset)| (name(p), offset)).collect()
+    }
+
+    /// Returns the offsets up to which logs were cleaned.
+    fn cleaned_offsets(&self, cleaned: impl Fn(&Log) -> Option<Offset>) -> Offsets {
+        let name = |p: &Partition| (p.topic.clone(), p.key.partition);
+        let known = self.written().filter_map(|p| Some((p, cleaned(&p.log)?)));
+        known.map(|(p, offset)| (name(p), offset)).collect()
+    }
+
+    /// Gives the followers of all partitions the whole `replica.lag.time.max.ms`, because they could not fetch before.
+    pub(crate) fn await_followers(&mut self, now: Now) {
+        for key in &self.index.lagging {
+            if let Some(partition) = self.partitions.get_mut(key) {
+                partition.await_followers(now);
+            }
+        }
+    }
+
+    /// Removes the state of producers that have been idle for `producer.id.expiration.ms`.
+    fn expire_producers(&mut self, now: Now) {
+        for key in &self.index.written {
+            if let Some(partition) = self.partitions.get_mut(key) {
+                partition.log.expire_producers(now);
+            }
+        }
+    }
+
+    /// Closes all logs and writes the checkpoints for a clean start to each directory.
+    pub(crate) fn close(mut self, disk: &dyn Disk, dirs: &[PathBuf]) -> Result<(), LogError> {
+        for key in std::mem::take(&mut self.touched) {
+            self.index.update(key, self.partitions.get(&key).map(Box::as_ref));
+        }
+        let mut checkpoints = Vec::new();
+        for dir in dirs {
+            let cleaned = self.offsets_in(dir, |p| p.log.cleaned_to());
+            let starts = (layout::LOG_START_CHECKPOINT, self.offsets_in(dir, inner_start));
+            let ends =
+                (layout::RECOVERY_POINT_CHECKPOINT, self.offsets_in(dir, |p| Some(p.log.end_offset())));
+            let marks =
+                (layout::HIGH_WATERMARK_CHECKPOINT, self.offsets_in(dir, |p| Some(p.high_watermark())));
+            let cleaned = (!cleaned.is_empty()).then_some((layout::CLEANER_CHECKPOINT, cleaned));
+            let all = [marks, starts, ends].into_iter().chain(cleaned);
+            checkpoints.extend(all.map(|(file, offsets)| (dir.join(file), offsets)));
+        }
+        for (_, partition) in std::mem::take(&mut self.partitions) {
+            partition.log.close_unsynced()?;
+        }
+        for dir in dirs {
+            let synced = disk.sync_all(dir);
+            synced.map_err(|source| LogError::Io { action: "sync", path: dir.clone(), source })?;
+        }
+        for (path, offsets) in checkpoints {
+            checkpoint::write_offsets(disk, &path, &offsets)?;
+        }
+        for (_, delayed_deletions) in self.delayed_deletions.dirs {
+            let _ = disk.remove_dir_all(&delayed_deletions);
+        }
+        Ok(())
+    }
+}
+
+/// Returns the log start offset if it is inside a segment. Otherwise the segment name already contains it.
+fn inner_start(partition: &Partition) -> Option<Offset> {
+    let start = partition.log.start_offset();
+    (start > partition.log.first_segment_base()).then_some(start)
+}
+
+/// Log cleanings of a broker.
+#[derive(Debug, Default)]
+pub(crate) struct Cleaner {
+    next_check: Option<Mono>,
+    running: BTreeMap<CleaningToken, RunningCleaning>,
+    next_token: u64,
+    /// Logs that cannot be cleaned because they contain unreadable data.
+    uncleanable: BTreeSet<PartitionKey>,
+    /// Offsets in the current cleaner checkpoint.
+    saved: Offsets,
+}
+
+/// Cleaning that the driver is running.
+#[derive(Debug)]
+struct RunningCleaning {
+    key: PartitionKey,
+    dir: PathBuf,
+    id: CleaningId,
+}
+
+impl Cleaner {
+    /// Creates the cleaner with the offsets from its checkpoint.
+    pub(crate) fn new(saved: Offsets, now: Now) -> Self {
+        Self { next_check: Some(now.mono), saved, ..Self::default() }
+    }
+
+    pub(crate) fn next_deadline(&self) -> Option<Mono> {
+        self.next_check
+    }
+
+    /// Returns true if a log may be cleaned now. Its directory may still be in use by the cleaning of a deleted log
+    /// with the same name.
+    fn may_clean(&self, partition: &Partition) -> bool {
+        let dir = partition.log.dir();
+        partition.log.config().cleanup.compact
+            && !self.uncleanable.contains(&partition.key)
+            && self.running.values().all(|running| running.dir != dir)
+    }
+}
+
+/// ISR changes that the controller has not confirmed.
+#[derive(Debug, Default)]
+pub(crate) struct IsrSender {
+    dirty: BTreeSet<PartitionKey>,
+    in_flight: Option<BTreeSet<PartitionKey>>,
+    retry_at: Option<Mono>,
+}
+
+impl IsrSender {
+    /// Schedules the ISR change of a partition.
+    pub(crate) fn dirty(&mut self, key: PartitionKey) {
+        self.dirty.insert(key);
+    }
+
+    /// Sends waiting changes to the new controller immediately.
+    pub(crate) fn controller_moved(&mut self) {
+        self.retry_at = None;
+    }
+
+    pub(crate) fn next_deadline(&self) -> Option<Mono> {
+        self.retry_at.filter(|_| self.in_flight.is_none() && !self.dirty.is_empty())
+    }
+}
+
+/// Files to delete, with their deadlines.
+#[derive(Debug, Default)]
+pub(crate) struct DelayedDeletions {
+    /// Directories of deleted replicas.
+    pub(super) dirs: BTreeSet<(Mono, PathBuf)>,
+    /// Logs with deleted segments.
+    logs: BTreeSet<(Mono, PartitionKey)>,
+}
+
+impl DelayedDeletions {
+    pub(crate) fn next_deadline(&self) -> Option<Mono> {
+        let dirs = self.dirs.first().map(|(at, _)| *at);
+        dirs.into_iter().chain(self.logs.first().map(|(at, _)| *at)).min()
+    }
+}
+
+/// All copies in progress.
+#[derive(Debug, Default)]
+pub(crate) struct Moves {
+    copies: BTreeMap<PartitionKey, LogCopy>,
+    next_at: Option<Mono>,
+}
+
+/// Copy of a log in another directory.
+#[derive(Debug)]
+struct LogCopy {
+    log: Log,
+    /// Number of truncations of the original that were applied to the copy.
+    truncations: u64,
+}
+
+impl Moves {
+    pub(crate) fn next_deadline(&self) -> Option<Mono> {
+        self.next_at.filter(|_| !self.copies.is_empty())
+    }
+
+    /// Returns the copy of a partition's log.
+    pub(crate) fn copy(&self, key: PartitionKey) -> Option<&Log> {
+        self.copies.get(&key).map(|copy| &copy.log)
+    }
+
+    /// Removes the copies in a failed directory.
+    pub(super) fn give_up(&mut self, dir: &Path) {
+        self.copies.retain(|_, copy| !copy.log.dir().starts_with(dir));
+    }
+}

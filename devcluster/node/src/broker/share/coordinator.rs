@@ -1,0 +1,134 @@
+//! Share coordinators of a broker: requests to them, and the outputs that only they have. The driver of all coordinators
+//! is in `coordinators`.
+//!
+//! To send a request to the share coordinator of a share partition, wherever it is, use `share_state_calls`.
+
+use kr_coordinator::{
+    AppendId, Replayed, ShareStateConfig, ShareStateOutput, ShareStateRequest, ShareStateShard, partition_for,
+};
+use kr_metadata::{Delta, topic_name};
+use kr_wire::error_code::ErrorCode;
+use kr_wire::ids::{Offset, PartitionId, TopicId};
+use kr_wire::primitives::DecodeError;
+use kr_wire::share_records::SharePartitionKey;
+use kr_wire::time::Now;
+
+use super::state_parts::{ShareStateWait, join};
+use crate::broker::Broker;
+use crate::broker::coordinators::{Coordinators, Leadership, Shard, call_own_methods};
+use crate::broker::replica::partition::PartitionKey;
+use crate::broker::replica::waits::CoordinatorKind;
+use crate::network::conns::Token;
+use crate::node::Node;
+
+impl Shard for ShareStateShard {
+    const KIND: CoordinatorKind = CoordinatorKind::ShareStates;
+    const TOPIC: &'static str = topic_name::SHARE_GROUP_STATE;
+    type Setup = ShareStateConfig;
+    type Output = ShareStateOutput;
+
+    fn coordinators(broker: &mut Broker) -> &mut Coordinators<Self> {
+        &mut broker.share_states
+    }
+
+    fn create(config: &mut ShareStateConfig) -> Self {
+        Self::new(config.clone())
+    }
+
+    fn replay(&mut self, record: Replayed<'_>, at: Offset) -> Result<(), DecodeError> {
+        ShareStateShard::replay(self, record, at)
+    }
+
+    fn activate(&mut self, node: &mut Node) {
+        self.loaded(node.now);
+        // Topics may have been deleted while their states had no coordinator.
+        let image = node.quorum.image();
+        let is_gone = |topic: &TopicId| image.topic(*topic).is_none();
+        let gone: Vec<TopicId> = self.topics().into_iter().filter(is_gone).collect();
+        self.topics_deleted(&gone, node.now);
+    }
+
+    call_own_methods!();
+
+    fn appended(&mut self, id: AppendId, result: Result<Offset, ErrorCode>, now: Now) {
+        ShareStateShard::appended(self, id, result, now);
+    }
+
+    fn perform(node: &mut Node, led: Leadership, output: ShareStateOutput) {
+        match output {
+            ShareStateOutput::Reply { token, result } => {
+                let request = node.broker.as_mut().and_then(|broker| broker.share_states.answered(token));
+                if let Some((request, place)) = request {
+                    node.share_state_replied(request, place, result);
+                }
+            }
+            ShareStateOutput::Append { id, records } => node.append_of_shard::<Self>(led, id, &records, None),
+            ShareStateOutput::DeleteRecords { before } => node.delete_share_records(led.key, before),
+        }
+    }
+}
+
+impl Node {
+    /// Handles the response of one share coordinator.
+    fn share_state_replied(
+        &mut self,
+        request: Token,
+        place: usize,
+        result: kr_coordinator::ShareStateResult,
+    ) {
+        let Some(broker) = &mut self.broker else { return };
+        let Some(wait) = broker.share_state_waits.get_mut(&request) else { return };
+        wait.missing -= usize::from(wait.parts[place].1.replace(result).is_none());
+        if wait.missing > 0 {
+            return;
+        }
+        if let Some(ShareStateWait { api, parts, .. }) = broker.share_state_waits.remove(&request) {
+            let parts = parts.into_iter().filter_map(|(key, result)| Some((key, result?))).collect();
+            self.respond(request, join(api, parts));
+        }
+    }
+
+    /// Returns the partition of `__share_group_state` for a share partition. If the topic does not exist yet, uses the
+    /// configured partition count.
+    pub(crate) fn share_state_partition(&self, key: &SharePartitionKey) -> PartitionId {
+        let topic = self.quorum.image().topic_by_name(topic_name::SHARE_GROUP_STATE);
+        let count = topic.and_then(|topic| i32::try_from(topic.partitions.len()).ok());
+        partition_for(&key.to_string(), count.unwrap_or(self.settings.share_state_topic_partitions))
+    }
+
+    /// Passes a request to the shard of its share partition.
+    ///
+    /// The result is passed to [`Node::share_state_replied`] with the same request and position.
+    pub(crate) fn ask_share_state(&mut self, request: ShareStateRequest, to: (Token, usize)) {
+        let now = self.now;
+        let partition = self.share_state_partition(&request.key);
+        let topic = self.quorum.image().topic(request.key.topic_id);
+        let partitions = topic.map_or(0, |topic| i32::try_from(topic.partitions.len()).unwrap_or(i32::MAX));
+        let Some(broker) = &mut self.broker else { return };
+        let Some((shard, token)) = broker.share_states.accept(partition, to) else {
+            return self.share_state_replied(to.0, to.1, Err(ErrorCode::NOT_COORDINATOR));
+        };
+        shard.handle(request, partitions, token, now);
+        self.drain_shard::<ShareStateShard>(partition);
+    }
+
+    fn delete_share_records(&mut self, key: PartitionKey, before: Offset) {
+        let partition = self.broker.as_mut().and_then(|b| b.replicas.touch(key));
+        let Some(partition) = partition.filter(|partition| partition.is_leader()) else { return };
+        if let Err(error) = partition.log.advance_start(before) {
+            let topic = topic_name::SHARE_GROUP_STATE;
+            self.storage_failed(&error, &format!("delete records of {topic}-{}", key.partition));
+        }
+    }
+
+    /// Updates the share coordinators for committed metadata. They move with the leaders of their partitions, and states
+    /// of deleted topics are removed.
+    pub(crate) fn publish_to_share_states(&mut self, delta: &Delta) {
+        self.move_coordinators::<ShareStateShard>(delta);
+        if !delta.deleted.is_empty() {
+            let deleted: Vec<TopicId> = delta.deleted.iter().map(|topic| topic.id).collect();
+            let now = self.now;
+            self.change_shards(|_: &ShareStateShard| true, |shard| shard.topics_deleted(&deleted, now));
+        }
+    }
+}

@@ -1,0 +1,174 @@
+//! Reading records for a member of a share group, and acquiring them.
+
+use bytes::Bytes;
+use kr_coordinator::{AcquireRequest, AcquiredRecords, FetchedBatch};
+use kr_log::{AbortedTransaction, Span};
+use kr_wire::batch::{BatchHeader, Batches};
+use kr_wire::error_code::ErrorCode;
+use kr_wire::topic_ref::TopicRef;
+
+use super::ShareKey;
+use super::requests::ShareFetchWait;
+use super::sessions::ShareMember;
+use crate::broker::replica::partition::PartitionKey;
+use crate::node::Node;
+
+/// Maximum number of reads for one partition in which the group must not see any record.
+const MAX_SKIPPED_READS: usize = 100;
+
+/// Result of a fetch for one partition.
+#[derive(Debug)]
+pub(crate) struct FetchedPartition {
+    pub(crate) key: PartitionKey,
+    pub(crate) code: ErrorCode,
+    pub(crate) records: Bytes,
+    pub(crate) acquired: Vec<AcquiredRecords>,
+}
+
+/// Batches of the log from the next record to deliver on.
+struct Read {
+    bytes: Bytes,
+    batches: Vec<FetchedBatch>,
+}
+
+impl Node {
+    /// Acquires records for a member; `None` if it should wait for more.
+    pub(super) fn fetch_for_member(
+        &mut self,
+        member: &ShareMember,
+        wait: &ShareFetchWait,
+        is_late: bool,
+    ) -> Option<Vec<FetchedPartition>> {
+        let mut fetched = Vec::new();
+        let mut readable = Vec::new();
+        let max_bytes = wait.max_bytes / wait.partitions.len().max(1);
+        for partition in &wait.partitions {
+            let key = ShareKey { partition: *partition, group: member.group.clone() };
+            match self.read_for_group(&key, max_bytes) {
+                Ok(Some(read)) => readable.push((key, read)),
+                Ok(None) => {}
+                Err(code) => {
+                    let (key, records, acquired) = (*partition, Bytes::new(), Vec::new());
+                    fetched.push(FetchedPartition { key, code, records, acquired });
+                }
+            }
+        }
+        let size: usize = readable.iter().map(|(_, read)| read.bytes.len()).sum();
+        if fetched.is_empty() && !is_late && size < wait.min_bytes.max(1) {
+            return None;
+        }
+        let mut left = wait.acquire.max_records;
+        for (key, read) in readable {
+            if left <= 0 {
+                break;
+            }
+            let request = AcquireRequest { max_records: left, ..wait.acquire.clone() };
+            match self.acquire_for_member(&key, &request, read, max_bytes) {
+                Ok((records, acquired)) if !acquired.is_empty() => {
+                    left -= acquired.iter().map(|range| range.end.0 - range.first.0).sum::<i64>();
+                    let (key, code) = (key.partition, ErrorCode::NONE);
+                    fetched.push(FetchedPartition { key, code, records, acquired });
+                }
+                Ok(_) => {}
+                Err(code) => {
+                    let (key, records, acquired) = (key.partition, Bytes::new(), Vec::new());
+                    fetched.push(FetchedPartition { key, code, records, acquired });
+                }
+            }
+        }
+        (is_late || !fetched.is_empty()).then_some(fetched)
+    }
+
+    /// Acquires records from what was read. If the group must see none of it, it reads on.
+    fn acquire_for_member(
+        &mut self,
+        key: &ShareKey,
+        request: &AcquireRequest,
+        first: Read,
+        max_bytes: usize,
+    ) -> Result<(Bytes, Vec<AcquiredRecords>), ErrorCode> {
+        let config = self.view().share_config(&key.group);
+        let now = self.now.mono;
+        let mut read = Some(first);
+        for _ in 0..MAX_SKIPPED_READS {
+            let Some(Read { bytes, batches }) = read else { break };
+            let Some(broker) = &mut self.broker else { break };
+            let Some(partition) = broker.shares.partitions.open(key) else { break };
+            let before = partition.next_fetch_offset();
+            let acquired = partition.acquire(request, &batches, &config, now);
+            let is_stuck = partition.next_fetch_offset() == before;
+            if partition.has_unsaved_changes() {
+                broker.shares.partitions.touch(key);
+            }
+            if let (Some(first), Some(last)) = (acquired.first(), acquired.last()) {
+                let (first, end) = (first.first, last.end);
+                return Ok((
+                    batches_between(&bytes, |header| {
+                        header.next_offset() > first && header.base_offset < end
+                    }),
+                    acquired,
+                ));
+            }
+            if is_stuck {
+                break;
+            }
+            read = self.read_for_group(key, max_bytes)?;
+        }
+        Ok((Bytes::new(), Vec::new()))
+    }
+
+    /// Reads the log from the next record to deliver on; `None` if there is nothing that can be acquired now.
+    fn read_for_group(&mut self, key: &ShareKey, max_bytes: usize) -> Result<Option<Read>, ErrorCode> {
+        let replicas = &self.broker.as_ref().ok_or(ErrorCode::NOT_LEADER_OR_FOLLOWER)?.replicas;
+        replicas.find_partition(
+            self.quorum.image(),
+            &TopicRef::Id(key.partition.topic),
+            key.partition.partition,
+        )?;
+        if !self.load_share_partition(key)? {
+            return Ok(None);
+        }
+        let config = self.view().share_config(&key.group);
+        let reads_committed = self.view().share_reads_committed(&key.group);
+        let Some(broker) = &mut self.broker else { return Ok(None) };
+        let Some(replica) = broker.replicas.get(key.partition) else { return Ok(None) };
+        let Some(partition) = broker.shares.partitions.open(key) else { return Ok(None) };
+        partition.log_starts_at(replica.log.start_offset());
+        let from = partition.next_fetch_offset();
+        let below = if reads_committed { replica.last_stable_offset() } else { replica.high_watermark() };
+        if !partition.can_acquire(&config) || from >= below {
+            return Ok(None);
+        }
+        let span = Span { from, below, max_bytes, at_least_one: true };
+        let records = replica.log.slice(span, usize::MAX).ok().and_then(|piece| piece.into_bytes().ok());
+        let bytes = records.ok_or(ErrorCode::KAFKA_STORAGE_ERROR)?;
+        let aborted = match reads_committed {
+            true => {
+                replica.log.aborted_transactions(from, below).map_err(|_| ErrorCode::KAFKA_STORAGE_ERROR)?
+            }
+            false => Vec::new(),
+        };
+        let headers = Batches::new(&bytes).filter_map(Result::ok).map(|batch| batch.header);
+        let batches: Vec<FetchedBatch> = headers.map(|header| fetched_batch(&header, &aborted)).collect();
+        Ok(Some(Read { bytes, batches }).filter(|read| !read.batches.is_empty()))
+    }
+}
+
+fn fetched_batch(header: &BatchHeader, aborted: &[AbortedTransaction]) -> FetchedBatch {
+    let is_aborted = header.attributes.is_transactional()
+        && !header.attributes.is_control()
+        && aborted.iter().any(|transaction| {
+            Some(transaction.producer) == header.producer_id
+                && (transaction.first_offset..=transaction.last_offset).contains(&header.base_offset)
+        });
+    FetchedBatch { first: header.base_offset, end: header.next_offset(), is_aborted }
+}
+
+/// The part of the data from the first to the last batch that is wanted.
+fn batches_between(bytes: &Bytes, is_wanted: impl Fn(&BatchHeader) -> bool) -> Bytes {
+    let batches = Batches::new(bytes).filter_map(Result::ok);
+    let mut wanted = batches.filter(|batch| is_wanted(&batch.header)).map(|batch| batch.range());
+    let Some(first) = wanted.next() else { return Bytes::new() };
+    let end = wanted.last().map_or(first.end, |last| last.end);
+    bytes.slice(first.start..end)
+}

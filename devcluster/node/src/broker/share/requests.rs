@@ -1,0 +1,198 @@
+//! ShareFetch and ShareAcknowledge requests that wait: for records, or until their acknowledgements are saved.
+//!
+//! A request is answered when both are known (Kafka combines two futures).
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::net::IpAddr;
+
+use kr_coordinator::AcquireRequest;
+use kr_wire::error_code::ErrorCode;
+use kr_wire::time::Mono;
+
+use super::acknowledgements::{Asked, Outcomes, UnsavedAcknowledgements};
+use super::fetching::FetchedPartition;
+use super::sessions::ShareMember;
+use crate::api::handlers::{share_acknowledge, share_fetch};
+use crate::broker::replica::partition::PartitionKey;
+use crate::network::conns::Token;
+use crate::node::Node;
+
+/// A request of a member that has no response yet.
+#[derive(Debug)]
+pub(crate) struct ShareRequest {
+    pub(crate) member: ShareMember,
+    /// The address that the member dialled.
+    pub(crate) local: IpAddr,
+    pub(crate) outcomes: Outcomes,
+    pub(crate) ends_session: bool,
+    pub(crate) stage: Stage,
+}
+
+/// Request whose acknowledgements have not been applied yet.
+#[derive(Debug)]
+pub(crate) struct NewShareRequest {
+    pub(crate) request: ShareRequest,
+    pub(crate) acknowledgements: Vec<Asked>,
+    /// True if the request may renew locks.
+    pub(crate) renews: bool,
+    /// True if the request must not wait for records.
+    pub(crate) is_late: bool,
+}
+
+/// The part of a request besides acknowledgements.
+#[derive(Debug)]
+pub(crate) enum Stage {
+    /// A ShareAcknowledge.
+    Acknowledge,
+    /// A ShareFetch that waits for records.
+    Fetching(ShareFetchWait),
+    /// A ShareFetch with its result.
+    Fetched(Vec<FetchedPartition>),
+    /// A ShareFetch without a session. It is answered late, so that the member does not repeat it at once.
+    Refused { code: ErrorCode, at: Mono },
+}
+
+/// Limits of a ShareFetch, and its partitions.
+#[derive(Debug)]
+pub(crate) struct ShareFetchWait {
+    pub(crate) deadline: Mono,
+    pub(crate) min_bytes: usize,
+    pub(crate) max_bytes: usize,
+    pub(crate) acquire: AcquireRequest,
+    pub(crate) partitions: Vec<PartitionKey>,
+}
+
+/// Requests that wait at a broker.
+#[derive(Debug, Default)]
+pub(crate) struct ShareRequests {
+    requests: BTreeMap<Token, ShareRequest>,
+    /// Fetches that wait for records of a partition.
+    watchers: BTreeMap<PartitionKey, BTreeSet<Token>>,
+    deadlines: BTreeSet<(Mono, Token)>,
+    pub(super) unsaved: UnsavedAcknowledgements,
+}
+
+impl Stage {
+    fn deadline(&self) -> Option<Mono> {
+        match self {
+            Self::Fetching(wait) => Some(wait.deadline),
+            Self::Refused { at, .. } => Some(*at),
+            Self::Acknowledge | Self::Fetched(_) => None,
+        }
+    }
+
+    fn partitions(&self) -> &[PartitionKey] {
+        match self {
+            Self::Fetching(wait) => &wait.partitions,
+            _ => &[],
+        }
+    }
+}
+
+impl ShareRequests {
+    pub(super) fn is_empty(&self) -> bool {
+        self.requests.is_empty()
+    }
+
+    pub(super) fn next_deadline(&self) -> Option<Mono> {
+        self.deadlines.first().map(|(at, _)| *at)
+    }
+
+    fn insert(&mut self, token: Token, request: ShareRequest) {
+        for key in request.stage.partitions() {
+            self.watchers.entry(*key).or_default().insert(token);
+        }
+        self.deadlines.extend(request.stage.deadline().map(|at| (at, token)));
+        self.requests.insert(token, request);
+    }
+
+    pub(crate) fn remove(&mut self, token: Token) -> Option<ShareRequest> {
+        let request = self.requests.remove(&token)?;
+        for key in request.stage.partitions() {
+            if let Some(watchers) = self.watchers.get_mut(key) {
+                watchers.remove(&token);
+                if watchers.is_empty() {
+                    self.watchers.remove(key);
+                }
+            }
+        }
+        request.stage.deadline().map(|at| self.deadlines.remove(&(at, token)));
+        Some(request)
+    }
+}
+
+impl Node {
+    /// Applies the acknowledgements of a request, and answers it if it does not have to wait.
+    pub(crate) fn begin_share_request(&mut self, token: Token, new: NewShareRequest) {
+        let NewShareRequest { mut request, acknowledgements, renews, is_late } = new;
+        request.outcomes = self.acknowledge_records(token, &request.member, acknowledgements, renews);
+        self.complete_share_request(token, request, is_late);
+    }
+
+    /// Answers a request if its response is complete. Otherwise, it waits.
+    fn complete_share_request(&mut self, token: Token, mut request: ShareRequest, is_late: bool) {
+        if !self.conns.is_waiting(token) {
+            return;
+        }
+        if let Stage::Fetching(wait) = &request.stage
+            && let Some(fetched) = self.fetch_for_member(&request.member, wait, is_late)
+        {
+            request.stage = Stage::Fetched(fetched);
+        }
+        let is_ready = match &request.stage {
+            Stage::Acknowledge | Stage::Fetched(_) => request.outcomes.unsaved.is_empty(),
+            Stage::Refused { .. } => is_late,
+            Stage::Fetching(_) => false,
+        };
+        if !is_ready {
+            if let Some(broker) = &mut self.broker {
+                broker.shares.requests.insert(token, request);
+            }
+            return;
+        }
+        if request.ends_session {
+            self.end_share_session(&request.member);
+        }
+        let response = match request.stage {
+            Stage::Acknowledge => share_acknowledge::response(&self.view(), &request),
+            _ => share_fetch::response(&self.view(), request),
+        };
+        self.respond(token, response);
+    }
+
+    /// Retries the fetches that wait for records of a partition.
+    pub(super) fn wake_share_fetches(&mut self, key: PartitionKey) {
+        let watchers = self.broker.as_ref().and_then(|b| b.shares.requests.watchers.get(&key));
+        for token in watchers.cloned().unwrap_or_default() {
+            self.retry_share_request(token, false);
+        }
+    }
+
+    /// Answers the requests that have timed out.
+    pub(crate) fn tick_share_requests(&mut self) {
+        let now = self.now.mono;
+        while let Some(broker) = &self.broker
+            && let Some((at, token)) = broker.shares.requests.deadlines.first().copied()
+            && at <= now
+        {
+            self.retry_share_request(token, true);
+        }
+    }
+
+    fn retry_share_request(&mut self, token: Token, is_late: bool) {
+        if let Some(request) = self.broker.as_mut().and_then(|b| b.shares.requests.remove(token)) {
+            self.complete_share_request(token, request, is_late);
+        }
+    }
+
+    /// Handles the result of saving the acknowledgements of a request for one partition.
+    pub(super) fn acknowledgement_decided(&mut self, token: Token, key: PartitionKey, code: ErrorCode) {
+        let Some(broker) = &mut self.broker else { return };
+        let Some(request) = broker.shares.requests.requests.get_mut(&token) else { return };
+        request.outcomes.unsaved.remove(&key);
+        request.outcomes.codes.insert(key, code);
+        if request.outcomes.unsaved.is_empty() {
+            self.retry_share_request(token, false);
+        }
+    }
+}

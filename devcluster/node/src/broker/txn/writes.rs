@@ -1,0 +1,342 @@
+//! Transactional writes that wait until their partition belongs to the transaction (KIP-890; Kafka:
+//! `AddPartitionsToTxnManager`).
+//!
+//! Only the first write of a transaction to a partition requires a request to the transaction coordinator. For clients
+//! with transaction protocol version 2, this request adds the partition. Older clients add it themselves, and the
+//! request verifies it. The writes of a producer stay in order: while one waits, all later ones wait too.
+
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+
+use kr_coordinator::{Producer, TopicPartition};
+use kr_wire::error_code::ErrorCode;
+use kr_wire::ids::ProducerId;
+use kr_wire::message::{RequestKind, ResponseKind, StrBytes};
+use kr_wire::messages::add_partitions_to_txn_request::{
+    AddPartitionsToTxnTopic, AddPartitionsToTxnTransaction,
+};
+use kr_wire::messages::{AddPartitionsToTxnRequest, AddPartitionsToTxnResponse, TopicName, TransactionalId};
+use kr_wire::produce::ProduceRequest;
+use kr_wire::time::Mono;
+
+use crate::api::handlers::{produce, txn_offset_commit};
+use crate::broker::group::responses::KnownCommit;
+use crate::broker::replica::Replicas;
+use crate::broker::replica::partition::PartitionKey;
+use crate::broker::replica::verified::FirstWrite;
+use crate::network::links::{CallTag, Purpose};
+use crate::network::request::Context;
+use crate::node::Node;
+
+/// Type of a client, derived from the version of its request.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum TxnClient {
+    /// Adds partitions itself, and does not support TRANSACTION_ABORTABLE.
+    Old,
+    /// Adds partitions itself.
+    Verified,
+    /// Relies on the broker to add partitions (transaction protocol version 2).
+    Implicit,
+}
+
+/// Request that writes in a transaction.
+#[derive(Debug)]
+pub(crate) enum Work {
+    Produce(ProduceRequest),
+    OffsetCommit(KnownCommit),
+}
+
+/// Write with its transaction.
+#[derive(Debug)]
+pub(crate) struct TxnWrite {
+    pub(crate) ctx: Context,
+    pub(crate) transactional_id: String,
+    pub(crate) producer: Producer,
+    pub(crate) client: TxnClient,
+    /// Partitions to write to, with the first sequence number for each.
+    pub(crate) partitions: BTreeMap<PartitionKey, i32>,
+    pub(crate) work: Work,
+}
+
+/// Errors from the transaction coordinator, by partition.
+pub(crate) type Refused = BTreeMap<PartitionKey, ErrorCode>;
+
+/// Waiting writes of each producer, in order.
+#[derive(Debug, Default)]
+pub(crate) struct TxnWrites {
+    queues: BTreeMap<ProducerId, Queue>,
+    retries: BTreeSet<(Mono, ProducerId)>,
+    next_call: u64,
+}
+
+#[derive(Debug, Default)]
+struct Queue {
+    writes: VecDeque<TxnWrite>,
+    /// Pending request to the transaction coordinator for the first write.
+    asked: Option<Question>,
+}
+
+/// Request to the transaction coordinator.
+#[derive(Debug)]
+struct Question {
+    call: u64,
+    /// Time of the first request for the same write.
+    since: Mono,
+    partitions: BTreeMap<TopicPartition, PartitionKey>,
+}
+
+/// Error codes by topic and partition.
+type Codes = BTreeMap<TopicPartition, ErrorCode>;
+
+impl TxnWrites {
+    pub(crate) fn next_deadline(&self) -> Option<Mono> {
+        self.retries.first().map(|(at, _)| *at)
+    }
+}
+
+impl TxnWrite {
+    fn first_write(&self, key: PartitionKey) -> FirstWrite {
+        FirstWrite {
+            producer: self.producer.id,
+            epoch: self.producer.epoch,
+            sequence: self.partitions.get(&key).copied().unwrap_or_default(),
+            begins_at_zero: self.client == TxnClient::Implicit,
+        }
+    }
+}
+
+impl TxnClient {
+    /// Converts the error of the coordinator to the error that the client expects.
+    fn error(self, code: ErrorCode) -> ErrorCode {
+        match code {
+            ErrorCode::PRODUCER_FENCED => ErrorCode::INVALID_PRODUCER_EPOCH,
+            ErrorCode::TRANSACTION_ABORTABLE if self == Self::Old => ErrorCode::INVALID_TXN_STATE,
+            code => code,
+        }
+    }
+}
+
+/// Returns the partitions in which the producer has a newer epoch. Their writes are rejected without a request to the
+/// coordinator.
+fn stale<'a>(
+    replicas: &Replicas,
+    producer: Producer,
+    partitions: impl Iterator<Item = &'a PartitionKey>,
+) -> Refused {
+    let is_stale = |key: &&PartitionKey| {
+        let epoch = replicas.get(**key).and_then(|partition| partition.log.producer_epoch(producer.id));
+        epoch.is_some_and(|epoch| producer.epoch < epoch)
+    };
+    partitions.filter(is_stale).map(|key| (*key, ErrorCode::INVALID_PRODUCER_EPOCH)).collect()
+}
+
+fn request<'a>(
+    write: &TxnWrite,
+    partitions: impl Iterator<Item = &'a TopicPartition>,
+) -> AddPartitionsToTxnRequest {
+    let mut topics = Vec::<AddPartitionsToTxnTopic>::new();
+    for at in partitions {
+        match topics.last_mut() {
+            Some(last) if last.name.as_str() == at.topic => last.partitions.push(at.partition.0),
+            _ => topics.push(
+                AddPartitionsToTxnTopic::default()
+                    .with_name(TopicName(StrBytes::from_string(at.topic.clone())))
+                    .with_partitions(vec![at.partition.0]),
+            ),
+        }
+    }
+    let transaction = AddPartitionsToTxnTransaction::default()
+        .with_transactional_id(TransactionalId(StrBytes::from_string(write.transactional_id.clone())))
+        .with_producer_id(write.producer.id.0.into())
+        .with_producer_epoch(write.producer.epoch)
+        .with_verify_only(write.client != TxnClient::Implicit)
+        .with_topics(topics);
+    AddPartitionsToTxnRequest::default().with_transactions(vec![transaction])
+}
+
+fn codes(response: &AddPartitionsToTxnResponse) -> Result<Codes, ErrorCode> {
+    ErrorCode(response.error_code).ok()?;
+    let topics = response.results_by_transaction.iter().flat_map(|transaction| &transaction.topic_results);
+    let mut codes = Codes::new();
+    for topic in topics {
+        for result in &topic.results_by_partition {
+            let topic = topic.name.to_string();
+            let at = TopicPartition { topic, partition: result.partition_index.into() };
+            codes.insert(at, ErrorCode(result.partition_error_code));
+        }
+    }
+    Ok(codes)
+}
+
+impl Node {
+    /// Adds a write to the queue of its producer. It is performed when its turn has come and its partitions belong to
+    /// the transaction.
+    pub(crate) fn write_in_transaction(&mut self, write: TxnWrite) {
+        let id = write.producer.id;
+        let Some(broker) = &mut self.broker else { return };
+        let queue = broker.txn_writes.queues.entry(id).or_default();
+        queue.writes.push_back(write);
+        if queue.asked.is_none() {
+            self.run_txn_writes(id);
+        }
+    }
+
+    /// Performs the writes of a producer until one has to wait.
+    fn run_txn_writes(&mut self, id: ProducerId) {
+        while let Some(broker) = &self.broker
+            && let Some(write) = broker.txn_writes.queues.get(&id).and_then(|queue| queue.writes.front())
+        {
+            if self.conns.is_waiting(write.ctx.token) {
+                let unconfirmed = self.unconfirmed(write);
+                if !unconfirmed.is_empty() {
+                    if self.ask_about_write(id, unconfirmed, self.now.mono) {
+                        return;
+                    }
+                    continue;
+                }
+            }
+            self.perform_write(id, &Refused::new());
+        }
+        if let Some(broker) = &mut self.broker {
+            broker.txn_writes.queues.remove(&id);
+        }
+    }
+
+    /// Returns the partitions of a write that this broker leads and in which the producer has no open transaction.
+    fn unconfirmed(&self, write: &TxnWrite) -> BTreeMap<TopicPartition, PartitionKey> {
+        let Some(broker) = &self.broker else { return BTreeMap::new() };
+        let Producer { id, epoch } = write.producer;
+        let hosted = write.partitions.keys().filter_map(|key| broker.replicas.get(*key));
+        hosted
+            .filter(|partition| partition.is_leader() && !partition.log.has_open_transaction(id, epoch))
+            .map(|partition| {
+                let at =
+                    TopicPartition { topic: partition.topic.clone(), partition: partition.key.partition };
+                (at, partition.key)
+            })
+            .collect()
+    }
+
+    /// Sends a request to the coordinator for the first write of a producer. Returns `false` if the write does not have
+    /// to wait: it was rejected because there is no coordinator, or performed because writes are not verified.
+    fn ask_about_write(
+        &mut self,
+        id: ProducerId,
+        partitions: BTreeMap<TopicPartition, PartitionKey>,
+        since: Mono,
+    ) -> bool {
+        let verifies = self.view().configs().broker_bool("transaction.partition.verification.enable");
+        let Some(broker) = &mut self.broker else { return false };
+        let Some(queue) = broker.txn_writes.queues.get_mut(&id) else { return false };
+        let Some(write) = queue.writes.front() else { return false };
+        for key in partitions.values() {
+            if let Some(partition) = broker.replicas.untouched(*key) {
+                partition.verified.begin(write.first_write(*key));
+            }
+        }
+        let stale = stale(&broker.replicas, write.producer, partitions.values());
+        let is_trusted = !verifies && write.client != TxnClient::Implicit;
+        if is_trusted || stale.len() == partitions.len() {
+            self.perform_write(id, &stale);
+            return false;
+        }
+        let current = partitions.iter().filter(|(_, key)| !stale.contains_key(key)).map(|(at, _)| at);
+        let request = request(write, current);
+        let transactional_id = write.transactional_id.clone();
+        let call = broker.txn_writes.next_call;
+        broker.txn_writes.next_call += 1;
+        queue.asked = Some(Question { call, since, partitions });
+        let tag = CallTag::TxnPartitions { producer: id, call };
+        let request = RequestKind::AddPartitionsToTxn(request);
+        let coordinator = self.transaction_coordinator(&transactional_id);
+        if coordinator.is_some_and(|node| self.call_broker(Purpose::Transactions(node), tag, request)) {
+            return true;
+        }
+        let asked = self.broker.as_mut().and_then(|b| b.txn_writes.queues.get_mut(&id)?.asked.take());
+        let keys = asked.into_iter().flat_map(|question| question.partitions.into_values());
+        let refused = keys.map(|key| (key, ErrorCode::COORDINATOR_NOT_AVAILABLE)).collect();
+        self.perform_write(id, &refused);
+        false
+    }
+
+    /// Handles the response of the coordinator, or `None` if there is none.
+    pub(crate) fn txn_partitions_answered(
+        &mut self,
+        id: ProducerId,
+        call: u64,
+        response: Option<ResponseKind>,
+    ) {
+        let codes = match response {
+            Some(ResponseKind::AddPartitionsToTxn(response)) => codes(&response),
+            _ => Err(ErrorCode::NETWORK_EXCEPTION),
+        };
+        self.write_decided(id, call, codes);
+    }
+
+    fn write_decided(&mut self, id: ProducerId, call: u64, codes: Result<Codes, ErrorCode>) {
+        let now = self.now.mono;
+        let Some(broker) = &mut self.broker else { return };
+        let Some(queue) = broker.txn_writes.queues.get_mut(&id) else { return };
+        let Some(question) = queue.asked.take_if(|question| question.call == call) else { return };
+        let Some(write) = queue.writes.front() else { return };
+        let client = write.client;
+        let mut refused = stale(&broker.replicas, write.producer, question.partitions.values());
+        for (at, key) in &question.partitions {
+            if refused.contains_key(key) {
+                continue;
+            }
+            let code = match &codes {
+                Ok(codes) => codes.get(at).copied().unwrap_or(ErrorCode::UNKNOWN_SERVER_ERROR),
+                Err(code) => *code,
+            };
+            if !code.is_ok() {
+                refused.insert(*key, client.error(code));
+            }
+        }
+        // The markers of the previous transaction are still being written. The next transaction can begin soon.
+        let is_busy = refused.values().any(|code| *code == ErrorCode::CONCURRENT_TRANSACTIONS);
+        if is_busy && now - question.since < self.settings.txn_retry_limit {
+            broker.txn_writes.retries.insert((now + self.settings.txn_retry_backoff, id));
+            queue.asked = Some(question);
+            return;
+        }
+        self.perform_write(id, &refused);
+        self.run_txn_writes(id);
+    }
+
+    /// Repeats requests for writes that came before the previous transaction was complete.
+    pub(crate) fn tick_txn_writes(&mut self) {
+        let now = self.now.mono;
+        while let Some(broker) = &mut self.broker
+            && let Some((at, id)) = broker.txn_writes.retries.first().copied()
+            && at <= now
+        {
+            broker.txn_writes.retries.pop_first();
+            let queue = broker.txn_writes.queues.get_mut(&id);
+            if let Some(Question { since, partitions, .. }) = queue.and_then(|queue| queue.asked.take())
+                && !self.ask_about_write(id, partitions, since)
+            {
+                self.run_txn_writes(id);
+            }
+        }
+    }
+
+    /// Removes the first write of a producer from its queue and performs it, unless the client has disconnected.
+    fn perform_write(&mut self, id: ProducerId, refused: &Refused) {
+        let Some(broker) = &mut self.broker else { return };
+        let Some(queue) = broker.txn_writes.queues.get_mut(&id) else { return };
+        let Some(write) = queue.writes.pop_front() else { return };
+        if !self.conns.is_waiting(write.ctx.token) {
+            return;
+        }
+        let Some((view, broker)) = self.broker_parts() else { return };
+        let replicas = &mut broker.replicas;
+        let action = match write.work {
+            Work::Produce(request) => produce::perform(&view, replicas, &write.ctx, &request, refused).into(),
+            Work::OffsetCommit(commit) => {
+                txn_offset_commit::perform(&view, replicas, &write.ctx, write.producer, commit, refused)
+            }
+        };
+        let answer = self.perform_action(&write.ctx, action);
+        self.answer(write.ctx.token, answer);
+    }
+}

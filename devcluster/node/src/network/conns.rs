@@ -1,0 +1,251 @@
+//! Inbound connections and their unanswered requests.
+//!
+//! Kafka's protocol requires that the requests of a connection are answered in order. Responses that are ready early
+//! therefore wait here.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::net::SocketAddr;
+
+use kr_log::Piece;
+use kr_wire::frame::Frame;
+use kr_wire::ids::NodeId;
+
+use crate::api::handlers::alter_configs::Refused;
+use crate::event::{ConnId, Listener};
+use crate::output::Output;
+
+/// Id of an unanswered request, unique within a node.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Token(pub(crate) u64);
+
+/// Source of a request, which determines the recipient of the response.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Origin {
+    /// Connection. `place` is the index of the request on this connection, starting at 0.
+    Conn { conn: ConnId, place: u64 },
+    /// Request inside an Envelope. The response is wrapped in the response to the outer request.
+    Envelope { outer: Token },
+    /// Remainder of a request after this broker rejected some of its resources. Their results are added to the
+    /// response.
+    Rest { outer: Token, refused: Vec<Refused> },
+    /// This node itself, because it is both broker and active controller.
+    Local { call: crate::network::links::CallTag },
+}
+
+/// Unanswered request, with the data needed to answer it.
+#[derive(Clone, Debug)]
+pub(crate) struct Pending {
+    pub(crate) origin: Origin,
+    pub(crate) api_key: i16,
+    pub(crate) api_version: i16,
+    pub(crate) correlation_id: i32,
+}
+
+/// Inbound connection.
+#[derive(Debug)]
+pub(crate) struct Conn {
+    pub(crate) listener: Listener,
+    pub(crate) local: SocketAddr,
+    pub(crate) remote: SocketAddr,
+    /// Name and version of the client library, if the client has sent them (KIP-511).
+    software: Option<String>,
+    /// Broker that sends its heartbeats on this connection.
+    peer: Option<NodeId>,
+    /// Unsent responses, oldest first. `None` if a response is not ready.
+    answers: VecDeque<Option<Frame<Piece>>>,
+    /// Index of the first request in `answers`.
+    first_place: u64,
+}
+
+/// All inbound connections of a node.
+#[derive(Debug, Default)]
+pub(crate) struct Conns {
+    conns: BTreeMap<ConnId, Conn>,
+    pending: BTreeMap<Token, Pending>,
+    next_token: u64,
+}
+
+impl Conns {
+    /// Adds a new connection.
+    pub(crate) fn accepted(
+        &mut self,
+        conn: ConnId,
+        listener: Listener,
+        local: SocketAddr,
+        remote: SocketAddr,
+    ) {
+        let (software, peer, answers) = (None, None, VecDeque::new());
+        self.conns.insert(conn, Conn { listener, local, remote, software, peer, answers, first_place: 0 });
+    }
+
+    /// Removes a connection. Later responses to its requests are dropped.
+    ///
+    /// Returns the broker that sent its heartbeats on this connection, and the unanswered requests.
+    pub(crate) fn closed(&mut self, conn: ConnId) -> (Option<NodeId>, Vec<Token>) {
+        let peer = self.conns.remove(&conn).and_then(|state| state.peer);
+        let of_conn = |p: &Pending| matches!(p.origin, Origin::Conn { conn: c, .. } if c == conn);
+        let orphans: Vec<Token> =
+            self.pending.iter().filter(|(_, p)| of_conn(p)).map(|(token, _)| *token).collect();
+        for token in &orphans {
+            self.pending.remove(token);
+        }
+        (peer, orphans)
+    }
+
+    /// Records which broker sends its heartbeats on the connection of a request.
+    pub(crate) fn heartbeat_received(&mut self, token: Token, broker: NodeId) {
+        if let Some(Pending { origin: Origin::Conn { conn, .. }, .. }) = self.pending.get(&token)
+            && let Some(state) = self.conns.get_mut(conn)
+        {
+            state.peer = Some(broker);
+        }
+    }
+
+    /// Records the client library on the connection of a request.
+    pub(crate) fn introduced(&mut self, token: Token, software: String) {
+        if let Some(Pending { origin: Origin::Conn { conn, .. }, .. }) = self.pending.get(&token)
+            && let Some(state) = self.conns.get_mut(conn)
+        {
+            state.software = Some(software);
+        }
+    }
+
+    /// Describes a client for the log: client id, library and address.
+    pub(crate) fn client(&self, conn: ConnId, client_id: &str) -> String {
+        let state = self.conns.get(&conn);
+        let software = state.and_then(|state| state.software.as_deref()).unwrap_or("unknown library");
+        let address = state.map_or_else(String::new, |state| format!(" at {}", state.remote.ip()));
+        format!("client {client_id:?} ({software}){address}")
+    }
+
+    pub(crate) fn get(&self, conn: ConnId) -> Option<&Conn> {
+        self.conns.get(&conn)
+    }
+
+    /// Registers a request of a connection, and reserves a place for its response.
+    pub(crate) fn request(
+        &mut self,
+        conn: ConnId,
+        api_key: i16,
+        api_version: i16,
+        correlation_id: i32,
+    ) -> Option<Token> {
+        let state = self.conns.get_mut(&conn)?;
+        let place = state.first_place + state.answers.len() as u64;
+        state.answers.push_back(None);
+        let origin = Origin::Conn { conn, place };
+        Some(self.name(Pending { origin, api_key, api_version, correlation_id }))
+    }
+
+    /// Registers a request that did not come from a connection.
+    pub(crate) fn name(&mut self, pending: Pending) -> Token {
+        let token = Token(self.next_token);
+        self.next_token += 1;
+        self.pending.insert(token, pending);
+        token
+    }
+
+    /// Returns true if a client still waits for the response.
+    pub(crate) fn is_waiting(&self, token: Token) -> bool {
+        self.pending.contains_key(&token)
+    }
+
+    /// Returns the connection on which a request came in.
+    pub(crate) fn conn_of(&self, token: Token) -> Option<ConnId> {
+        match self.pending.get(&token)?.origin {
+            Origin::Conn { conn, .. } => Some(conn),
+            _ => None,
+        }
+    }
+
+    /// Returns the correlation id and version of an unanswered request.
+    pub(crate) fn header(&self, token: Token) -> Option<(i32, i16)> {
+        self.pending.get(&token).map(|p| (p.correlation_id, p.api_version))
+    }
+
+    /// Removes and returns a request. Returns `None` if its connection was closed.
+    pub(crate) fn take(&mut self, token: Token) -> Option<Pending> {
+        self.pending.remove(&token)
+    }
+
+    /// Stores a response and sends all responses whose turn has come.
+    ///
+    /// An empty frame ends a request that has no response (Produce with acks=0). The driver sends nothing for it, but
+    /// counts the request as completed.
+    pub(crate) fn answer(
+        &mut self,
+        conn: ConnId,
+        place: u64,
+        frame: Frame<Piece>,
+        out: &mut VecDeque<Output>,
+    ) {
+        let Some(state) = self.conns.get_mut(&conn) else { return };
+        let index = usize::try_from(place - state.first_place).expect("a place is not behind the front");
+        state.answers[index] = Some(frame);
+        while let Some(Some(_)) = state.answers.front() {
+            let frame = state.answers.pop_front().flatten().expect("the front was just seen to be ready");
+            state.first_place += 1;
+            out.push_back(Output::Send { conn, frame });
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use bytes::Bytes;
+
+    use super::*;
+
+    fn sent(out: &mut VecDeque<Output>) -> Vec<u8> {
+        out.drain(..)
+            .flat_map(|o| match o {
+                Output::Send { frame, .. } => frame
+                    .into_iter()
+                    .flat_map(|piece| piece.into_bytes().expect("in memory"))
+                    .collect::<Vec<_>>(),
+                _ => Vec::new(),
+            })
+            .collect()
+    }
+
+    fn open() -> (Conns, ConnId) {
+        let mut conns = Conns::default();
+        let address = SocketAddr::from(([127, 0, 0, 1], 9092));
+        conns.accepted(ConnId(1), Listener::Broker, address, address);
+        (conns, ConnId(1))
+    }
+
+    fn place(conns: &mut Conns, token: Token) -> u64 {
+        match conns.take(token).expect("pending").origin {
+            Origin::Conn { place, .. } => place,
+            other => panic!("unexpected {other:?}"),
+        }
+    }
+
+    #[test]
+    fn answers_leave_in_the_order_of_their_requests() {
+        let (mut conns, conn) = open();
+        let first = conns.request(conn, 0, 9, 1).expect("open");
+        let second = conns.request(conn, 0, 9, 2).expect("open");
+        let third = conns.request(conn, 0, 9, 3).expect("open");
+        let mut out = VecDeque::new();
+        for (token, byte) in [(second, b"2"), (third, b"3")] {
+            let place = place(&mut conns, token);
+            conns.answer(conn, place, vec![Bytes::from_static(byte).into()], &mut out);
+        }
+        assert!(sent(&mut out).is_empty());
+        let place = place(&mut conns, first);
+        conns.answer(conn, place, vec![Bytes::from_static(b"1").into()], &mut out);
+        assert_eq!(sent(&mut out), b"123");
+    }
+
+    #[test]
+    fn requests_of_a_closed_connection_are_forgotten() {
+        let (mut conns, conn) = open();
+        let token = conns.request(conn, 0, 9, 1).expect("open");
+        conns.closed(conn);
+        assert!(!conns.is_waiting(token));
+        assert!(conns.take(token).is_none());
+        assert!(conns.request(conn, 0, 9, 2).is_none());
+    }
+}

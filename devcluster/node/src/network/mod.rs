@@ -1,0 +1,9 @@
+//! Connections of a node: inbound ones with their requests and responses, and links to other nodes.
+
+pub(crate) mod advertised;
+pub(crate) mod calls;
+pub(crate) mod conns;
+pub(crate) mod forward;
+pub(crate) mod links;
+pub(crate) mod refusals;
+pub(crate) mod request;

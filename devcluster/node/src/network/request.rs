@@ -1,0 +1,57 @@
+//! Request as the handlers get it, and the result of a handler.
+
+use std::net::{IpAddr, SocketAddr};
+
+use kr_log::Piece;
+use kr_wire::frame::Frame;
+use kr_wire::message::{EncodeError, ResponseKind};
+
+use super::conns::Token;
+use crate::event::Listener;
+
+/// Properties of a request, in addition to its body.
+#[derive(Clone, Debug)]
+pub(crate) struct Context {
+    /// Id of the request until it is answered.
+    pub(crate) token: Token,
+    pub(crate) api_key: i16,
+    pub(crate) version: i16,
+    pub(crate) correlation_id: i32,
+    /// Listener that received the request. For forwarded requests, this is the controller listener.
+    pub(crate) listener: Listener,
+    pub(crate) client_id: String,
+    /// Address of the client, even if the request was forwarded.
+    pub(crate) client: IpAddr,
+    /// Address that the client connected to.
+    pub(crate) local: SocketAddr,
+}
+
+/// Result of a handler.
+#[derive(Debug)]
+pub(crate) enum Answer {
+    /// Send this response.
+    Now(Box<ResponseKind>),
+    /// Send this encoded response (Produce and Fetch).
+    Frame(Frame<Piece>),
+    /// The response follows later. The request waits in a table with a deadline.
+    Later,
+    /// Send no response, as requested by the client (Produce with acks=0).
+    Nothing,
+    /// Close the connection, because the protocol has no response for this case.
+    HangUp(String),
+}
+
+impl Answer {
+    /// Sends a response.
+    pub(crate) fn now(response: ResponseKind) -> Self {
+        Self::Now(Box::new(response))
+    }
+
+    /// Sends an encoded response, or closes the connection if encoding failed.
+    pub(crate) fn encoded<P: Into<Piece>>(frame: Result<Frame<P>, EncodeError>) -> Self {
+        match frame {
+            Ok(frame) => Self::Frame(frame.into_iter().map(Into::into).collect()),
+            Err(error) => Self::HangUp(error.to_string()),
+        }
+    }
+}
