@@ -75,7 +75,8 @@ impl<'a> Inspection<'a> {
 
     /// Returns the group coordinators that are loaded.
     pub fn coordinators(&self) -> impl Iterator<Item = CoordinatorView<'a>> + use<'a> {
-        let loaded = self.node.broker.as_ref().into_iter().flat_map(|broker| broker.groups.loaded());
+        let loaded =
+            self.node.broker.as_ref().into_iter().flat_map(|broker| broker.groups.coordinators.loaded());
         loaded.map(|(led, shard)| CoordinatorView { partition: led.key.partition, epoch: led.epoch, shard })
     }
 }

@@ -9,6 +9,7 @@ mod api;
 mod broker;
 mod config;
 mod controller;
+mod env;
 mod event;
 mod inspect;
 mod log_dirs;

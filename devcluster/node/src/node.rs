@@ -1,222 +1,148 @@
-//! A node with its components, and the loop that handles an event completely.
+//! A node with its parts, and the loop that handles an event completely.
 //!
-//! This file only connects the components. Work that one component makes possible is completed by the others in the
-//! same turn ([`Node::settle`]).
+//! This file only connects the parts. Work that one part makes possible is completed by the others in the same turn
+//! ([`Node::settle`]). Each part has a state, such as [`Broker`], and a driver, such as [`BrokerDriver`], which borrows
+//! the state together with what the part uses. Drivers never call the node.
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
-use std::fmt::Display;
-use std::sync::Arc;
+use std::time::Duration;
 
-use kr_log::{Disk, DiskFile, FlushMark, LogError};
-use kr_raft::FlushId;
-use kr_wire::ids::{NodeId, Uuid};
-use kr_wire::message::ResponseKind;
+use kr_log::LogError;
 use kr_wire::time::{Mono, Now};
-use rand_chacha::ChaCha8Rng;
-use rand_chacha::rand_core::Rng;
 
 use crate::api::refused_clients::RefusedClients;
 use crate::broker::Broker;
-use crate::broker::replica::partition::PartitionKey;
-use crate::broker::replica::preload::Joining;
-use crate::config::{NodeConfig, Settings};
-use crate::controller::ControllerDrive;
-use crate::event::{ConnId, Event, FlushToken, LinkDownReason, LinkId};
-use crate::log_dirs::LogDirs;
-use crate::log_limit::LogLimit;
-use crate::network::conns::Conns;
-use crate::network::forward::Forwards;
-use crate::network::links::{CallReply, CallTag, Ended, Links};
+use crate::broker::driver::{BrokerDriver, Next};
+use crate::controller::registration::ControllerRegistration;
+use crate::controller::{ControllerDriver, ControllerState};
+use crate::env::{Env, FlushPurpose, LocalEvent};
+use crate::event::{Event, FlushToken, LinkDownReason, LinkId};
+use crate::network::calls::response_of;
+use crate::network::conns::ClosedConn;
+use crate::network::forward::{ForwardDriver, Forwards};
+use crate::network::links::{CallFailure, CallTag, Ended};
 use crate::output::{Level, Output};
-use crate::quorum::Quorum;
+use crate::quorum::driver::QuorumDriver;
+use crate::quorum::{Quorum, QuorumChange};
 use crate::status::{BrokerStatus, ControllerStatus, NodeStatus, QuorumStatus};
-use crate::view::ClusterView;
-
-/// Purpose of a flush.
-#[derive(Debug)]
-pub(crate) enum FlushPurpose {
-    /// Flush of the metadata log, requested by the raft state machine.
-    Metadata { id: FlushId, mark: FlushMark },
-    /// Flush of a partition's log, which shortens the recovery at the next start.
-    Partition { key: PartitionKey, mark: FlushMark },
-}
 
 /// Kafka node. See the crate documentation for its usage.
 pub struct Node {
-    pub(crate) config: NodeConfig,
-    pub(crate) settings: Settings,
-    /// Effective Kafka properties from the profile and the user.
-    pub(crate) properties: BTreeMap<String, String>,
-    pub(crate) disk: Arc<dyn Disk>,
-    pub(crate) log_dirs: LogDirs,
-    pub(crate) now: Now,
-    pub(crate) rng: ChaCha8Rng,
-    pub(crate) out: VecDeque<Output>,
-    pub(crate) conns: Conns,
-    pub(crate) links: Links,
+    pub(crate) env: Env,
     pub(crate) quorum: Quorum,
-    pub(crate) controller: Option<ControllerDrive>,
+    pub(crate) controller: Option<ControllerState>,
     pub(crate) broker: Option<Broker>,
-    pub(crate) forwards: Forwards,
-    /// Incarnation id of this run for the controller registration.
-    pub(crate) incarnation: Uuid,
-    /// Nodes whose connections were closed and that have not sent a heartbeat since then (profile `fast`).
-    pub(crate) lost: BTreeSet<NodeId>,
-    /// True if this controller is registered with the current leader of the quorum.
-    pub(crate) registered_controller: bool,
-    log_limit: LogLimit,
+    forwards: Forwards,
+    registration: ControllerRegistration,
     pub(crate) refused_clients: RefusedClients,
-    flushes: BTreeMap<FlushToken, FlushPurpose>,
-    next_flush: u64,
-    /// Responses of this node to its own requests.
-    local_replies: VecDeque<(CallTag, ResponseKind)>,
-    life: Life,
+    run_state: RunState,
 }
 
-/// Life cycle of a node.
+/// Progress of a node towards its shutdown.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Life {
+enum RunState {
     Running,
     /// The broker moves its leaderships to other brokers. The node stops at the deadline, even if this is not complete.
     /// `no_controller_since` is the time since which there has been no active controller.
-    Leaving {
+    ControlledShutdown {
         deadline: Mono,
         no_controller_since: Option<Mono>,
     },
     /// The node resigns as leader of the quorum.
     Resigning,
-    /// The node has stopped or failed. Further events are ignored.
-    Over,
 }
 
 /// Maximum duration of a controlled shutdown.
-const SHUTDOWN_TIMEOUT: std::time::Duration = std::time::Duration::from_secs(30);
-
-/// Components of a node, loaded by [`crate::start`].
-pub(crate) struct Parts {
-    pub(crate) config: NodeConfig,
-    pub(crate) settings: Settings,
-    pub(crate) disk: Arc<dyn Disk>,
-    pub(crate) log_dirs: LogDirs,
-    pub(crate) quorum: Quorum,
-    pub(crate) controller: Option<ControllerDrive>,
-    pub(crate) broker: Option<Broker>,
-    pub(crate) rng: ChaCha8Rng,
-    pub(crate) now: Now,
-    /// Errors of the checkpoints that were ignored.
-    pub(crate) unreadable: Vec<LogError>,
-}
+const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(30);
 
 impl Node {
-    /// Creates a node from its loaded components.
-    pub(crate) fn new(parts: Parts) -> Self {
-        let properties = parts.config.effective_properties();
-        let mut node = Self {
-            links: Links::new(parts.config.node_id),
-            config: parts.config,
-            settings: parts.settings,
-            properties,
-            disk: parts.disk,
-            log_dirs: parts.log_dirs,
-            now: parts.now,
-            rng: parts.rng,
-            out: VecDeque::new(),
-            conns: Conns::default(),
-            quorum: parts.quorum,
-            controller: parts.controller,
-            broker: parts.broker,
-            forwards: Forwards::default(),
-            incarnation: Uuid::nil(),
-            lost: BTreeSet::new(),
-            registered_controller: false,
-            log_limit: LogLimit::default(),
-            refused_clients: RefusedClients::default(),
-            flushes: BTreeMap::new(),
-            next_flush: 0,
-            local_replies: VecDeque::new(),
-            life: Life::Running,
-        };
-        node.incarnation = node.random_uuid();
-        for dir in node.log_dirs.offline() {
+    /// Creates a node from the parts that [`crate::start`] has loaded, and the errors of the checkpoints that it ignored.
+    pub(crate) fn new(
+        mut env: Env,
+        quorum: Quorum,
+        controller: Option<ControllerState>,
+        broker: Option<Broker>,
+        unreadable: Vec<LogError>,
+    ) -> Self {
+        for dir in env.log_dirs.offline() {
             let message = format!("cannot read meta.properties; log directory {} is offline", dir.display());
-            node.log(Level::Error, message);
+            env.log(Level::Error, message);
         }
-        for error in parts.unreadable {
-            node.log(Level::Warn, format!("a checkpoint is ignored: {error}"));
+        for error in unreadable {
+            env.log(Level::Warn, format!("a checkpoint is ignored: {error}"));
         }
-        node.drain_raft();
+        let mut node = Self {
+            registration: ControllerRegistration::new(env.random_uuid()),
+            env,
+            quorum,
+            controller,
+            broker,
+            forwards: Forwards::default(),
+            refused_clients: RefusedClients::default(),
+            run_state: RunState::Running,
+        };
+        node.with_quorum(|quorum| quorum.drain_raft());
         node.settle();
         node
     }
 
     /// Handles an event. The resulting effects are returned by [`Node::poll_output`].
     pub fn handle(&mut self, event: Event, now: Now) {
-        self.now = now;
-        if self.life == Life::Over {
+        self.env.now = now;
+        if self.env.has_stopped {
             return;
         }
         match event {
             Event::Accepted { conn, listener, local, remote } => {
-                self.conns.accepted(conn, listener, local, remote);
+                self.env.conns.accepted(conn, listener, local, remote);
             }
             Event::Frame { conn, frame } => self.frame(conn, frame),
-            Event::Closed { conn } => self.connection_gone(conn),
-            Event::LinkUp { link } => self.links.up(link, now, &mut self.out),
+            Event::Closed { conn } => {
+                let closed = self.env.conns.closed(conn);
+                self.connection_closed(closed);
+            }
+            Event::LinkUp { link } => self.env.links.up(link, now, &mut self.env.out),
             Event::LinkFrame { link, frame } => {
-                let ended = self.links.frame(link, frame, &mut self.out);
+                let ended = self.env.links.frame(link, frame, &mut self.env.out);
                 self.calls_ended(ended);
             }
             Event::LinkDown { link, reason } => self.link_down(link, reason),
             Event::Flushed { token, result } => self.flushed(token, result),
-            Event::Cleaned { token, result } => self.cleaned(token, result),
+            Event::Cleaned { token, result } => {
+                self.with_broker(|broker| broker.replica_driver().cleaned(token, result));
+            }
             Event::Tick => self.continue_long_tasks(),
             Event::Shutdown => self.shut_down(),
         }
         self.settle();
     }
 
-    /// Continues tasks that would take longer than the timeouts of the quorum. There is one tick per turn, after all
-    /// events that have arrived, so other nodes get their answers in between.
-    fn continue_long_tasks(&mut self) {
-        self.quorum.allow_apply();
-        self.append_rest();
-        self.open_logs_ahead();
-        self.assign_next_replicas();
-    }
-
-    /// Returns true if a task continues in the next turn.
-    fn has_long_task(&self) -> bool {
-        let joining = self.broker.as_ref().and_then(|broker| broker.joining.as_ref());
-        self.quorum.is_behind()
-            || self.controller.as_ref().is_some_and(ControllerDrive::has_rest)
-            || joining.is_some_and(Joining::has_more)
-    }
-
     /// Returns the next effect to perform.
     pub fn poll_output(&mut self) -> Option<Output> {
-        self.out.pop_front()
+        self.env.out.pop_front()
     }
 
     /// Returns the time at which [`Event::Tick`] must be sent, unless another event occurs before.
     pub fn next_deadline(&self) -> Option<Mono> {
-        let leaving = match self.life {
-            Life::Leaving { deadline, no_controller_since } => {
-                let alone = no_controller_since.map(|since| since + self.settings.quorum_fetch_timeout);
+        if self.env.has_stopped {
+            return None;
+        }
+        let shutdown = match self.run_state {
+            RunState::ControlledShutdown { deadline, no_controller_since } => {
+                let alone = no_controller_since.map(|since| since + self.env.settings.quorum_fetch_timeout);
                 Some(alone.map_or(deadline, |at| at.min(deadline)))
             }
-            Life::Running | Life::Resigning => None,
-            Life::Over => return None,
+            RunState::Running | RunState::Resigning => None,
         };
         [
             self.quorum.raft.next_deadline(),
             Some(self.quorum.snapshots.next_deadline()),
-            self.links.next_deadline(),
-            self.controller.as_ref().and_then(ControllerDrive::next_deadline),
+            self.env.links.next_deadline(),
+            self.controller.as_ref().and_then(ControllerState::next_deadline),
             self.broker.as_ref().and_then(Broker::next_deadline),
             self.forwards.next_deadline(),
-            self.log_limit.next_deadline(),
-            self.has_long_task().then_some(self.now.mono),
-            leaving,
+            self.env.log_limit.next_deadline(),
+            self.has_long_task().then_some(self.env.now.mono),
+            shutdown,
         ]
         .into_iter()
         .flatten()
@@ -228,8 +154,8 @@ impl Node {
         let raft = self.quorum.raft.status();
         let committed = self.quorum.committed();
         NodeStatus {
-            node_id: self.config.node_id,
-            roles: self.config.roles,
+            node_id: self.env.config.node_id,
+            roles: self.env.config.roles,
             quorum: QuorumStatus {
                 state: match raft.role {
                     kr_raft::Role::Unattached => "unattached",
@@ -263,107 +189,228 @@ impl Node {
         (self.is_active_controller() && !is_starting).then(|| ControllerStatus::of(self.quorum.image()))
     }
 
-    /// Runs all components until none of them has work left.
-    fn settle(&mut self) {
-        if self.quorum.raft.next_deadline().is_some_and(|at| at <= self.now.mono) {
-            self.raft_event(kr_raft::Event::Tick);
+    pub(crate) fn is_active_controller(&self) -> bool {
+        self.controller.as_ref().is_some_and(ControllerState::is_active)
+    }
+
+    /// Runs the driver of the quorum, then informs the other parts of what has changed.
+    pub(crate) fn with_quorum<T>(&mut self, run: impl FnOnce(&mut QuorumDriver<'_>) -> T) -> T {
+        let result = run(&mut QuorumDriver { quorum: &mut self.quorum, env: &mut self.env });
+        self.handle_quorum_changes();
+        result
+    }
+
+    /// Runs the driver of the controller. Returns `None` if this node is not a controller.
+    pub(crate) fn with_controller<T>(
+        &mut self,
+        run: impl FnOnce(&mut ControllerDriver<'_>) -> T,
+    ) -> Option<T> {
+        let controller = self.controller.as_mut()?;
+        let result = run(&mut ControllerDriver { controller, quorum: &mut self.quorum, env: &mut self.env });
+        self.handle_quorum_changes();
+        Some(result)
+    }
+
+    /// Runs the driver of the broker. Returns `None` if this node is not a broker.
+    pub(crate) fn with_broker<T>(&mut self, run: impl FnOnce(&mut BrokerDriver<'_>) -> T) -> Option<T> {
+        let broker = self.broker.as_mut()?;
+        Some(run(&mut BrokerDriver { broker, quorum: &self.quorum, env: &mut self.env }))
+    }
+
+    pub(crate) fn forward_driver(&mut self) -> ForwardDriver<'_> {
+        ForwardDriver {
+            is_active_controller: self.is_active_controller(),
+            forwards: &mut self.forwards,
+            quorum: &self.quorum,
+            env: &mut self.env,
         }
-        let late = self.links.expire(self.now, &mut self.out);
-        self.calls_ended(late);
-        self.tick_log();
-        self.clean_snapshots();
-        self.tick_controller();
-        self.tick_broker();
+    }
+
+    /// Continues tasks that would take longer than the timeouts of the quorum. There is one tick per turn, after all
+    /// events that have arrived, so other nodes get their answers in between.
+    fn continue_long_tasks(&mut self) {
+        self.quorum.allow_apply();
+        self.with_controller(|controller| controller.append_rest());
+        self.with_broker(|broker| broker.continue_start());
+    }
+
+    /// Returns true if a task continues in the next turn.
+    fn has_long_task(&self) -> bool {
+        self.quorum.is_behind()
+            || self.controller.as_ref().is_some_and(ControllerState::has_rest)
+            || self.broker.as_ref().is_some_and(Broker::has_replicas_to_assign)
+    }
+
+    /// Runs all parts until none of them has work left.
+    fn settle(&mut self) {
+        self.tick();
         loop {
             let mut moved = self.apply_committed();
-            moved |= self.run_controller();
-            moved |= self.run_broker();
-            while let Some((tag, response)) = self.local_replies.pop_front() {
-                let reply = CallReply::Message { response: Box::new(response) };
-                self.call_ended(tag, Ok(reply));
+            moved |= self.with_controller(|controller| controller.run()).unwrap_or(false);
+            moved |= self.with_broker(|broker| broker.run()).unwrap_or(false);
+            while let Some((conn, frame)) = self.broker.as_mut().and_then(Broker::next_early) {
+                self.frame(conn, frame);
                 moved = true;
             }
-            self.drain_raft();
-            if !moved || self.life == Life::Over {
+            moved |= self.handle_local_events();
+            self.with_quorum(|quorum| quorum.drain_raft());
+            if self.env.has_stopped || !moved && self.env.local_events.is_empty() {
                 break;
             }
         }
         self.force_late_shutdown();
     }
 
-    /// Stops without the controller's agreement if the shutdown takes too long or there is no active controller.
-    fn force_late_shutdown(&mut self) {
-        let Life::Leaving { deadline, no_controller_since } = &mut self.life else { return };
-        match (self.quorum.leader(), *no_controller_since) {
-            (Some(_), _) => *no_controller_since = None,
-            (None, None) => *no_controller_since = Some(self.now.mono),
-            (None, Some(_)) => {}
+    /// Runs the tasks of all parts that are due.
+    fn tick(&mut self) {
+        if self.quorum.raft.next_deadline().is_some_and(|at| at <= self.env.now.mono) {
+            self.raft_event(kr_raft::Event::Tick);
         }
-        let patience = self.settings.quorum_fetch_timeout;
-        let late = *deadline <= self.now.mono;
-        if late || no_controller_since.is_some_and(|since| since + patience <= self.now.mono) {
-            self.log(Level::Warn, "stopping without the controller's consent".to_owned());
-            self.broker_released();
+        let late = self.env.links.expire(self.env.now, &mut self.env.out);
+        self.calls_ended(late);
+        self.env.tick_log();
+        self.with_quorum(|quorum| quorum.clean_snapshots());
+        self.with_controller(|controller| controller.tick());
+        self.registration.tick(&mut self.env, &self.quorum);
+        self.forward_driver().tick();
+        self.with_broker(|broker| broker.tick());
+    }
+
+    /// Applies committed metadata and passes the changes to the broker. Returns `true` if there were any.
+    fn apply_committed(&mut self) -> bool {
+        let Some(mut moved) = self.with_quorum(|quorum| quorum.apply_committed()) else { return false };
+        if let Some(delta) = self.quorum.publish() {
+            self.with_broker(|broker| broker.publish(&delta));
+            moved = true;
+        }
+        if moved {
+            self.with_quorum(|quorum| quorum.maybe_snapshot());
+        }
+        moved
+    }
+
+    /// Handles the events that the node has caused itself. Returns `true` if there were any.
+    fn handle_local_events(&mut self) -> bool {
+        let has_events = !self.env.local_events.is_empty();
+        while !self.env.has_stopped
+            && let Some(event) = self.env.local_events.pop_front()
+        {
+            match event {
+                LocalEvent::Request(request) => {
+                    let (ctx, request) = *request;
+                    self.serve(&ctx, request.into(), None);
+                }
+                LocalEvent::CallEnded(ended) => self.call_ended(ended),
+                LocalEvent::Closed(closed) => self.connection_closed(closed),
+            }
+        }
+        has_events
+    }
+
+    pub(crate) fn raft_event(&mut self, event: kr_raft::Event) {
+        self.with_quorum(|quorum| quorum.raft_event(event));
+    }
+
+    fn handle_quorum_changes(&mut self) {
+        while let Some(change) = self.quorum.next_change() {
+            match change {
+                QuorumChange::Leader => self.controller_moved(),
+                QuorumChange::LostLeadership => {
+                    self.with_controller(|controller| controller.resign());
+                }
+                QuorumChange::Stopped => self.raft_stopped(),
+            }
         }
     }
 
+    /// Handles a change of the active controller: sends all pending requests to the new one.
+    fn controller_moved(&mut self) {
+        if let Some(active) = self.quorum.leader() {
+            let ended = self.env.links.leave_controllers(active, &mut self.env.out);
+            self.calls_ended(ended);
+        }
+        self.with_broker(|broker| broker.controller_moved());
+        self.registration.controller_moved();
+        self.forward_driver().send_idle();
+    }
+
     fn link_down(&mut self, link: LinkId, reason: LinkDownReason) {
-        let Some((purpose, ended)) = self.links.down(link, reason) else { return };
+        let Some((purpose, ended)) = self.env.links.down(link, reason) else { return };
         self.calls_ended(ended);
-        if self.settings.hints && purpose.is_always_used() {
-            self.lost.insert(purpose.peer());
+        if self.env.settings.hints && purpose.is_always_used() {
+            self.with_controller(|controller| controller.link_lost(purpose.peer()));
             self.raft_event(kr_raft::Event::PeerLost { node: purpose.peer() });
         }
     }
 
-    /// Passes the results of requests to their senders.
-    pub(crate) fn calls_ended(&mut self, ended: Vec<Ended>) {
-        for Ended { tag, result, .. } in ended {
-            self.call_ended(tag, result);
+    fn calls_ended(&mut self, ended: Vec<Ended>) {
+        ended.into_iter().for_each(|ended| self.call_ended(ended));
+    }
+
+    /// Passes the result of a request from this node to the part that sent it.
+    fn call_ended(&mut self, Ended { tag, result }: Ended) {
+        if let Err(failure @ (CallFailure::Unsupported | CallFailure::Garbled)) = &result {
+            self.env.log(Level::Warn, format!("a call to a peer failed: {failure:?} {tag:?}"));
+        }
+        match tag {
+            CallTag::Raft { call } => self.with_quorum(|quorum| quorum.raft_answered(call, result)),
+            CallTag::Forward { token } => self.forward_driver().forward_ended(token, result),
+            CallTag::LogEnds { broker } => {
+                self.with_controller(|controller| {
+                    controller.log_ends_received(broker, response_of(result).as_ref())
+                });
+            }
+            CallTag::RegisterController => self.registration.answered(response_of(result)),
+            _ => {
+                if self.with_broker(|broker| broker.call_ended(tag, result)) == Some(Next::Stop) {
+                    self.broker_released();
+                }
+            }
         }
     }
 
-    /// Stores a response of this node to its own request.
-    pub(crate) fn local_reply(&mut self, tag: CallTag, response: ResponseKind) {
-        self.local_replies.push_back((tag, response));
-    }
-
-    /// Requests a flush from the driver.
-    pub(crate) fn flush(&mut self, files: Vec<Arc<dyn DiskFile>>, purpose: FlushPurpose) {
-        let token = FlushToken(self.next_flush);
-        self.next_flush += 1;
-        let urgent = matches!(purpose, FlushPurpose::Metadata { .. });
-        self.flushes.insert(token, purpose);
-        self.out.push_back(Output::Flush { token, files, urgent });
-    }
-
     fn flushed(&mut self, token: FlushToken, result: Result<(), String>) {
-        let Some(purpose) = self.flushes.remove(&token) else { return };
+        let Some(purpose) = self.env.flush_ended(token) else { return };
         match (result, purpose) {
-            (Ok(()), FlushPurpose::Metadata { id, mark }) => self.metadata_flushed(id, mark),
-            (Ok(()), FlushPurpose::Partition { key, mark }) => self.partition_flushed(key, mark),
+            (Ok(()), FlushPurpose::Metadata { id, mark }) => {
+                self.with_quorum(|quorum| quorum.metadata_flushed(id, mark));
+            }
+            (Ok(()), FlushPurpose::Partition { key, mark }) => {
+                self.with_broker(|broker| broker.replica_driver().partition_flushed(key, mark));
+            }
             // After a failed fsync, the operating system may have discarded the unwritten data. The log can then no
             // longer be trusted.
             (Err(error), FlushPurpose::Metadata { .. }) => {
-                self.fatal(format!("cannot flush the metadata log: {error}"));
+                self.env.fatal(format!("cannot flush the metadata log: {error}"));
             }
-            (Err(error), FlushPurpose::Partition { key, .. }) => self.partition_not_flushed(key, error),
+            (Err(error), FlushPurpose::Partition { key, .. }) => {
+                self.with_broker(|broker| broker.replica_driver().partition_not_flushed(key, error));
+            }
+        }
+    }
+
+    /// Handles a closed connection. Requests that only this client waited for are dropped.
+    fn connection_closed(&mut self, closed: ClosedConn) {
+        for token in &closed.unanswered {
+            self.raft_event(kr_raft::Event::RequestGone { id: kr_raft::RequestId(token.0) });
+        }
+        self.with_broker(|broker| broker.connection_closed(&closed));
+        if let Some(broker) = closed.peer.filter(|_| self.env.settings.hints) {
+            self.with_controller(|controller| controller.broker_lost(broker));
         }
     }
 
     /// Starts a controlled shutdown. If called again, closes the files and stops immediately.
     fn shut_down(&mut self) {
-        if matches!(self.life, Life::Leaving { .. } | Life::Resigning) {
-            self.life = Life::Resigning;
+        if self.run_state != RunState::Running {
+            self.run_state = RunState::Resigning;
             return self.raft_stopped();
         }
-        if self.life != Life::Running {
-            return;
-        }
-        self.life = Life::Leaving { deadline: self.now.mono + SHUTDOWN_TIMEOUT, no_controller_since: None };
-        let now = self.now;
+        let now = self.env.now;
+        let deadline = now.mono + SHUTDOWN_TIMEOUT;
+        self.run_state = RunState::ControlledShutdown { deadline, no_controller_since: None };
         let may_stop_now = match &mut self.broker {
-            Some(broker) if self.settings.controlled_shutdown => broker.lifecycle.shut_down(now),
+            Some(broker) if self.env.settings.controlled_shutdown => broker.lifecycle.shut_down(now),
             _ => true,
         };
         if may_stop_now {
@@ -371,119 +418,46 @@ impl Node {
         }
     }
 
+    /// Stops without the controller's agreement if the shutdown takes too long or there is no active controller.
+    fn force_late_shutdown(&mut self) {
+        let RunState::ControlledShutdown { deadline, no_controller_since } = &mut self.run_state else {
+            return;
+        };
+        let now = self.env.now.mono;
+        match (self.quorum.leader(), *no_controller_since) {
+            (Some(_), _) => *no_controller_since = None,
+            (None, None) => *no_controller_since = Some(now),
+            (None, Some(_)) => {}
+        }
+        let patience = self.env.settings.quorum_fetch_timeout;
+        let is_late = *deadline <= now || no_controller_since.is_some_and(|since| since + patience <= now);
+        if is_late && !self.env.has_stopped {
+            self.env.log(Level::Warn, "stopping without the controller's consent".to_owned());
+            self.broker_released();
+        }
+    }
+
     /// Continues the shutdown after the broker may stop: resigns as leader of the quorum.
-    pub(crate) fn broker_released(&mut self) {
-        if matches!(self.life, Life::Leaving { .. }) {
-            self.life = Life::Resigning;
+    fn broker_released(&mut self) {
+        if matches!(self.run_state, RunState::ControlledShutdown { .. }) && !self.env.has_stopped {
+            self.run_state = RunState::Resigning;
             self.raft_event(kr_raft::Event::Shutdown);
         }
     }
 
     /// Completes the shutdown after the raft state machine has stopped: closes the files.
-    pub(crate) fn raft_stopped(&mut self) {
-        if self.life != Life::Resigning {
+    fn raft_stopped(&mut self) {
+        if self.run_state != RunState::Resigning || self.env.has_stopped {
             return;
         }
-        self.snapshot_for_restart();
-        if self.life == Life::Over {
+        self.with_quorum(|quorum| quorum.snapshot_for_restart());
+        if self.env.has_stopped {
             return;
         }
-        if let Err(error) = self.close_files() {
-            return self.fatal(format!("cannot close the logs: {error}"));
+        if let Some(Err(error)) = self.broker.take().map(|broker| broker.close(&self.env)) {
+            return self.env.fatal(format!("cannot close the logs: {error}"));
         }
-        self.life = Life::Over;
-        self.out.push_back(Output::Stopped);
-    }
-
-    /// Stops the node after an unrecoverable error.
-    #[track_caller]
-    pub(crate) fn fatal(&mut self, reason: String) {
-        if self.life == Life::Over {
-            return;
-        }
-        self.life = Life::Over;
-        self.log(Level::Error, reason.clone());
-        self.out.push_back(Output::Fatal { reason });
-    }
-
-    /// Returns the value of a result. An error stops the node.
-    pub(crate) fn must<T, E: Display>(&mut self, result: Result<T, E>, what: &str) -> Option<T> {
-        match result {
-            Ok(value) => Some(value),
-            Err(error) => {
-                self.fatal(format!("cannot write {what}: {error}"));
-                None
-            }
-        }
-    }
-
-    /// Writes a line to the node's log, unless the caller has exceeded its rate limit.
-    #[track_caller]
-    pub(crate) fn log(&mut self, level: Level, message: String) {
-        let from = std::panic::Location::caller();
-        if let Some(message) = self.log_limit.admit(from, level, message, self.now.mono) {
-            self.out.push_back(Output::Log { level, message });
-        }
-    }
-
-    fn tick_log(&mut self) {
-        for (level, message) in self.log_limit.tick(self.now.mono) {
-            self.out.push_back(Output::Log { level, message });
-        }
-    }
-
-    /// Handles a closed connection. Requests that only this client waited for are dropped.
-    pub(crate) fn connection_gone(&mut self, conn: ConnId) {
-        let (peer, orphans) = self.conns.closed(conn);
-        for token in orphans {
-            self.raft_event(kr_raft::Event::RequestGone { id: kr_raft::RequestId(token.0) });
-            if let Some(broker) = &mut self.broker {
-                broker.replicas.fetches.remove(token);
-                broker.shares.requests.remove(token);
-            }
-        }
-        if let Some(broker) = &mut self.broker {
-            broker.forget_early(conn);
-            for member in broker.shares.sessions.of_connection(conn) {
-                self.end_share_session(&member);
-            }
-        }
-        if let Some(broker) = peer.filter(|_| self.settings.hints) {
-            self.lost.insert(broker);
-            self.broker_lost(broker);
-        }
-    }
-
-    /// Handles a heartbeat of a broker. If its connection closes, the broker is assumed to have failed.
-    pub(crate) fn heartbeat_received(&mut self, ctx: &crate::network::request::Context, broker: NodeId) {
-        self.lost.remove(&broker);
-        self.conns.heartbeat_received(ctx.token, broker);
-    }
-
-    /// Returns the cluster as this node sees it.
-    pub(crate) fn view(&self) -> ClusterView<'_> {
-        let Self { quorum, config, settings, properties, now, .. } = self;
-        ClusterView {
-            image: quorum.image(),
-            controller: quorum.leader(),
-            config,
-            settings,
-            properties,
-            now: *now,
-        }
-    }
-
-    /// Returns the view of the cluster together with the parts that handlers may change. Returns `None` if this node is
-    /// not a broker.
-    pub(crate) fn broker_parts(&mut self) -> Option<(ClusterView<'_>, &mut Broker)> {
-        let Self { quorum, config, settings, properties, now, broker, .. } = self;
-        let (image, controller) = (quorum.image(), quorum.leader());
-        Some((ClusterView { image, controller, config, settings, properties, now: *now }, broker.as_mut()?))
-    }
-
-    pub(crate) fn random_uuid(&mut self) -> Uuid {
-        let mut bytes = [0; 16];
-        self.rng.fill_bytes(&mut bytes);
-        uuid::Builder::from_random_bytes(bytes).into_uuid()
+        self.env.has_stopped = true;
+        self.env.out.push_back(Output::Stopped);
     }
 }

@@ -17,9 +17,10 @@ use rand_chacha::rand_core::{Rng, SeedableRng};
 use crate::broker::Broker;
 use crate::broker::replica::Found;
 use crate::config::{BadProperty, NodeConfig, Settings};
-use crate::controller::ControllerDrive;
+use crate::controller::ControllerState;
+use crate::env::Env;
 use crate::log_dirs::LogDirs;
-use crate::node::{Node, Parts};
+use crate::node::Node;
 use crate::quorum::Quorum;
 use crate::quorum::snapshots::Snapshots;
 use crate::quorum::store::{QuorumStore, StoreError};
@@ -151,12 +152,12 @@ impl Node {
     /// # Errors
     /// The directory belongs to another node, cannot be read, or contains unrecoverable data.
     pub fn start(config: NodeConfig, disk: Arc<dyn Disk>, seed: u64, now: Now) -> Result<Self, StartError> {
-        Ok(Self::new(load(config, disk, ChaCha8Rng::seed_from_u64(seed), now)?))
+        load(config, disk, ChaCha8Rng::seed_from_u64(seed), now)
     }
 }
 
 /// Loads the components of a node from its directories.
-fn load(config: NodeConfig, disk: Arc<dyn Disk>, mut rng: ChaCha8Rng, now: Now) -> Result<Parts, StartError> {
+fn load(config: NodeConfig, disk: Arc<dyn Disk>, mut rng: ChaCha8Rng, now: Now) -> Result<Node, StartError> {
     let settings = Settings::read(&config)?;
     let meta = MetaProperties::read(&*disk, &config.log_dir)?
         .ok_or_else(|| StartError::NotFormatted(config.log_dir.clone()))?;
@@ -166,7 +167,7 @@ fn load(config: NodeConfig, disk: Arc<dyn Disk>, mut rng: ChaCha8Rng, now: Now) 
     let quorum = load_quorum(&config, &settings, &disk, directory, &mut rng, now)?;
     let controller = if config.roles.is_controller() {
         let records = read_bootstrap(&config, &*disk)?;
-        Some(ControllerDrive::new(controller_config(&config, &settings), records, rng.next_u64()))
+        Some(ControllerState::new(controller_config(&config, &settings), records, rng.next_u64()))
     } else {
         None
     };
@@ -184,7 +185,13 @@ fn load(config: NodeConfig, disk: Arc<dyn Disk>, mut rng: ChaCha8Rng, now: Now) 
         };
         Broker::new(found, &settings, &mut rng, now)
     });
-    Ok(Parts { config, settings, disk, log_dirs, quorum, controller, broker, rng, now, unreadable })
+    Ok(Node::new(
+        Env::new(config, settings, disk, log_dirs, rng, now),
+        quorum,
+        controller,
+        broker,
+        unreadable,
+    ))
 }
 
 fn load_quorum(

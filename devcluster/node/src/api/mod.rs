@@ -1,8 +1,10 @@
-//! APIs of a node: the table, the path of a request, and the handlers.
+//! APIs of a node. [`table`] has one row per API, [`dispatch`] is the path that every request takes, and [`handlers`]
+//! has the code that the rows name.
 
-pub(crate) mod action;
-pub(crate) mod dispatch;
-pub(crate) mod handlers;
+mod body;
+mod dispatch;
+mod handlers;
 pub(crate) mod refused_clients;
+mod route;
 pub(crate) mod table;
-pub(crate) mod unserved;
+mod unserved;

@@ -8,6 +8,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use kr_metadata::Delta;
+use kr_metadata::image::Image;
 use kr_metadata::topic_name::{CLUSTER_METADATA, CONSUMER_OFFSETS, SHARE_GROUP_STATE, TRANSACTION_STATE};
 use kr_wire::error_code::ErrorCode;
 use kr_wire::message::{RequestKind, ResponseKind, StrBytes};
@@ -16,9 +17,10 @@ use kr_wire::messages::{CreateTopicsRequest, TopicName};
 use kr_wire::time::Mono;
 
 use crate::config::Settings;
+use crate::env::Env;
 use crate::network::links::CallTag;
-use crate::node::Node;
 use crate::output::Level;
+use crate::quorum::Quorum;
 
 /// Maximum number of waiting topics. Clients retry if their topic was not added.
 const MAX_WANTED: usize = 1000;
@@ -155,50 +157,48 @@ fn offsets_configs(settings: &Settings) -> Vec<(&'static str, String)> {
     ]
 }
 
-impl Node {
+impl AutoCreate {
     /// Sends a CreateTopics request if it is due.
-    pub(crate) fn tick_auto_create(&mut self) {
-        let now = self.now.mono;
-        let Some(broker) = &mut self.broker else { return };
-        let names = broker.auto_create.due(now);
+    pub(crate) fn tick(&mut self, env: &mut Env, quorum: &Quorum) {
+        let now = env.now.mono;
+        let names = self.due(now);
         if names.is_empty() {
             return;
         }
-        broker.auto_create.in_flight = true;
-        let specified = &broker.auto_create.specified;
+        self.in_flight = true;
+        let specified = &self.specified;
         let topic =
-            |name: &String| specified.get(name).cloned().unwrap_or_else(|| creatable(name, &self.settings));
+            |name: &String| specified.get(name).cloned().unwrap_or_else(|| creatable(name, &env.settings));
         let topics = names.iter().map(topic).collect();
         let request = CreateTopicsRequest::default().with_topics(topics).with_timeout_ms(TIMEOUT_MS);
-        if !self.call_controller(CallTag::AutoCreate, RequestKind::CreateTopics(request)) {
-            self.auto_create_answered(None);
+        if !env.call_controller(quorum, CallTag::AutoCreate, RequestKind::CreateTopics(request)) {
+            self.answered(env, None);
         }
     }
 
     /// Handles the response of the controller. Without a response, the topics are requested again later.
-    pub(crate) fn auto_create_answered(&mut self, response: Option<ResponseKind>) {
-        let now = self.now.mono;
-        let Some(broker) = &mut self.broker else { return };
-        let state = &mut broker.auto_create;
-        state.in_flight = false;
-        state.retry_at = None;
-        let Some(ResponseKind::CreateTopics(response)) = response else { return state.failed(now) };
+    pub(crate) fn answered(&mut self, env: &mut Env, response: Option<ResponseKind>) {
+        let now = env.now.mono;
+
+        self.in_flight = false;
+        self.retry_at = None;
+        let Some(ResponseKind::CreateTopics(response)) = response else { return self.failed(now) };
         let mut refused = Vec::new();
         for topic in &response.topics {
             match ErrorCode(topic.error_code) {
-                ErrorCode::NOT_CONTROLLER | ErrorCode::REQUEST_TIMED_OUT => state.failed(now),
+                ErrorCode::NOT_CONTROLLER | ErrorCode::REQUEST_TIMED_OUT => self.failed(now),
                 ErrorCode::NONE | ErrorCode::TOPIC_ALREADY_EXISTS => {
-                    state.remove(topic.name.as_str());
+                    self.remove(topic.name.as_str());
                 }
                 // A retry would fail again. The client will request the topic again if it still needs it.
                 code => {
                     let name = topic.name.as_str();
                     let why = topic.error_message.as_deref().unwrap_or_default();
-                    let is_specified = state.specified.contains_key(name);
-                    state.remove(name);
-                    state.failed(now);
-                    if is_specified && state.failures.len() < MAX_WANTED {
-                        state.failures.insert(name.to_owned(), format!("{code} {why}"));
+                    let is_specified = self.specified.contains_key(name);
+                    self.remove(name);
+                    self.failed(now);
+                    if is_specified && self.failures.len() < MAX_WANTED {
+                        self.failures.insert(name.to_owned(), format!("{code} {why}"));
                     }
                     refused.push(format!(
                         "cannot create topic {:?} on demand: {code} {why}",
@@ -208,16 +208,14 @@ impl Node {
             }
         }
         for line in refused {
-            self.log(Level::Warn, line);
+            env.log(Level::Warn, line);
         }
     }
 
     /// Removes topics that exist now.
-    pub(crate) fn publish_to_auto_create(&mut self, delta: &Delta) {
-        let image = self.quorum.image();
-        let Some(broker) = &mut self.broker else { return };
+    pub(crate) fn publish(&mut self, image: &Image, delta: &Delta) {
         for topic in delta.created.iter().filter_map(|id| image.topic(*id)) {
-            broker.auto_create.remove(&topic.name);
+            self.remove(&topic.name);
         }
     }
 }

@@ -2,13 +2,14 @@
 //! shard for each partition of the topic that this broker leads.
 //!
 //! It loads a shard when the broker becomes the leader, appends its records, reports their replication, and unloads the
-//! shard when another broker leads. What differs between the kinds is in the files `group`, `txn` and `share_state`.
+//! shard when another broker leads. What differs between the kinds is in `group`, `txn` and `share`.
 
 use std::collections::BTreeMap;
 
-use kr_coordinator::{AppendId, GroupShard, Producer, Replayed, ShareStateShard, TxnShard};
+use kr_coordinator::{AppendId, Producer, Replayed};
 use kr_log::Origin;
 use kr_metadata::Delta;
+use kr_metadata::image::Image;
 use kr_wire::batch::{Batch, BatchBuilder, Batches, Limit};
 use kr_wire::control::ControlRecord;
 use kr_wire::error_code::ErrorCode;
@@ -17,11 +18,10 @@ use kr_wire::ids::{LeaderEpoch, Offset, PartitionId, ProducerId};
 use kr_wire::primitives::DecodeError;
 use kr_wire::time::{Mono, Now};
 
-use super::Broker;
+use super::replica::ReplicaDriver;
 use super::replica::partition::{Partition, PartitionKey};
 use super::replica::waits::{CoordinatorKind, Owner, ShardAppend};
 use crate::network::conns::Token;
-use crate::node::Node;
 use crate::output::Level;
 
 /// Number of bytes read at once while a coordinator is loaded.
@@ -37,9 +37,6 @@ pub(crate) trait Shard: Sized {
     /// Effect that the driver performs.
     type Output;
 
-    /// Returns the coordinators of this kind.
-    fn coordinators(broker: &mut Broker) -> &mut Coordinators<Self>;
-
     /// Creates a shard that will be loaded.
     fn create(setup: &mut Self::Setup) -> Self;
 
@@ -48,9 +45,6 @@ pub(crate) trait Shard: Sized {
 
     /// Applies the end of a transaction in the partition.
     fn replay_end_transaction(&mut self, _producer: ProducerId, _committed: bool) {}
-
-    /// Activates the shard after all records were replayed.
-    fn activate(&mut self, node: &mut Node);
 
     /// Rejects all pending requests, because another broker is the leader.
     fn unload(&mut self);
@@ -63,9 +57,6 @@ pub(crate) trait Shard: Sized {
     fn appended(&mut self, id: AppendId, result: Result<Offset, ErrorCode>, now: Now);
 
     fn poll_output(&mut self) -> Option<Self::Output>;
-
-    /// Performs an output of the shard with this leadership.
-    fn perform(node: &mut Node, led: Leadership, output: Self::Output);
 }
 
 /// Implements the methods of [`Shard`] that every shard also has itself, with the same names.
@@ -122,6 +113,14 @@ impl<S: Shard> Coordinators<S> {
         self.loaded().filter_map(|(_, shard)| shard.next_deadline()).min()
     }
 
+    /// Returns the error code for a request to a coordinator that this broker does not have.
+    pub(crate) fn missing(&self, image: &Image) -> ErrorCode {
+        match image.topic_by_name(S::TOPIC) {
+            Some(_) => ErrorCode::NOT_COORDINATOR,
+            None => ErrorCode::COORDINATOR_NOT_AVAILABLE,
+        }
+    }
+
     /// Returns the partitions that this broker coordinates, loaded or not.
     pub(crate) fn coordinated(&self) -> Vec<PartitionId> {
         self.shards.keys().copied().collect()
@@ -163,42 +162,45 @@ impl<S: Shard> Coordinators<S> {
     }
 }
 
-impl Node {
-    /// Returns the error code for a request to a coordinator that this broker does not have.
-    pub(crate) fn missing_coordinator<S: Shard>(&self) -> ErrorCode {
-        match self.quorum.image().topic_by_name(S::TOPIC) {
-            Some(_) => ErrorCode::NOT_COORDINATOR,
-            None => ErrorCode::COORDINATOR_NOT_AVAILABLE,
-        }
+/// Driver of one kind of coordinators. The provided methods are the same for all kinds.
+pub(crate) trait CoordinatorDriver {
+    type Shard: Shard;
+
+    /// Returns the coordinators, and the replicas that store their records.
+    fn parts(&mut self) -> (&mut Coordinators<Self::Shard>, ReplicaDriver<'_>);
+
+    /// Activates a shard after all records were replayed.
+    fn activate(&mut self, shard: &mut Self::Shard);
+
+    /// Performs an output of the shard with this leadership.
+    fn perform(&mut self, led: Leadership, output: <Self::Shard as Shard>::Output);
+
+    fn coordinators(&mut self) -> &mut Coordinators<Self::Shard> {
+        self.parts().0
     }
 
     /// Changes the shard of a partition if this broker coordinates it, and performs the resulting outputs.
-    pub(crate) fn change_shard<S: Shard>(&mut self, partition: PartitionId, change: impl FnOnce(&mut S)) {
-        if let Some(broker) = &mut self.broker
-            && let Some(coordinator) = S::coordinators(broker).shards.get_mut(&partition)
-        {
+    fn change_shard(&mut self, partition: PartitionId, change: impl FnOnce(&mut Self::Shard)) {
+        if let Some(coordinator) = self.coordinators().shards.get_mut(&partition) {
             change(&mut coordinator.shard);
-            self.drain_shard::<S>(partition);
+            self.drain_shard(partition);
         }
     }
 
     /// Like [`change_shard`](Self::change_shard), if the shard still belongs to the same leadership.
-    pub(crate) fn change_shard_of<S: Shard>(&mut self, led: Leadership, change: impl FnOnce(&mut S)) {
-        let coordinators = self.broker.as_mut().map(S::coordinators);
-        let current = coordinators.and_then(|all| all.shards.get(&led.key.partition)).map(|c| c.led);
-        if current == Some(led) {
+    fn change_shard_of(&mut self, led: Leadership, change: impl FnOnce(&mut Self::Shard)) {
+        if self.coordinators().shards.get(&led.key.partition).is_some_and(|c| c.led == led) {
             self.change_shard(led.key.partition, change);
         }
     }
 
     /// Changes all loaded shards that `is_affected` selects, and performs the resulting outputs.
-    pub(crate) fn change_shards<S: Shard>(
+    fn change_shards(
         &mut self,
-        is_affected: impl Fn(&S) -> bool,
-        change: impl Fn(&mut S),
+        is_affected: impl Fn(&Self::Shard) -> bool,
+        change: impl Fn(&mut Self::Shard),
     ) {
-        let Some(broker) = &mut self.broker else { return };
-        let affected = S::coordinators(broker).loaded().filter(|(_, shard)| is_affected(shard));
+        let affected = self.coordinators().loaded().filter(|(_, shard)| is_affected(shard));
         let partitions: Vec<PartitionId> = affected.map(|(led, _)| led.key.partition).collect();
         for partition in partitions {
             self.change_shard(partition, &change);
@@ -206,25 +208,25 @@ impl Node {
     }
 
     /// Performs the outputs of a shard.
-    pub(crate) fn drain_shard<S: Shard>(&mut self, partition: PartitionId) {
-        while let Some(broker) = &mut self.broker
-            && let Some(coordinator) = S::coordinators(broker).shards.get_mut(&partition)
+    fn drain_shard(&mut self, partition: PartitionId) {
+        while let Some(coordinator) = self.coordinators().shards.get_mut(&partition)
             && let Some(output) = coordinator.shard.poll_output()
         {
             let led = coordinator.led;
-            S::perform(self, led, output);
+            self.perform(led, output);
         }
     }
 
     /// Appends records of a shard to its partition as one batch, in a transaction if `transaction` is set.
-    pub(crate) fn append_of_shard<S: Shard>(
+    fn append_of_shard(
         &mut self,
         led: Leadership,
         id: AppendId,
         records: &[KeyValue],
         transaction: Option<Producer>,
     ) {
-        let now = self.now;
+        let (coordinators, mut driver) = self.parts();
+        let now = driver.env.now;
         let Leadership { key, epoch } = led;
         let batch = BatchBuilder::new(Offset::ZERO);
         let mut batch = match transaction {
@@ -234,24 +236,22 @@ impl Node {
         for (record_key, value) in records {
             batch.push(now.wall_ms, Some(record_key), value.as_deref(), &[]);
         }
-        let Some(broker) = &mut self.broker else { return };
-        let appended = broker.replicas.append_own(key, epoch, &batch.build(), Origin::Coordinator, now);
-        self.handle_storage_errors();
-        let Some(broker) = &mut self.broker else { return };
+        let appended = driver.replicas.append_own(key, epoch, &batch.build(), Origin::Coordinator, now);
+        driver.handle_storage_errors();
         match appended {
             Ok(end) => {
                 let count = i64::try_from(records.len()).unwrap_or(i64::MAX);
                 let (partition, first) = (key.partition, Offset(end.0 - count));
-                let owner = Owner::Coordinator(ShardAppend { kind: S::KIND, partition, id, first });
+                let owner = Owner::Coordinator(ShardAppend { kind: Self::Shard::KIND, partition, id, first });
                 // The shards have their own timeouts for requests.
-                broker.replicas.appends.add(key, end, epoch, owner, Mono(u64::MAX));
-                if let (Some(producer), Some(partition)) = (transaction, broker.replicas.untouched(key)) {
+                driver.replicas.appends.add(key, end, epoch, owner, Mono(u64::MAX));
+                if let (Some(producer), Some(partition)) = (transaction, driver.replicas.untouched(key)) {
                     partition.verified.transaction_began(producer.id);
                 }
-                self.advance_high_watermark(key);
+                driver.advance_high_watermark(key);
             }
             Err(code) => {
-                if let Some(coordinator) = S::coordinators(broker).shards.get_mut(&key.partition) {
+                if let Some(coordinator) = coordinators.shards.get_mut(&key.partition) {
                     coordinator.shard.appended(id, Err(code), now);
                 }
             }
@@ -259,56 +259,46 @@ impl Node {
     }
 
     /// Reports the result of an append to its shard.
-    pub(crate) fn shard_append_decided(&mut self, append: ShardAppend, code: ErrorCode) {
+    fn shard_append_decided(&mut self, append: ShardAppend, code: ErrorCode) {
         let result = match code {
             // The high watermark has passed the records, so they are in the log even if the ISR has shrunk since then.
             ErrorCode::NOT_ENOUGH_REPLICAS_AFTER_APPEND => Ok(append.first),
             code => code.ok().map(|()| append.first),
         };
-        match append.kind {
-            CoordinatorKind::Groups => self.append_ended::<GroupShard>(append, result),
-            CoordinatorKind::Transactions => self.append_ended::<TxnShard>(append, result),
-            CoordinatorKind::ShareStates => self.append_ended::<ShareStateShard>(append, result),
-        }
-    }
-
-    fn append_ended<S: Shard>(&mut self, append: ShardAppend, result: Result<Offset, ErrorCode>) {
-        let now = self.now;
-        self.change_shard(append.partition, |shard: &mut S| shard.appended(append.id, result, now));
+        let now = self.parts().1.env.now;
+        self.change_shard(append.partition, |shard| shard.appended(append.id, result, now));
     }
 
     /// Runs the timers of all shards.
-    pub(crate) fn tick_coordinators<S: Shard>(&mut self) {
-        let now = self.now;
-        let is_due = |shard: &S| shard.next_deadline().is_some_and(|at| at <= now.mono);
+    fn tick_coordinators(&mut self) {
+        let now = self.parts().1.env.now;
+        let is_due = |shard: &Self::Shard| shard.next_deadline().is_some_and(|at| at <= now.mono);
         self.change_shards(is_due, |shard| shard.tick(now));
     }
 
     /// Creates and unloads shards, because they move with the leaders of their partitions and end with their topic.
-    pub(crate) fn move_coordinators<S: Shard>(&mut self, delta: &Delta) {
-        for topic in delta.deleted.iter().filter(|topic| &*topic.name == S::TOPIC) {
+    fn move_coordinators(&mut self, delta: &Delta) {
+        for topic in delta.deleted.iter().filter(|topic| &*topic.name == Self::Shard::TOPIC) {
             for partition in topic.partitions.keys() {
-                self.move_coordinator::<S>(PartitionKey { topic: topic.id, partition: *partition });
+                self.move_coordinator(PartitionKey { topic: topic.id, partition: *partition });
             }
         }
-        for change in delta.partitions.iter().filter(|change| &*change.topic == S::TOPIC) {
-            self.move_coordinator::<S>(PartitionKey { topic: change.topic_id, partition: change.partition });
+        for change in delta.partitions.iter().filter(|change| &*change.topic == Self::Shard::TOPIC) {
+            self.move_coordinator(PartitionKey { topic: change.topic_id, partition: change.partition });
         }
     }
 
-    fn move_coordinator<S: Shard>(&mut self, key: PartitionKey) {
-        let Some(broker) = &mut self.broker else { return };
-        let led = broker.replicas.get(key).filter(|p| p.is_leader()).map(|p| p.assignment.leader_epoch);
-        let known = S::coordinators(broker).shards.get(&key.partition).map(|c| c.led.epoch);
-        if led == known {
+    fn move_coordinator(&mut self, key: PartitionKey) {
+        let (coordinators, driver) = self.parts();
+        let led = driver.replicas.get(key).filter(|p| p.is_leader()).map(|p| p.assignment.leader_epoch);
+        if led == coordinators.shards.get(&key.partition).map(|c| c.led.epoch) {
             return;
         }
-        self.change_shard(key.partition, S::unload);
-        let Some(broker) = &mut self.broker else { return };
-        let coordinators = S::coordinators(broker);
+        self.change_shard(key.partition, Shard::unload);
+        let coordinators = self.coordinators();
         coordinators.shards.remove(&key.partition);
         if let Some(epoch) = led {
-            let shard = S::create(&mut coordinators.setup);
+            let shard = Shard::create(&mut coordinators.setup);
             let coordinator = Coordinator { shard, led: Leadership { key, epoch }, loaded: false };
             coordinators.shards.insert(key.partition, coordinator);
         }
@@ -318,39 +308,33 @@ impl Node {
     ///
     /// The high watermark of a new leader may be behind that of the previous one. A shard is therefore loaded only after
     /// all records of earlier epochs are known to be committed.
-    pub(crate) fn load_coordinators<S: Shard>(&mut self) -> bool {
-        let Some(broker) = &mut self.broker else { return false };
-        let unloaded = S::coordinators(broker).shards.values().filter(|c| !c.loaded);
+    fn load_coordinators(&mut self) -> bool {
+        let (coordinators, driver) = self.parts();
+        let unloaded = coordinators.shards.values().filter(|c| !c.loaded);
         let mut ready: Vec<PartitionKey> = unloaded.map(|c| c.led.key).collect();
         ready.retain(|key| {
-            let partition = broker.replicas.get(*key);
+            let partition = driver.replicas.get(*key);
             partition.is_some_and(|p| p.leader().is_some_and(|l| p.high_watermark() >= l.epoch_start))
         });
         for key in &ready {
-            let partition = key.partition;
-            if let Err(reason) = self.load_coordinator::<S>(*key) {
-                self.log(Level::Error, format!("cannot load {}-{partition}: {reason}", S::TOPIC));
-            }
-            self.drain_shard::<S>(partition);
+            self.load_coordinator(*key);
+            self.drain_shard(key.partition);
         }
         !ready.is_empty()
     }
 
-    fn load_coordinator<S: Shard>(&mut self, key: PartitionKey) -> Result<(), String> {
-        let Some(broker) = self.broker.as_mut().filter(|b| b.replicas.get(key).is_some()) else {
-            return Ok(());
-        };
-        let Some(mut coordinator) = S::coordinators(broker).shards.remove(&key.partition) else {
-            return Ok(());
-        };
-        let replay = |replica| replay_batches(replica, |batch| replay(&mut coordinator.shard, batch));
-        let result = broker.replicas.get(key).map_or(Ok(()), replay);
-        coordinator.loaded = true;
-        coordinator.shard.activate(self);
-        if let Some(broker) = &mut self.broker {
-            S::coordinators(broker).shards.insert(key.partition, coordinator);
+    fn load_coordinator(&mut self, key: PartitionKey) {
+        let (coordinators, driver) = self.parts();
+        let Some(replica) = driver.replicas.get(key) else { return };
+        let Some(mut coordinator) = coordinators.shards.remove(&key.partition) else { return };
+        if let Err(reason) = replay_batches(replica, |batch| replay(&mut coordinator.shard, batch)) {
+            driver
+                .env
+                .log(Level::Error, format!("cannot load {}-{}: {reason}", Self::Shard::TOPIC, key.partition));
         }
-        result
+        coordinator.loaded = true;
+        self.activate(&mut coordinator.shard);
+        self.coordinators().shards.insert(key.partition, coordinator);
     }
 }
 

@@ -9,12 +9,8 @@ use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::{BrokerEpoch, DirectoryId, NodeId, Offset, Uuid};
 use kr_wire::message::RequestKind;
 use kr_wire::messages::broker_registration_request::{Feature, Listener as BrokerListener};
-use kr_wire::messages::controller_registration_request::{
-    Feature as ControllerFeature, Listener as ControllerListener,
-};
 use kr_wire::messages::{
     BrokerHeartbeatRequest, BrokerHeartbeatResponse, BrokerRegistrationRequest, BrokerRegistrationResponse,
-    ControllerRegistrationRequest,
 };
 use kr_wire::time::{Mono, Now};
 
@@ -300,31 +296,6 @@ fn heartbeat(
     request.want_fence = fence;
     request.want_shut_down = shut_down;
     request
-}
-
-/// Builds the request to register a controller (KIP-919).
-pub(crate) fn controller_registration(identity: &Identity<'_>, incarnation: Uuid) -> RequestKind {
-    let config = identity.config;
-    let mut listener = ControllerListener::default();
-    listener.name = "CONTROLLER".into();
-    listener.host = config.host.clone().into();
-    listener.port = config.controller_port;
-    let mut request = ControllerRegistrationRequest::default();
-    request.controller_id = config.node_id.0;
-    request.incarnation_id = incarnation;
-    request.listeners = vec![listener];
-    request.features = identity
-        .features
-        .iter()
-        .map(|(name, min, max)| {
-            let mut feature = ControllerFeature::default();
-            feature.name = (*name).into();
-            feature.min_supported_version = *min;
-            feature.max_supported_version = *max;
-            feature
-        })
-        .collect();
-    RequestKind::ControllerRegistration(request)
 }
 
 #[cfg(test)]

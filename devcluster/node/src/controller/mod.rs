@@ -1,7 +1,7 @@
 //! Driver of the controller's state machine. While this node leads the quorum, it passes requests to the state machine,
 //! appends the resulting records, and sends the responses after the records are committed.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeSet, VecDeque};
 
 use kr_metadata::controller::{Call, Controller, ControllerConfig, Outcome};
 use kr_wire::error_code::ErrorCode;
@@ -10,18 +10,25 @@ use kr_wire::message::{RequestKind, ResponseKind};
 use kr_wire::metadata_records::MetadataRecord;
 use kr_wire::time::Mono;
 
+use crate::env::Env;
 use crate::network::conns::Token;
 use crate::network::links::{CallTag, Purpose};
 use crate::network::refusals;
 use crate::network::request::{Answer, Context};
-use crate::node::Node;
 use crate::output::Level;
+use crate::quorum::Quorum;
+use crate::quorum::driver::QuorumDriver;
+
+pub(crate) mod registration;
 
 /// Maximum number of records appended per turn, unless they must be in one batch. They take some milliseconds.
 const RECORDS_PER_TURN: usize = 1_000;
 
+/// Method of the state machine that handles the requests of one API. The table of APIs names it.
+pub(crate) type Decide = fn(&mut Controller, &RequestKind, Call) -> Outcome<ResponseKind>;
+
 /// Controller of a node, active or inactive.
-pub(crate) struct ControllerDrive {
+pub(crate) struct ControllerState {
     machine: Controller,
     active: bool,
     /// Records from `bootstrap.checkpoint`, which are the first ones in an empty log.
@@ -33,7 +40,9 @@ pub(crate) struct ControllerDrive {
     /// Records of the last outcome that are appended in the next turns.
     rest: VecDeque<MetadataRecord>,
     /// Requests that are handled after these records.
-    held: VecDeque<(Context, RequestKind)>,
+    held: VecDeque<(Context, RequestKind, Decide)>,
+    /// Nodes whose connections were closed and that have not sent a heartbeat since then (profile `fast`).
+    lost: BTreeSet<NodeId>,
 }
 
 /// Response that must not be sent before its records are committed.
@@ -44,7 +53,7 @@ struct Waiting {
     response: ResponseKind,
 }
 
-impl ControllerDrive {
+impl ControllerState {
     pub(crate) fn new(config: ControllerConfig, bootstrap: Vec<MetadataRecord>, seed: u64) -> Self {
         Self {
             machine: Controller::new(config, seed),
@@ -54,7 +63,12 @@ impl ControllerDrive {
             appended: Offset::ZERO,
             rest: VecDeque::new(),
             held: VecDeque::new(),
+            lost: BTreeSet::new(),
         }
+    }
+
+    pub(crate) fn is_active(&self) -> bool {
+        self.active
     }
 
     pub(crate) fn next_deadline(&self) -> Option<Mono> {
@@ -67,193 +81,150 @@ impl ControllerDrive {
     }
 }
 
-/// Passes a request to the method of the state machine for its type.
-macro_rules! ask {
-    ($machine:expr, $request:expr, $call:expr, { $($kind:ident => $method:ident),* $(,)? }) => {
-        match $request {
-            $(RequestKind::$kind(request) => {
-                let outcome = $machine.$method(request, $call);
-                Some(Outcome {
-                    records: outcome.records,
-                    response: ResponseKind::$kind(outcome.response),
-                    atomic: outcome.atomic,
-                })
-            })*
-            _ => None,
-        }
-    };
+/// Controller with the parts of the node that it uses.
+pub(crate) struct ControllerDriver<'a> {
+    pub(crate) controller: &'a mut ControllerState,
+    pub(crate) quorum: &'a mut Quorum,
+    pub(crate) env: &'a mut Env,
 }
 
-impl Node {
-    pub(crate) fn is_active_controller(&self) -> bool {
-        self.controller.as_ref().is_some_and(|c| c.active)
+impl ControllerDriver<'_> {
+    /// Handles a request that only the active controller can answer.
+    pub(crate) fn request(&mut self, ctx: &Context, request: RequestKind, decide: Decide) -> Answer {
+        if let RequestKind::BrokerHeartbeat(heartbeat) = &request {
+            // If this connection closes, the broker is assumed to have failed.
+            let broker = NodeId(heartbeat.broker_id.0);
+            self.controller.lost.remove(&broker);
+            self.env.conns.heartbeat_received(ctx.token, broker);
+        }
+        self.decide_or_hold(ctx, request, decide)
     }
 
-    /// Handles a request that only the active controller can answer.
-    pub(crate) fn controller_request(&mut self, ctx: &Context, request: RequestKind) -> Answer {
-        let call = self.controller_call(ctx.version);
-        let Some(drive) = self.controller.as_mut().filter(|c| c.active) else {
-            return self.not_controller(&request);
-        };
-        if drive.has_rest() {
-            drive.held.push_back((ctx.clone(), request));
+    fn decide_or_hold(&mut self, ctx: &Context, request: RequestKind, decide: Decide) -> Answer {
+        if !self.controller.active {
+            return not_controller(self.quorum, &request);
+        }
+        if self.controller.has_rest() {
+            self.controller.held.push_back((ctx.clone(), request, decide));
             return Answer::Later;
         }
-        let asked = ask!(drive.machine, &request, call, {
-            BrokerRegistration => register_broker,
-            BrokerHeartbeat => heartbeat,
-            UnregisterBroker => unregister_broker,
-            UnregisterController => unregister_controller,
-            ControllerRegistration => register_controller,
-            CreateTopics => create_topics,
-            DeleteTopics => delete_topics,
-            CreatePartitions => create_partitions,
-            AlterPartition => alter_partition,
-            ElectLeaders => elect_leaders,
-            IncrementalAlterConfigs => incremental_alter_configs,
-            AlterConfigs => alter_configs,
-            UpdateFeatures => update_features,
-            AllocateProducerIds => allocate_producer_ids,
-            AssignReplicasToDirs => assign_replicas_to_dirs,
-            AlterPartitionReassignments => alter_partition_reassignments,
-            ListPartitionReassignments => list_partition_reassignments,
-            AlterClientQuotas => alter_client_quotas,
-            AlterUserScramCredentials => alter_user_scram_credentials,
-            CreateAcls => create_acls,
-            DeleteAcls => delete_acls,
-        });
-        let Some(outcome) = asked else {
-            return Answer::HangUp(format!("API key {} has no controller", ctx.api_key));
-        };
-        if !self.append_outcome(outcome.records, outcome.atomic) {
-            return self.not_controller(&request);
+        let call = self.controller_call(ctx.version);
+        let Outcome { records, response, atomic } = decide(&mut self.controller.machine, &request, call);
+        if !self.append_outcome(records, atomic) {
+            return not_controller(self.quorum, &request);
         }
-        let committed = self.quorum.committed();
-        let drive = self.controller.as_mut().expect("the controller answered just now");
-        if drive.appended <= committed {
-            return Answer::now(outcome.response);
+        let end = self.controller.appended;
+        if end <= self.quorum.committed() {
+            return Answer::now(response);
         }
-        drive.waiting.push_back(Waiting {
-            end: drive.appended,
-            token: ctx.token,
-            request,
-            response: outcome.response,
-        });
+        self.controller.waiting.push_back(Waiting { end, token: ctx.token, request, response });
         Answer::Later
     }
 
     fn controller_call(&self, version: i16) -> Call {
         let next_offset = self.quorum.log.end_offset();
-        Call { version, now: self.now, next_offset }
+        Call { version, now: self.env.now, next_offset }
     }
 
     /// Appends records and replays them on the active controller. The rest of a long list follows in the next turns.
     /// Returns `false` if this node is no longer the leader.
     fn append_outcome(&mut self, mut records: Vec<MetadataRecord>, atomic: bool) -> bool {
-        let Some(drive) = self.controller.as_mut() else { return false };
         if !atomic && records.len() > RECORDS_PER_TURN {
-            drive.rest = records.split_off(RECORDS_PER_TURN).into();
+            self.controller.rest = records.split_off(RECORDS_PER_TURN).into();
         }
         self.append_batch(&records)
     }
 
     /// Appends the next records of the last outcome. After the last ones, handles the requests that waited for them.
     pub(crate) fn append_rest(&mut self) {
-        let Some(drive) = self.controller.as_mut().filter(|drive| drive.has_rest()) else { return };
-        let records: Vec<MetadataRecord> =
-            drive.rest.drain(..drive.rest.len().min(RECORDS_PER_TURN)).collect();
+        if !self.controller.has_rest() {
+            return;
+        }
+        let count = self.controller.rest.len().min(RECORDS_PER_TURN);
+        let records: Vec<MetadataRecord> = self.controller.rest.drain(..count).collect();
         self.append_batch(&records);
-        while let Some((ctx, request)) = self.next_held() {
-            let answer = self.controller_request(&ctx, request);
-            self.answer(ctx.token, answer);
+        while !self.controller.has_rest()
+            && let Some((ctx, request, decide)) = self.controller.held.pop_front()
+        {
+            let answer = self.decide_or_hold(&ctx, request, decide);
+            self.env.answer(ctx.token, answer);
         }
     }
 
-    fn next_held(&mut self) -> Option<(Context, RequestKind)> {
-        self.controller.as_mut().filter(|drive| !drive.has_rest())?.held.pop_front()
-    }
-
     fn append_batch(&mut self, batch: &[MetadataRecord]) -> bool {
-        let Some(drive) = self.controller.as_mut() else { return false };
         if !batch.is_empty() {
-            let version = drive.machine.image().metadata_version();
-            let version = version.unwrap_or_else(|| bootstrap_version(&drive.bootstrap));
-            let (base, end) = match self.quorum.propose(batch, version, self.now) {
+            let version = self.controller.machine.image().metadata_version();
+            let version = version.unwrap_or_else(|| bootstrap_version(&self.controller.bootstrap));
+            let (base, end) = match self.quorum.propose(batch, version, self.env.now) {
                 Ok(Some(span)) => span,
                 Ok(None) => {
-                    drive.rest.clear();
+                    self.controller.rest.clear();
                     return false;
                 }
                 Err(error) => {
-                    self.fatal(format!("cannot append to the metadata log: {error}"));
+                    self.env.fatal(format!("cannot append to the metadata log: {error}"));
                     return false;
                 }
             };
             // Nothing else is appended before the rest.
-            drive.appended = end + drive.rest.len() as i64;
+            self.controller.appended = end + self.controller.rest.len() as i64;
             for (index, record) in batch.iter().enumerate() {
-                if let Err(error) = drive.machine.replay(record, base + index as i64) {
-                    self.fatal(format!("the controller's own record does not replay: {error}"));
+                if let Err(error) = self.controller.machine.replay(record, base + index as i64) {
+                    self.env.fatal(format!("the controller's own record does not replay: {error}"));
                     return false;
                 }
             }
         }
-        self.drain_raft();
+        QuorumDriver { quorum: self.quorum, env: self.env }.drain_raft();
         true
     }
 
-    fn not_controller(&self, request: &RequestKind) -> Answer {
-        let message = match self.quorum.leader() {
-            Some(id) => format!("the active controller appears to be node {id}"),
-            None => "no controller is active".to_owned(),
-        };
-        refusals::answer(request, ErrorCode::NOT_CONTROLLER, &message)
-    }
-
     /// Activates the controller if this node leads the quorum, and sends responses whose records are committed.
-    pub(crate) fn run_controller(&mut self) -> bool {
+    pub(crate) fn run(&mut self) -> bool {
         let mut moved = false;
         let leads = self.quorum.led_epoch().is_some();
         let call = self.controller_call(0);
-        let Some(drive) = self.controller.as_mut() else { return false };
-        if leads && !drive.active {
-            drive.active = true;
-            drive.machine.install(self.quorum.replayed_image().clone());
-            let bootstrap = drive.bootstrap.clone();
-            let outcome = drive.machine.activate(&bootstrap, call);
+        if leads && !self.controller.active {
+            self.controller.active = true;
+            self.controller.machine.install(self.quorum.replayed_image().clone());
+            let bootstrap = self.controller.bootstrap.clone();
+            let outcome = self.controller.machine.activate(&bootstrap, call);
             self.append_outcome(outcome.records, outcome.atomic);
-            self.log(Level::Info, "this node is the active controller".to_owned());
-            for node in self.lost.clone() {
+            self.env.log(Level::Info, "this node is the active controller".to_owned());
+            for node in self.controller.lost.clone() {
                 self.broker_lost(node);
             }
             moved = true;
         }
         let committed = self.quorum.committed();
-        while let Some(drive) = self.controller.as_mut()
-            && drive.waiting.front().is_some_and(|w| w.end <= committed)
-        {
-            let Some(done) = drive.waiting.pop_front() else { break };
-            self.respond(done.token, done.response);
+        while self.controller.waiting.front().is_some_and(|w| w.end <= committed) {
+            let Some(done) = self.controller.waiting.pop_front() else { break };
+            self.env.respond(done.token, done.response);
             moved = true;
         }
         moved
     }
 
     /// Runs the periodic tasks that are due.
-    pub(crate) fn tick_controller(&mut self) {
-        let now = self.now.mono;
-        if self.controller.as_ref().and_then(ControllerDrive::next_deadline).is_some_and(|at| at <= now) {
+    pub(crate) fn tick(&mut self) {
+        let now = self.env.now.mono;
+        if self.controller.next_deadline().is_some_and(|at| at <= now) {
             self.extend_waiting_sessions();
         }
-        while self.controller.as_ref().and_then(ControllerDrive::next_deadline).is_some_and(|at| at <= now) {
+        while self.controller.next_deadline().is_some_and(|at| at <= now) {
             let call = self.controller_call(0);
-            let Some(drive) = self.controller.as_mut() else { return };
-            let outcome = drive.machine.tick(call);
-            let queries = drive.machine.take_log_queries();
+            let outcome = self.controller.machine.tick(call);
+            let queries = self.controller.machine.take_log_queries();
             let leads = self.append_outcome(outcome.records, outcome.atomic);
             for (broker, request) in queries {
                 let request = RequestKind::OffsetForLeaderEpoch(request);
-                if !leads || !self.call_broker(Purpose::LogEnds(broker), CallTag::LogEnds { broker }, request)
+                if !leads
+                    || !self.env.call_broker(
+                        self.quorum,
+                        Purpose::LogEnds(broker),
+                        CallTag::LogEnds { broker },
+                        request,
+                    )
                 {
                     self.log_ends_received(broker, None);
                 }
@@ -270,49 +241,50 @@ impl Node {
             Some(ResponseKind::OffsetForLeaderEpoch(response)) => Some(response),
             _ => None,
         };
-        if let Some(drive) = &mut self.controller {
-            drive.machine.log_ends_received(broker, response, self.now.mono);
-        }
+        self.controller.machine.log_ends_received(broker, response, self.env.now.mono);
     }
 
     /// Prevents brokers from being fenced while their heartbeats wait for a commit. A broker sends the next heartbeat
     /// only after it has received the response to the previous one.
     fn extend_waiting_sessions(&mut self) {
-        let Some(drive) = self.controller.as_mut() else { return };
-        for waiting in drive.waiting.iter().filter(|w| self.conns.is_waiting(w.token)) {
+        for waiting in self.controller.waiting.iter().filter(|w| self.env.conns.is_waiting(w.token)) {
             if let RequestKind::BrokerHeartbeat(beat) = &waiting.request {
                 let (broker, epoch) = (NodeId(beat.broker_id.0), BrokerEpoch(beat.broker_epoch));
-                drive.machine.broker_waits(broker, epoch, self.now);
+                self.controller.machine.broker_waits(broker, epoch, self.env.now);
             }
         }
     }
 
     /// Handles the loss of leadership. Records that are not committed may be lost, so their requests are rejected.
-    pub(crate) fn controller_resigned(&mut self) {
-        let Some(drive) = self.controller.as_mut() else { return };
-        if !drive.active {
+    pub(crate) fn resign(&mut self) {
+        if !self.controller.active {
             return;
         }
-        drive.active = false;
-        drive.machine.resign();
-        drive.rest.clear();
-        let held = std::mem::take(&mut drive.held);
-        for lost in std::mem::take(&mut drive.waiting) {
-            let answer = self.not_controller(&lost.request);
-            self.answer(lost.token, answer);
+        self.controller.active = false;
+        self.controller.machine.resign();
+        self.controller.rest.clear();
+        let held = std::mem::take(&mut self.controller.held);
+        for lost in std::mem::take(&mut self.controller.waiting) {
+            let answer = not_controller(self.quorum, &lost.request);
+            self.env.answer(lost.token, answer);
         }
-        for (ctx, request) in held {
-            let answer = self.not_controller(&request);
-            self.answer(ctx.token, answer);
+        for (ctx, request, _) in held {
+            let answer = not_controller(self.quorum, &request);
+            self.env.answer(ctx.token, answer);
         }
-        self.log(Level::Info, "this node is no longer the active controller".to_owned());
+        self.env.log(Level::Info, "this node is no longer the active controller".to_owned());
+    }
+
+    /// Remembers that a link to a node was closed (profile `fast`). It counts when this controller becomes active.
+    pub(crate) fn link_lost(&mut self, node: NodeId) {
+        self.controller.lost.insert(node);
     }
 
     /// Handles a hint that a broker has failed (profile `fast`).
     pub(crate) fn broker_lost(&mut self, broker: NodeId) {
-        let now = self.now;
-        if let Some(drive) = self.controller.as_mut().filter(|c| c.active) {
-            drive.machine.broker_lost(broker, now);
+        self.controller.lost.insert(broker);
+        if self.controller.active {
+            self.controller.machine.broker_lost(broker, self.env.now);
         }
     }
 }
@@ -327,4 +299,13 @@ fn bootstrap_version(bootstrap: &[MetadataRecord]) -> i16 {
             _ => None,
         })
         .unwrap_or(kr_metadata::features::LATEST_METADATA_VERSION)
+}
+
+/// Rejects a request because this node is not the active controller.
+pub(crate) fn not_controller(quorum: &Quorum, request: &RequestKind) -> Answer {
+    let message = match quorum.leader() {
+        Some(id) => format!("the active controller appears to be node {id}"),
+        None => "no controller is active".to_owned(),
+    };
+    refusals::answer(request, ErrorCode::NOT_CONTROLLER, &message)
 }

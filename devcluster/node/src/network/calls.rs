@@ -1,62 +1,86 @@
-//! Requests to other brokers for transactions, share groups and unclean recoveries. Requests to this broker itself are
-//! handled without a connection.
+//! Requests of this node to the active controller and to brokers.
+//!
+//! A request to this node itself needs no connection. In every case, the result arrives with the same [`CallTag`], and
+//! never before the method has returned.
 
 use std::net::SocketAddr;
 use std::time::Duration;
 
-use kr_wire::ids::NodeId;
-use kr_wire::message::RequestKind;
+use kr_wire::header::RequestHeader;
+use kr_wire::message::{RequestKind, ResponseKind};
 
-use super::conns::{Origin, Pending};
-use super::links::{Call, CallBody, CallTag, Purpose};
-use super::request::Context;
+use super::conns::Origin;
+use super::links::{Call, CallBody, CallFailure, CallReply, CallTag, Purpose};
+use super::request::Sender;
+use crate::env::{Env, LocalEvent};
 use crate::event::{BROKER_LISTENER, Listener};
-use crate::node::Node;
+use crate::quorum::Quorum;
 
-/// Timeout of a request.
-const TIMEOUT: Duration = Duration::from_secs(5);
+/// Timeout of a request to the active controller.
+const CONTROLLER_TIMEOUT: Duration = Duration::from_secs(10);
+/// Timeout of a request to a broker.
+const BROKER_TIMEOUT: Duration = Duration::from_secs(5);
 
-impl Node {
-    /// Sends a request to a broker. Returns `false` if its address is unknown.
-    ///
-    /// The response is passed to [`Node::call_ended`] with the same tag.
-    pub(crate) fn call_broker(&mut self, purpose: Purpose, tag: CallTag, request: RequestKind) -> bool {
-        let id = purpose.peer();
-        if id == self.config.node_id {
-            self.call_own_broker(tag, request);
+impl Env {
+    /// Sends a request to the active controller. Returns `false` if the controller is unknown.
+    pub(crate) fn call_controller(&mut self, quorum: &Quorum, tag: CallTag, request: RequestKind) -> bool {
+        let Some(leader) = quorum.leader() else { return false };
+        if leader == self.config.node_id {
+            self.call_self(Listener::Controller, tag, request);
             return true;
         }
-        let Some((host, port)) = self.broker_address(id) else { return false };
-        let call = Call { tag, body: CallBody::message(request), timeout: TIMEOUT };
-        if let Some(ended) = self.links.call(purpose, (&host, port), call, self.now, &mut self.out) {
-            self.call_ended(ended.tag, ended.result);
-        }
+        let Some((host, port)) = quorum.address(leader) else { return false };
+        let call = Call { tag, body: CallBody::message(request), timeout: CONTROLLER_TIMEOUT };
+        self.call(Purpose::Controller(leader), (&host, port), call);
         true
     }
 
-    fn broker_address(&self, id: NodeId) -> Option<(String, u16)> {
-        let broker = self.quorum.image().broker(id).filter(|broker| !broker.fenced)?;
-        broker.endpoint(BROKER_LISTENER).map(|endpoint| (endpoint.host.clone(), endpoint.port))
+    /// Sends a request to a broker. Returns `false` if it is fenced or its address is unknown.
+    pub(crate) fn call_broker(
+        &mut self,
+        quorum: &Quorum,
+        purpose: Purpose,
+        tag: CallTag,
+        request: RequestKind,
+    ) -> bool {
+        let id = purpose.peer();
+        if id == self.config.node_id {
+            self.call_self(Listener::Broker, tag, request);
+            return true;
+        }
+        let broker = quorum.image().broker(id).filter(|broker| !broker.fenced);
+        let Some(endpoint) = broker.and_then(|broker| broker.endpoint(BROKER_LISTENER)) else { return false };
+        let call = Call { tag, body: CallBody::message(request), timeout: BROKER_TIMEOUT };
+        self.call(purpose, (&endpoint.host, endpoint.port), call);
+        true
     }
 
-    fn call_own_broker(&mut self, tag: CallTag, request: RequestKind) {
+    /// Sends a request over the link for `purpose`.
+    pub(crate) fn call(&mut self, purpose: Purpose, address: (&str, u16), call: Call) {
+        let ended = self.links.call(purpose, address, call, self.now, &mut self.out);
+        self.local_events.extend(ended.map(LocalEvent::CallEnded));
+    }
+
+    fn call_self(&mut self, listener: Listener, tag: CallTag, request: RequestKind) {
         let api_key = kr_wire::message::request_key(&request);
         let api_version = kr_wire::api::row(api_key).map_or(0, |row| row.max);
-        let pending =
-            Pending { origin: Origin::Local { call: tag }, api_key, api_version, correlation_id: 0 };
-        let token = self.conns.name(pending);
-        let here = SocketAddr::from(([127, 0, 0, 1], self.config.broker_port));
-        let ctx = Context {
-            token,
-            api_key,
-            version: api_version,
-            correlation_id: 0,
-            listener: Listener::Broker,
-            client_id: self.config.node_id.to_string(),
-            client: here.ip(),
-            local: here,
+        let client_id = Some(self.config.node_id.to_string());
+        let header = RequestHeader { api_key, api_version, correlation_id: 0, client_id };
+        let port = match listener {
+            Listener::Broker => self.config.broker_port,
+            Listener::Controller => self.config.controller_port,
         };
-        let answer = self.dispatch(&ctx, request);
-        self.answer(token, answer);
+        let local = SocketAddr::from(([127, 0, 0, 1], port));
+        let sender = Sender { listener, client: local.ip(), local };
+        let ctx = self.conns.register(Origin::Local { call: tag }, header, sender);
+        self.local_events.push_back(LocalEvent::Request(Box::new((ctx, request))));
+    }
+}
+
+/// Returns the response of a call, or `None` if the call failed.
+pub(crate) fn response_of(result: Result<CallReply, CallFailure>) -> Option<ResponseKind> {
+    match result {
+        Ok(CallReply::Message { response }) => Some(*response),
+        Ok(CallReply::Fetch(_)) | Err(_) => None,
     }
 }

@@ -8,9 +8,11 @@ use std::net::SocketAddr;
 
 use kr_log::Piece;
 use kr_wire::frame::Frame;
+use kr_wire::header::RequestHeader;
 use kr_wire::ids::NodeId;
 
-use crate::api::handlers::alter_configs::Refused;
+use super::rejected_items::RejectedItem;
+use super::request::{Context, Sender};
 use crate::event::{ConnId, Listener};
 use crate::output::Output;
 
@@ -27,7 +29,7 @@ pub(crate) enum Origin {
     Envelope { outer: Token },
     /// Remainder of a request after this broker rejected some of its resources. Their results are added to the
     /// response.
-    Rest { outer: Token, refused: Vec<Refused> },
+    Rest { outer: Token, rejected: Vec<RejectedItem> },
     /// This node itself, because it is both broker and active controller.
     Local { call: crate::network::links::CallTag },
 }
@@ -57,6 +59,14 @@ pub(crate) struct Conn {
     first_place: u64,
 }
 
+/// Connection that was closed.
+pub(crate) struct ClosedConn {
+    pub(crate) conn: ConnId,
+    /// Broker that sent its heartbeats on this connection.
+    pub(crate) peer: Option<NodeId>,
+    pub(crate) unanswered: Vec<Token>,
+}
+
 /// All inbound connections of a node.
 #[derive(Debug, Default)]
 pub(crate) struct Conns {
@@ -79,17 +89,15 @@ impl Conns {
     }
 
     /// Removes a connection. Later responses to its requests are dropped.
-    ///
-    /// Returns the broker that sent its heartbeats on this connection, and the unanswered requests.
-    pub(crate) fn closed(&mut self, conn: ConnId) -> (Option<NodeId>, Vec<Token>) {
+    pub(crate) fn closed(&mut self, conn: ConnId) -> ClosedConn {
         let peer = self.conns.remove(&conn).and_then(|state| state.peer);
         let of_conn = |p: &Pending| matches!(p.origin, Origin::Conn { conn: c, .. } if c == conn);
-        let orphans: Vec<Token> =
+        let unanswered: Vec<Token> =
             self.pending.iter().filter(|(_, p)| of_conn(p)).map(|(token, _)| *token).collect();
-        for token in &orphans {
+        for token in &unanswered {
             self.pending.remove(token);
         }
-        (peer, orphans)
+        ClosedConn { conn, peer, unanswered }
     }
 
     /// Records which broker sends its heartbeats on the connection of a request.
@@ -122,27 +130,24 @@ impl Conns {
         self.conns.get(&conn)
     }
 
-    /// Registers a request of a connection, and reserves a place for its response.
-    pub(crate) fn request(
-        &mut self,
-        conn: ConnId,
-        api_key: i16,
-        api_version: i16,
-        correlation_id: i32,
-    ) -> Option<Token> {
+    /// Registers a request of a connection, and reserves a position for its response.
+    pub(crate) fn request(&mut self, conn: ConnId, header: RequestHeader) -> Option<Context> {
         let state = self.conns.get_mut(&conn)?;
         let place = state.first_place + state.answers.len() as u64;
         state.answers.push_back(None);
-        let origin = Origin::Conn { conn, place };
-        Some(self.name(Pending { origin, api_key, api_version, correlation_id }))
+        let sender = Sender { listener: state.listener, client: state.remote.ip(), local: state.local };
+        Some(self.register(Origin::Conn { conn, place }, header, sender))
     }
 
-    /// Registers a request that did not come from a connection.
-    pub(crate) fn name(&mut self, pending: Pending) -> Token {
+    /// Registers a request of any origin until it is answered. The context of every request is built here.
+    pub(crate) fn register(&mut self, origin: Origin, header: RequestHeader, sender: Sender) -> Context {
         let token = Token(self.next_token);
         self.next_token += 1;
-        self.pending.insert(token, pending);
-        token
+        let RequestHeader { api_key, api_version, correlation_id, client_id } = header;
+        self.pending.insert(token, Pending { origin, api_key, api_version, correlation_id });
+        let Sender { listener, client, local } = sender;
+        let client_id = client_id.unwrap_or_default();
+        Context { token, api_key, version: api_version, correlation_id, listener, client_id, client, local }
     }
 
     /// Returns true if a client still waits for the response.
@@ -208,6 +213,10 @@ mod tests {
             .collect()
     }
 
+    fn header(correlation_id: i32) -> RequestHeader {
+        RequestHeader { api_key: 0, api_version: 9, correlation_id, client_id: None }
+    }
+
     fn open() -> (Conns, ConnId) {
         let mut conns = Conns::default();
         let address = SocketAddr::from(([127, 0, 0, 1], 9092));
@@ -225,9 +234,9 @@ mod tests {
     #[test]
     fn answers_leave_in_the_order_of_their_requests() {
         let (mut conns, conn) = open();
-        let first = conns.request(conn, 0, 9, 1).expect("open");
-        let second = conns.request(conn, 0, 9, 2).expect("open");
-        let third = conns.request(conn, 0, 9, 3).expect("open");
+        let first = conns.request(conn, header(1)).expect("open").token;
+        let second = conns.request(conn, header(2)).expect("open").token;
+        let third = conns.request(conn, header(3)).expect("open").token;
         let mut out = VecDeque::new();
         for (token, byte) in [(second, b"2"), (third, b"3")] {
             let place = place(&mut conns, token);
@@ -242,10 +251,10 @@ mod tests {
     #[test]
     fn requests_of_a_closed_connection_are_forgotten() {
         let (mut conns, conn) = open();
-        let token = conns.request(conn, 0, 9, 1).expect("open");
+        let token = conns.request(conn, header(1)).expect("open").token;
         conns.closed(conn);
         assert!(!conns.is_waiting(token));
         assert!(conns.take(token).is_none());
-        assert!(conns.request(conn, 0, 9, 2).is_none());
+        assert!(conns.request(conn, header(2)).is_none());
     }
 }

@@ -10,19 +10,18 @@ use std::time::Duration;
 use bytes::Bytes;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::frame::LENGTH_BYTES;
-use kr_wire::header::{self, RequestHeader};
+use kr_wire::header;
 use kr_wire::message::{self, RequestKind, ResponseKind};
 use kr_wire::messages::EnvelopeRequest;
 use kr_wire::primitives::Writer;
 use kr_wire::time::Mono;
 
-use super::conns::{Origin, Pending, Token};
+use super::conns::Token;
 use super::links::{Call, CallBody, CallFailure, CallReply, CallTag, Purpose};
 use super::refusals;
 use super::request::{Answer, Context};
-use crate::api::handlers::alter_configs;
-use crate::event::Listener;
-use crate::node::Node;
+use crate::env::{Env, LocalEvent};
+use crate::quorum::Quorum;
 
 /// Maximum time for which a request waits for a controller.
 const MAX_WAIT: Duration = Duration::from_secs(30);
@@ -38,11 +37,10 @@ pub(crate) struct Forwards {
 }
 
 struct Forward {
+    ctx: Context,
     request: RequestKind,
-    version: i16,
     /// Header and body in the client's encoding.
     whole: Bytes,
-    client: IpAddr,
     deadline: Mono,
     in_flight: bool,
 }
@@ -54,36 +52,18 @@ impl Forwards {
     }
 }
 
-impl Node {
-    /// Forwards a client's request to the active controller.
-    pub(crate) fn forward(&mut self, ctx: &Context, mut request: RequestKind, whole: Bytes) -> Answer {
-        let refused = alter_configs::take_refused(&self.view().configs(), &mut request);
-        if refused.is_empty() {
-            return self.forward_whole(ctx, request, whole);
-        }
-        if let Some(response) = alter_configs::empty_response(&request) {
-            return Answer::now(alter_configs::with_refused(response, refused));
-        }
-        let (api_key, api_version, correlation_id) = (ctx.api_key, ctx.version, ctx.correlation_id);
-        let client_id = Some(ctx.client_id.clone());
-        let header = RequestHeader { api_key, api_version, correlation_id, client_id };
-        let frame = match message::encode_request(&header, &request) {
-            Ok(frame) => Bytes::from(frame.concat()).slice(LENGTH_BYTES..),
-            Err(error) => return Answer::HangUp(error.to_string()),
-        };
-        let origin = Origin::Rest { outer: ctx.token, refused };
-        let token = self.conns.name(Pending { origin, api_key, api_version, correlation_id });
-        let answer = self.forward_whole(&Context { token, ..ctx.clone() }, request, frame);
-        self.answer(token, answer);
-        Answer::Later
-    }
+/// Forwarded requests with the parts of the node that they use.
+pub(crate) struct ForwardDriver<'a> {
+    pub(crate) forwards: &'a mut Forwards,
+    pub(crate) is_active_controller: bool,
+    pub(crate) quorum: &'a Quorum,
+    pub(crate) env: &'a mut Env,
+}
 
-    /// Forwards a request without further checks.
-    fn forward_whole(&mut self, ctx: &Context, request: RequestKind, whole: Bytes) -> Answer {
-        if self.is_active_controller() {
-            let ctx = Context { listener: Listener::Controller, ..ctx.clone() };
-            return self.dispatch(&ctx, request);
-        }
+impl ForwardDriver<'_> {
+    /// Sends a client's request to the active controller, as soon as there is one. `frame` has the header and body in the
+    /// client's encoding, unless the request was changed.
+    pub(crate) fn add(&mut self, ctx: &Context, request: RequestKind, frame: Option<Bytes>) -> Answer {
         if self.forwards.waiting.len() >= MAX_WAITING {
             return refusals::answer(
                 &request,
@@ -91,25 +71,33 @@ impl Node {
                 "too many requests wait for a controller",
             );
         }
-        let deadline = self.now.mono + MAX_WAIT;
-        let forward =
-            Forward { request, version: ctx.version, whole, client: ctx.client, deadline, in_flight: false };
+        let whole = match frame {
+            Some(frame) => frame,
+            None => match message::encode_request(&ctx.header(), &request) {
+                Ok(frame) => Bytes::from(frame.concat()).slice(LENGTH_BYTES..),
+                Err(error) => return Answer::HangUp(error.to_string()),
+            },
+        };
+        let deadline = self.env.now.mono + MAX_WAIT;
+        let forward = Forward { ctx: ctx.clone(), request, whole, deadline, in_flight: false };
         self.forwards.waiting.insert(ctx.token, forward);
         self.send_forward(ctx.token);
         Answer::Later
     }
 
     fn send_forward(&mut self, token: Token) {
-        if !self.conns.is_waiting(token) {
+        if !self.env.conns.is_waiting(token) {
             self.forwards.waiting.remove(&token);
             return;
         }
-        if self.is_active_controller() {
-            return self.serve_forward_here(token);
+        if self.is_active_controller {
+            let forward = self.forwards.waiting.remove(&token);
+            let request = forward.map(|forward| Box::new((forward.ctx.forwarded(), forward.request)));
+            return self.env.local_events.extend(request.map(LocalEvent::Request));
         }
         // No active controller is known, or this node is about to become it. A timer is needed, because no other event
         // may cause a retry.
-        let leader = self.quorum.leader().filter(|id| *id != self.config.node_id);
+        let leader = self.quorum.leader().filter(|id| *id != self.env.config.node_id);
         let found = leader.and_then(|leader| Some((leader, self.quorum.address(leader)?)));
         let Some((leader, (host, port))) = found else { return self.retry_later() };
         let Some(forward) = self.forwards.waiting.get_mut(&token).filter(|f| !f.in_flight) else { return };
@@ -117,35 +105,14 @@ impl Node {
         let mut request = EnvelopeRequest::default();
         request.request_data = forward.whole.clone();
         request.request_principal = Some(anonymous_principal());
-        request.client_host_address = address_bytes(forward.client);
+        request.client_host_address = address_bytes(forward.ctx.client);
         let call = Call {
             tag: CallTag::Forward { token },
             body: CallBody::message(RequestKind::Envelope(request)),
             timeout: MAX_WAIT,
         };
         let purpose = Purpose::Forward(leader);
-        if let Some(ended) = self.links.call(purpose, (&host, port), call, self.now, &mut self.out) {
-            self.call_ended(ended.tag, ended.result);
-        }
-    }
-
-    /// Handles a pending request on this node, because it has become the active controller.
-    fn serve_forward_here(&mut self, token: Token) {
-        let Some(forward) = self.forwards.waiting.remove(&token) else { return };
-        let Some((correlation_id, version)) = self.conns.header(token) else { return };
-        let local = std::net::SocketAddr::from(([127, 0, 0, 1], self.config.broker_port));
-        let ctx = Context {
-            token,
-            api_key: message::request_key(&forward.request),
-            version,
-            correlation_id,
-            listener: Listener::Controller,
-            client_id: String::new(),
-            client: forward.client,
-            local,
-        };
-        let answer = self.dispatch(&ctx, forward.request);
-        self.answer(token, answer);
+        self.env.call(purpose, (&host, port), call);
     }
 
     /// Handles the response of the controller, or the failure of the request.
@@ -158,11 +125,13 @@ impl Node {
             (ErrorCode::NONE, Some(data)) => {
                 let Some(forward) = self.forwards.waiting.remove(&token) else { return };
                 let key = message::request_key(&forward.request);
-                let body = header::decode_response_header(key, forward.version, &data).ok().and_then(
-                    |(_, length)| message::decode_response(key, forward.version, data.slice(length..)).ok(),
+                let body = header::decode_response_header(key, forward.ctx.version, &data).ok().and_then(
+                    |(_, length)| {
+                        message::decode_response(key, forward.ctx.version, data.slice(length..)).ok()
+                    },
                 );
                 match body {
-                    Some(response) => self.respond(token, response),
+                    Some(response) => self.env.respond(token, response),
                     None => self.refuse_forward(token, &forward.request, ErrorCode::UNKNOWN_SERVER_ERROR),
                 }
             }
@@ -177,15 +146,15 @@ impl Node {
 
     fn refuse_forward(&mut self, token: Token, request: &RequestKind, code: ErrorCode) {
         let answer = refusals::answer(request, code, "the controller could not be asked");
-        self.answer(token, answer);
+        self.env.answer(token, answer);
     }
 
     fn retry_later(&mut self) {
-        self.forwards.retry_at = Some(self.now.mono + self.settings.quorum_retry_backoff);
+        self.forwards.retry_at = Some(self.env.now.mono + self.env.settings.quorum_retry_backoff);
     }
 
     /// Sends all requests that are not already being sent.
-    pub(crate) fn forwards_retry(&mut self) {
+    pub(crate) fn send_idle(&mut self) {
         self.forwards.retry_at = None;
         let idle: Vec<Token> =
             self.forwards.waiting.iter().filter(|(_, f)| !f.in_flight).map(|(token, _)| *token).collect();
@@ -195,8 +164,8 @@ impl Node {
     }
 
     /// Rejects requests that have timed out, and sends others again if a retry is due.
-    pub(crate) fn tick_forwards(&mut self) {
-        let now = self.now.mono;
+    pub(crate) fn tick(&mut self) {
+        let now = self.env.now.mono;
         let late: Vec<Token> = self
             .forwards
             .waiting
@@ -210,7 +179,7 @@ impl Node {
             }
         }
         if self.forwards.retry_at.is_some_and(|at| at <= now) {
-            self.forwards_retry();
+            self.send_idle();
         }
     }
 }

@@ -6,4 +6,6 @@ pub(crate) mod conns;
 pub(crate) mod forward;
 pub(crate) mod links;
 pub(crate) mod refusals;
+pub(crate) mod rejected_items;
 pub(crate) mod request;
+pub(crate) mod responses;

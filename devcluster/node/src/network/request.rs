@@ -4,6 +4,7 @@ use std::net::{IpAddr, SocketAddr};
 
 use kr_log::Piece;
 use kr_wire::frame::Frame;
+use kr_wire::header::RequestHeader;
 use kr_wire::message::{EncodeError, ResponseKind};
 
 use super::conns::Token;
@@ -24,6 +25,30 @@ pub(crate) struct Context {
     pub(crate) client: IpAddr,
     /// Address that the client connected to.
     pub(crate) local: SocketAddr,
+}
+
+/// Network addresses of a request. [`Context`] describes the fields.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Sender {
+    pub(crate) listener: Listener,
+    pub(crate) client: IpAddr,
+    pub(crate) local: SocketAddr,
+}
+
+impl Context {
+    pub(crate) fn header(&self) -> RequestHeader {
+        let Self { api_key, version: api_version, correlation_id, .. } = *self;
+        RequestHeader { api_key, api_version, correlation_id, client_id: Some(self.client_id.clone()) }
+    }
+
+    pub(crate) fn sender(&self) -> Sender {
+        Sender { listener: self.listener, client: self.client, local: self.local }
+    }
+
+    /// Returns the context in which this node, as the active controller, serves a request that came to its broker.
+    pub(crate) fn forwarded(&self) -> Self {
+        Self { listener: Listener::Controller, ..self.clone() }
+    }
 }
 
 /// Result of a handler.

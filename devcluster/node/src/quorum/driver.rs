@@ -7,21 +7,25 @@ use kr_raft::{CallError, CallId, FlushId, Output as Out, Peer, RequestId, Snapsh
 use kr_wire::batch::Batches;
 use kr_wire::control::{ControlRecord, LeaderChange, Voter, control_batch};
 use kr_wire::ids::{LeaderEpoch, NodeId, Offset, TopicId};
-use kr_wire::message::{RequestKind, StrBytes};
+use kr_wire::message::StrBytes;
 use kr_wire::topic_ref::TopicRef;
 
-use super::{raft_fetch, raft_messages};
+use super::{Quorum, QuorumChange, raft_fetch, raft_messages};
+use crate::env::{Env, FlushPurpose};
 use crate::network::conns::Token;
 use crate::network::links::{Call, CallBody, CallFailure, CallReply, CallTag, Purpose};
-use crate::network::refusals;
-use crate::network::request::{Answer, Context};
-use crate::node::{FlushPurpose, Node};
 use crate::output::Level;
 
 /// Maximum size of the committed records that are applied per turn. A few thousand records take some milliseconds.
 const APPLY_BYTES: usize = 128 << 10;
 
-impl Node {
+/// Quorum with the parts of the node that it uses.
+pub(crate) struct QuorumDriver<'a> {
+    pub(crate) quorum: &'a mut Quorum,
+    pub(crate) env: &'a mut Env,
+}
+
+impl QuorumDriver<'_> {
     /// Passes an event to the raft state machine and performs all resulting outputs.
     pub(crate) fn raft_event(&mut self, event: kr_raft::Event) {
         self.quorum.events.push_back(event);
@@ -35,7 +39,7 @@ impl Node {
                 self.raft_output(output);
             }
             let Some(event) = self.quorum.events.pop_front() else { break };
-            self.quorum.raft.handle(event, self.now);
+            self.quorum.raft.handle(event, self.env.now);
         }
         self.quorum.fetched = None;
     }
@@ -44,7 +48,7 @@ impl Node {
         match output {
             Out::Persist(election) => {
                 let written = self.quorum.store.write_election(&election);
-                self.must(written, "quorum-state");
+                self.env.must(written, "quorum-state");
             }
             Out::Call { to, id, request } => self.raft_call(to, id, request),
             Out::Reply { id, response } => self.raft_reply(id, &response),
@@ -53,7 +57,7 @@ impl Node {
                 let records = self.quorum.log.read(from, max, true, self.quorum.log.end_offset());
                 match records {
                     Ok(records) => self.reply_raft_fetch(id, &response, records),
-                    Err(error) => self.fatal(format!("cannot read the metadata log: {error}")),
+                    Err(error) => self.env.fatal(format!("cannot read the metadata log: {error}")),
                 }
             }
             Out::ReplyFetchSnapshot { id, response, max_bytes } => {
@@ -62,10 +66,12 @@ impl Node {
                     Ok(bytes) => {
                         let response = kr_raft::Response::FetchSnapshot(response);
                         if let Some(response) = raft_messages::response(&response, bytes) {
-                            self.respond(Token(id.0), response);
+                            self.env.respond(Token(id.0), response);
                         }
                     }
-                    Err(error) => self.fatal(format!("cannot read snapshot {}: {error}", response.snapshot)),
+                    Err(error) => {
+                        self.env.fatal(format!("cannot read snapshot {}: {error}", response.snapshot))
+                    }
                 }
             }
             Out::AppendLeaderChange { epoch, offset, leader, voters, granting } => {
@@ -75,48 +81,49 @@ impl Node {
                     voters: voter(&voters),
                     granting_voters: voter(&granting),
                 });
-                let batch = control_batch(offset, epoch, self.now.wall_ms, &[change]);
-                let appended = self.quorum.log.append_as_leader(&batch, epoch, AppendOrigin::Raft, self.now);
-                self.must(appended, "the metadata log");
+                self.append_control(offset, epoch, change);
             }
             Out::AppendFetched { call, end } => self.append_fetched(call, end),
             Out::Truncate { to } => {
                 let truncated = self.quorum.log.truncate_to(to);
-                self.must(truncated, "the metadata log");
+                self.env.must(truncated, "the metadata log");
             }
             Out::Flush { id, up_to: _ } => self.flush_metadata(id),
             Out::AppendSnapshot { call, snapshot, position } => {
                 let bytes = self.fetched_bytes(call);
                 let written = self.quorum.store.append_snapshot(snapshot, position, &bytes);
-                self.must(written, "a snapshot");
+                self.env.must(written, "a snapshot");
             }
             Out::DropSnapshot { snapshot } => {
                 let dropped = self.quorum.store.drop_snapshot(snapshot);
-                self.must(dropped, "a snapshot");
+                self.env.must(dropped, "a snapshot");
             }
             Out::InstallSnapshot { snapshot } => self.install_snapshot(snapshot),
-            Out::RestartLog { snapshot } => {
-                let restarted = self.quorum.log.truncate_fully_and_start_at(snapshot.end);
-                self.must(restarted, "the metadata log");
-            }
+            Out::RestartLog { snapshot } => self.restart_log(snapshot),
             Out::HighWatermark(offset) => self.quorum.committed = offset,
             Out::LeaderChanged { leader, epoch } => self.leader_changed(leader, epoch),
             Out::BecameLeader { epoch, epoch_start } => self.quorum.led = Some((epoch, epoch_start)),
             Out::LostLeadership { .. } => {
                 self.quorum.led = None;
-                self.controller_resigned();
+                self.quorum.changes.push_back(QuorumChange::LostLeadership);
             }
-            Out::Stopped => self.raft_stopped(),
-            Out::Fatal { reason } => self.fatal(reason),
+            Out::Stopped => self.quorum.changes.push_back(QuorumChange::Stopped),
+            Out::Fatal { reason } => self.env.fatal(reason),
         }
+    }
+
+    fn append_control(&mut self, offset: Offset, epoch: LeaderEpoch, record: ControlRecord) {
+        let batch = control_batch(offset, epoch, self.env.now.wall_ms, &[record]);
+        let appended = self.quorum.log.append_as_leader(&batch, epoch, AppendOrigin::Raft, self.env.now);
+        self.env.must(appended, "the metadata log");
     }
 
     fn leader_changed(&mut self, leader: Option<NodeId>, epoch: LeaderEpoch) {
         self.quorum.leader = leader;
         self.quorum.epoch = epoch;
         let who = leader.map_or("nobody".to_owned(), |id| format!("node {id}"));
-        self.log(Level::Info, format!("{who} leads the quorum in epoch {epoch}"));
-        self.controller_moved();
+        self.env.log(Level::Info, format!("{who} leads the quorum in epoch {epoch}"));
+        self.quorum.changes.push_back(QuorumChange::Leader);
     }
 
     fn raft_call(&mut self, to: Peer, call: CallId, request: kr_raft::Request) {
@@ -142,10 +149,15 @@ impl Node {
                 _ => unreachable!("every other request is a message"),
             },
         };
-        let timeout = self.settings.quorum_request_timeout;
+        let timeout = self.env.settings.quorum_request_timeout;
         let tag = CallTag::Raft { call };
-        let ended =
-            self.links.call(purpose, (&host, port), Call { tag, body, timeout }, self.now, &mut self.out);
+        let ended = self.env.links.call(
+            purpose,
+            (&host, port),
+            Call { tag, body, timeout },
+            self.env.now,
+            &mut self.env.out,
+        );
         if let Some(ended) = ended {
             let result = Err(call_error(ended.result.err()));
             self.quorum.events.push_back(kr_raft::Event::Response { call, result });
@@ -174,27 +186,12 @@ impl Node {
         self.raft_event(kr_raft::Event::Response { call, result });
     }
 
-    /// Handles a request of another node for the raft state machine. Returns `None` if it is not such a request.
-    pub(crate) fn raft_request(&mut self, ctx: &Context, request: &RequestKind) -> Option<Answer> {
-        let read = raft_messages::read_request(request.clone())?;
-        Some(match read {
-            Ok(read) => {
-                let id = RequestId(ctx.token.0);
-                self.raft_event(kr_raft::Event::Request { id, request: read });
-                Answer::Later
-            }
-            Err(why) => {
-                refusals::answer(request, raft_messages::code_of(request, why), "invalid raft request")
-            }
-        })
-    }
-
     fn raft_reply(&mut self, id: RequestId, response: &kr_raft::Response) {
         match response {
             kr_raft::Response::Fetch(fetch) => self.reply_raft_fetch(id, fetch, Bytes::new()),
             other => {
                 if let Some(message) = raft_messages::response(other, Bytes::new()) {
-                    self.respond(Token(id.0), message);
+                    self.env.respond(Token(id.0), message);
                 }
             }
         }
@@ -202,15 +199,15 @@ impl Node {
 
     fn reply_raft_fetch(&mut self, id: RequestId, response: &kr_raft::FetchResponse, records: Bytes) {
         let token = Token(id.0);
-        let Some((correlation_id, version)) = self.conns.header(token) else { return };
+        let Some((correlation_id, version)) = self.env.conns.header(token) else { return };
         let topic = if version >= raft_fetch::FIRST_BY_ID {
             TopicRef::Id(TopicId::METADATA)
         } else {
             TopicRef::Name(StrBytes::from_static_str(raft_messages::METADATA_TOPIC))
         };
         match raft_fetch::response(response, topic, records).encode(correlation_id, version) {
-            Ok(frame) => self.respond_frame(token, frame.into_iter().map(Into::into).collect()),
-            Err(error) => self.fatal(format!("an answer cannot be encoded: {error}")),
+            Ok(frame) => self.env.respond_frame(token, frame.into_iter().map(Into::into).collect()),
+            Err(error) => self.env.fatal(format!("an answer cannot be encoded: {error}")),
         }
     }
 
@@ -236,17 +233,17 @@ impl Node {
         if upto == 0 {
             return;
         }
-        let appended = self.quorum.log.append_as_follower(&bytes.slice(..upto), last_epoch, self.now);
-        self.must(appended, "the metadata log");
+        let appended = self.quorum.log.append_as_follower(&bytes.slice(..upto), last_epoch, self.env.now);
+        self.env.must(appended, "the metadata log");
     }
 
     fn flush_metadata(&mut self, id: FlushId) {
         match self.quorum.log.unflushed() {
             Ok(Some(request)) => {
-                self.flush(request.files, FlushPurpose::Metadata { id, mark: request.mark });
+                self.env.flush(request.files, FlushPurpose::Metadata { id, mark: request.mark });
             }
             Ok(None) => self.quorum.events.push_back(kr_raft::Event::Flushed { id }),
-            Err(error) => self.fatal(format!("cannot flush the metadata log: {error}")),
+            Err(error) => self.env.fatal(format!("cannot flush the metadata log: {error}")),
         }
     }
 
@@ -256,45 +253,39 @@ impl Node {
         self.raft_event(kr_raft::Event::Flushed { id });
     }
 
+    fn restart_log(&mut self, snapshot: SnapshotId) {
+        let restarted = self.quorum.log.truncate_fully_and_start_at(snapshot.end);
+        self.env.must(restarted, "the metadata log");
+    }
+
     fn install_snapshot(&mut self, snapshot: SnapshotId) {
         let installed = self.quorum.store.install_snapshot(snapshot);
-        let Some(image) = self.must(installed, "a snapshot") else { return };
-        let restarted = self.quorum.log.truncate_fully_and_start_at(snapshot.end);
-        self.must(restarted, "the metadata log");
+        let Some(image) = self.env.must(installed, "a snapshot") else { return };
+        self.restart_log(snapshot);
         self.quorum.loader.install(image);
         self.quorum.unpublished = true;
         self.quorum.applied = snapshot.end;
         self.quorum.committed = self.quorum.committed.max(snapshot.end);
         let size = self.quorum.store.snapshot_size(snapshot).unwrap_or(0);
-        self.quorum.snapshots.add(kr_raft::Snapshot { id: snapshot, size }, self.now.mono);
+        self.quorum.snapshots.add(kr_raft::Snapshot { id: snapshot, size }, self.env.now.mono);
     }
 
-    /// Applies committed records and publishes the changes. Returns `true` if there were any.
-    pub(crate) fn apply_committed(&mut self) -> bool {
-        let mut moved = false;
-        if self.quorum.may_apply && self.quorum.applied < self.quorum.committed {
-            let from = self.quorum.applied;
-            let applied = match self.quorum.log.read(from, APPLY_BYTES, true, self.quorum.committed) {
-                Ok(bytes) => self.quorum.apply(&bytes),
-                Err(error) => Err(format!("cannot read the metadata log at {from}: {error}")),
-            };
-            if let Err(reason) = applied {
-                self.fatal(reason);
-                return moved;
-            }
-            moved = self.quorum.applied > from;
-            self.quorum.may_apply = self.quorum.applied >= self.quorum.committed;
+    /// Applies committed records. Returns `true` if there were any, and `None` after a fatal error.
+    pub(crate) fn apply_committed(&mut self) -> Option<bool> {
+        let from = self.quorum.applied;
+        if !self.quorum.may_apply || from >= self.quorum.committed {
+            return Some(false);
         }
-        if std::mem::take(&mut self.quorum.unpublished)
-            && let Some(delta) = self.quorum.loader.publish()
-        {
-            self.publish_to_broker(&delta);
-            moved = true;
+        let applied = match self.quorum.log.read(from, APPLY_BYTES, true, self.quorum.committed) {
+            Ok(bytes) => self.quorum.apply(&bytes),
+            Err(error) => Err(format!("cannot read the metadata log at {from}: {error}")),
+        };
+        if let Err(reason) = applied {
+            self.env.fatal(reason);
+            return None;
         }
-        if moved {
-            self.maybe_snapshot();
-        }
-        moved
+        self.quorum.may_apply = self.quorum.applied >= self.quorum.committed;
+        Some(self.quorum.applied > from)
     }
 }
 

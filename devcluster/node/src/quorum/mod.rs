@@ -1,13 +1,13 @@
 //! Raft state machine of a node with the metadata log, its files, and the metadata that results from committed records.
 //!
-//! The rules for elections and commits are in `kr_raft`. [`run`] passes events to the state machine.
+//! The rules for elections and commits are in `kr_raft`. [`driver`] passes events to the state machine.
 
 use std::collections::VecDeque;
 
 use bytes::Bytes;
 use kr_log::{Log, Origin as AppendOrigin};
-use kr_metadata::Image;
 use kr_metadata::loader::Loader;
+use kr_metadata::{Delta, Image};
 use kr_raft::{CallId, Raft};
 use kr_wire::batch::{BatchBuilder, Batches};
 use kr_wire::ids::{LeaderEpoch, NodeId, Offset};
@@ -22,6 +22,17 @@ pub(crate) mod raft_fetch;
 pub(crate) mod raft_messages;
 pub(crate) mod snapshots;
 pub(crate) mod store;
+
+/// Change of the quorum that concerns other parts of the node.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum QuorumChange {
+    /// The leader or the epoch has changed.
+    Leader,
+    /// This node no longer leads the quorum.
+    LostLeadership,
+    /// The raft state machine has completed its shutdown.
+    Stopped,
+}
 
 /// Raft state machine with its log and files.
 pub(crate) struct Quorum {
@@ -44,6 +55,7 @@ pub(crate) struct Quorum {
     applied_ms: i64,
     pub(crate) snapshots: Snapshots,
     events: VecDeque<kr_raft::Event>,
+    changes: VecDeque<QuorumChange>,
     /// True if applied changes have not been published yet.
     unpublished: bool,
     /// False after records were applied in this turn and more are committed.
@@ -76,9 +88,20 @@ impl Quorum {
             applied_ms: now.wall_ms,
             snapshots,
             events: VecDeque::new(),
+            changes: VecDeque::new(),
             unpublished: true,
             may_apply: true,
         }
+    }
+
+    /// Returns the oldest change that the node has not handled yet.
+    pub(crate) fn next_change(&mut self) -> Option<QuorumChange> {
+        self.changes.pop_front()
+    }
+
+    /// Makes the applied records visible in the image, and returns their changes.
+    pub(crate) fn publish(&mut self) -> Option<Delta> {
+        if std::mem::take(&mut self.unpublished) { self.loader.publish() } else { None }
     }
 
     /// Returns the leader of the quorum, if known.

@@ -7,8 +7,8 @@ use kr_raft::{Snapshot, SnapshotId};
 use kr_wire::time::Mono;
 
 use super::Quorum;
+use super::driver::QuorumDriver;
 use crate::config::Settings;
-use crate::node::Node;
 use crate::output::Level;
 
 /// Interval between two checks for old snapshots (Kafka: 60 s).
@@ -67,10 +67,12 @@ impl Snapshots {
 /// last snapshot, a clean stop writes a new one, so that the next start has less to replay.
 const REPLAYED_AT_START: u64 = 20;
 
-impl Node {
+impl QuorumDriver<'_> {
     /// Writes a snapshot if it is due and no metadata transaction is open.
     pub(crate) fn maybe_snapshot(&mut self) {
-        if !self.quorum.snapshots.is_due(&self.settings, self.now.mono) || self.quorum.in_transaction() {
+        if !self.quorum.snapshots.is_due(&self.env.settings, self.env.now.mono)
+            || self.quorum.in_transaction()
+        {
             return;
         }
         if let Some(snapshot) = self.write_snapshot() {
@@ -81,7 +83,7 @@ impl Node {
     /// Writes a snapshot before the node stops, if the next start would otherwise replay many records.
     pub(crate) fn snapshot_for_restart(&mut self) {
         let is_worth_it =
-            self.quorum.snapshots.bytes_since > self.settings.snapshot_bytes / REPLAYED_AT_START;
+            self.quorum.snapshots.bytes_since > self.env.settings.snapshot_bytes / REPLAYED_AT_START;
         if is_worth_it && !self.quorum.in_transaction() {
             self.write_snapshot();
         }
@@ -92,21 +94,21 @@ impl Node {
         let records = self.quorum.image().records();
         let bytes = snapshot::write(&records, id.epoch, self.quorum.applied_ms());
         let written = self.quorum.store.write_snapshot(id, &bytes);
-        let snapshot = self.must(written, "a snapshot")?;
-        self.log(Level::Info, format!("wrote the metadata snapshot {id} of {} bytes", bytes.len()));
-        self.quorum.snapshots.add(snapshot, self.now.mono);
+        let snapshot = self.env.must(written, "a snapshot")?;
+        self.env.log(Level::Info, format!("wrote the metadata snapshot {id} of {} bytes", bytes.len()));
+        self.quorum.snapshots.add(snapshot, self.env.now.mono);
         Some(snapshot)
     }
 
     /// Deletes old snapshots, and log segments that newer snapshots cover.
     pub(crate) fn clean_snapshots(&mut self) {
-        let now = self.now;
+        let now = self.env.now;
         if self.quorum.snapshots.clean_at > now.mono {
             return;
         }
         self.quorum.snapshots.clean_at = now.mono + CLEAN_INTERVAL;
         while let Some((old, next)) =
-            self.quorum.snapshots.obsolete(self.quorum.log.size_bytes(), &self.settings, now.mono)
+            self.quorum.snapshots.obsolete(self.quorum.log.size_bytes(), &self.env.settings, now.mono)
         {
             if next.end > self.quorum.committed() {
                 break;
@@ -115,8 +117,8 @@ impl Node {
             let log = &mut self.quorum.log;
             let moved = log.advance_start(next.end).and_then(|()| log.retain(high_watermark, now));
             let removed = self.quorum.store.remove_snapshot(old);
-            self.must(moved, "the metadata log");
-            self.must(removed, "a snapshot");
+            self.env.must(moved, "the metadata log");
+            self.env.must(removed, "a snapshot");
             self.quorum.snapshots.list.remove(0);
             self.raft_event(kr_raft::Event::LogStartMoved { start: next.end });
         }

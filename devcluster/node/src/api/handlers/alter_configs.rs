@@ -8,35 +8,22 @@
 
 use kr_metadata::configs::{Scope, validate_broker_change};
 use kr_metadata::image::ResourceType;
-use kr_wire::error_code::ErrorCode;
-use kr_wire::message::{RequestKind, ResponseKind, StrBytes};
-use kr_wire::messages::alter_configs_response::AlterConfigsResourceResponse as AlterResult;
+use kr_wire::message::{RequestKind, StrBytes};
 use kr_wire::messages::incremental_alter_configs_request::AlterableConfig;
-use kr_wire::messages::incremental_alter_configs_response::AlterConfigsResourceResponse as IncrementalResult;
-use kr_wire::messages::{AlterConfigsResponse, IncrementalAlterConfigsResponse};
+
+use crate::network::rejected_items::RejectedItem;
 
 /// `OpType` of IncrementalAlterConfigs that replaces the value.
 const SET: i8 = 0;
 
-/// Resource whose changes this broker rejects. The controller decides about the others (Kafka:
-/// `ConfigAdminManager.preprocess`).
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Refused {
-    /// Index of the resource in the request.
-    place: usize,
-    resource_type: i8,
-    name: StrBytes,
-    message: StrBytes,
-}
-
 /// Removes and returns the resources that must not be forwarded. `scope` contains the configs as seen by this broker.
-pub(crate) fn take_refused(scope: &Scope<'_>, request: &mut RequestKind) -> Vec<Refused> {
+pub(crate) fn take_refused(scope: &Scope<'_>, request: &mut RequestKind) -> Vec<RejectedItem> {
     let mut refused = Vec::new();
     let mut place = 0;
     let mut keeps = |resource_type, name: &StrBytes, verdict: Result<(), String>| {
         if let Err(message) = &verdict {
             let (name, message) = (name.clone(), StrBytes::from_string(message.clone()));
-            refused.push(Refused { place, resource_type, name, message });
+            refused.push(RejectedItem { place, resource_type, name, message });
         }
         place += 1;
         verdict.is_ok()
@@ -56,46 +43,6 @@ pub(crate) fn take_refused(scope: &Scope<'_>, request: &mut RequestKind) -> Vec<
         _ => {}
     }
     refused
-}
-
-/// Returns the response to a request without any resources left to forward. Returns `None` if there are some.
-pub(crate) fn empty_response(request: &RequestKind) -> Option<ResponseKind> {
-    match request {
-        RequestKind::AlterConfigs(request) if request.resources.is_empty() => {
-            Some(ResponseKind::AlterConfigs(AlterConfigsResponse::default()))
-        }
-        RequestKind::IncrementalAlterConfigs(request) if request.resources.is_empty() => {
-            Some(ResponseKind::IncrementalAlterConfigs(IncrementalAlterConfigsResponse::default()))
-        }
-        _ => None,
-    }
-}
-
-/// Inserts the results for rejected resources into the response of the controller, at their original positions.
-pub(crate) fn with_refused(mut response: ResponseKind, refused: Vec<Refused>) -> ResponseKind {
-    let code = ErrorCode::INVALID_REQUEST.0;
-    for Refused { place, resource_type, name, message } in refused {
-        match &mut response {
-            ResponseKind::AlterConfigs(response) => {
-                let result = AlterResult::default()
-                    .with_error_code(code)
-                    .with_error_message(Some(message))
-                    .with_resource_type(resource_type)
-                    .with_resource_name(name);
-                response.responses.insert(place.min(response.responses.len()), result);
-            }
-            ResponseKind::IncrementalAlterConfigs(response) => {
-                let result = IncrementalResult::default()
-                    .with_error_code(code)
-                    .with_error_message(Some(message))
-                    .with_resource_type(resource_type)
-                    .with_resource_name(name);
-                response.responses.insert(place.min(response.responses.len()), result);
-            }
-            _ => {}
-        }
-    }
-    response
 }
 
 /// Checks the changes of one resource: the names of configs with their new values.
@@ -124,11 +71,15 @@ mod tests {
     use std::collections::BTreeMap;
 
     use kr_metadata::image::Configs;
+    use kr_wire::error_code::ErrorCode;
     use kr_wire::ids::NodeId;
-    use kr_wire::messages::IncrementalAlterConfigsRequest;
+    use kr_wire::message::ResponseKind;
     use kr_wire::messages::incremental_alter_configs_request::AlterConfigsResource;
+    use kr_wire::messages::incremental_alter_configs_response::AlterConfigsResourceResponse as IncrementalResult;
+    use kr_wire::messages::{IncrementalAlterConfigsRequest, IncrementalAlterConfigsResponse};
 
     use super::*;
+    use crate::network::rejected_items::with_rejected;
 
     const NODE: NodeId = NodeId(2);
     const DELETE: i8 = 1;
@@ -164,7 +115,7 @@ mod tests {
         if refused.is_empty() {
             return None;
         }
-        match with_refused(response.into(), refused) {
+        match with_rejected(response.into(), refused) {
             ResponseKind::IncrementalAlterConfigs(r) => {
                 Some(r.responses.iter().map(|r| ErrorCode(r.error_code)).collect())
             }

@@ -8,7 +8,6 @@
 
 use std::path::Path;
 
-use kr_metadata::image::Image;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::message::ResponseKind;
 use kr_wire::messages::alter_replica_log_dirs_response::{
@@ -17,18 +16,17 @@ use kr_wire::messages::alter_replica_log_dirs_response::{
 use kr_wire::messages::{AlterReplicaLogDirsRequest, AlterReplicaLogDirsResponse};
 use kr_wire::topic_ref::TopicRef;
 
-use crate::api::action::Action;
-use crate::broker::replica::Replicas;
+use crate::broker::driver::BrokerDriver;
 use crate::log_dirs::LogDirs;
-use crate::network::request::Answer;
+use crate::network::request::{Answer, Context};
 
 /// Handles AlterReplicaLogDirs.
 pub(crate) fn handle(
-    image: &Image,
-    replicas: &Replicas,
-    dirs: &mut LogDirs,
-    request: &AlterReplicaLogDirsRequest,
-) -> Action {
+    driver: &mut BrokerDriver<'_>,
+    _: &Context,
+    request: AlterReplicaLogDirsRequest,
+) -> Answer {
+    let (image, replicas, dirs) = (driver.quorum.image(), &driver.broker.replicas, &mut driver.env.log_dirs);
     let (mut results, mut moves) = (Vec::new(), Vec::new());
     for dir in &request.dirs {
         let to = Path::new(dir.path.as_str());
@@ -59,7 +57,10 @@ pub(crate) fn handle(
         }
     }
     let response = AlterReplicaLogDirsResponse::default().with_results(results);
-    Action::MoveLogs(moves, Answer::now(ResponseKind::AlterReplicaLogDirs(response)))
+    for (key, to) in moves {
+        driver.replica_driver().move_log(key, &to);
+    }
+    Answer::now(ResponseKind::AlterReplicaLogDirs(response))
 }
 
 /// Checks that a directory exists and works.

@@ -15,8 +15,8 @@ use kr_wire::messages::{ApiVersionsRequest, ApiVersionsResponse};
 
 use crate::api::table;
 use crate::config::NodeConfig;
+use crate::env::Env;
 use crate::event::Listener;
-use crate::network::conns::Conns;
 use crate::network::request::{Answer, Context};
 use crate::quorum::Quorum;
 
@@ -29,20 +29,14 @@ const FIRST_WITH_LEVEL_ZERO: i16 = 4;
 const ANY_NODE: i32 = -1;
 
 /// Handles ApiVersions.
-pub(crate) fn handle(
-    config: &NodeConfig,
-    quorum: &Quorum,
-    conns: &mut Conns,
-    ctx: &Context,
-    request: &ApiVersionsRequest,
-) -> Answer {
-    if let Err(code) = check(config, ctx, request) {
+pub(crate) fn handle(env: &mut Env, quorum: &Quorum, ctx: &Context, request: &ApiVersionsRequest) -> Answer {
+    if let Err(code) = check(&env.config, ctx, request) {
         let refused = ApiVersionsResponse::default().with_error_code(code.0);
         return Answer::now(ResponseKind::ApiVersions(refused));
     }
     if ctx.version >= FIRST_WITH_FEATURES {
         let software = format!("{} {}", request.client_software_name, request.client_software_version);
-        conns.introduced(ctx.token, software);
+        env.conns.introduced(ctx.token, software);
     }
     let image = quorum.image();
     let supported = kr_metadata::features::supported()

@@ -7,19 +7,12 @@
 //! left out: delegation tokens, which require authentication
 
 use kr_wire::error_code::ErrorCode;
-use kr_wire::message::{RequestKind, ResponseKind};
+use kr_wire::message::RequestKind;
 
-use crate::network::refusals::refuse;
+use crate::network::refusals;
+use crate::network::request::Answer;
 
-/// Returns the response to a request for delegation tokens, or `None` for other requests.
-pub(crate) fn answer(request: &RequestKind) -> Option<ResponseKind> {
-    match request {
-        RequestKind::CreateDelegationToken(_)
-        | RequestKind::RenewDelegationToken(_)
-        | RequestKind::ExpireDelegationToken(_)
-        | RequestKind::DescribeDelegationToken(_) => {
-            refuse(request, ErrorCode::DELEGATION_TOKEN_REQUEST_NOT_ALLOWED, "")
-        }
-        _ => None,
-    }
+/// Rejects a request for delegation tokens.
+pub(crate) fn reject(request: &RequestKind) -> Answer {
+    refusals::answer(request, ErrorCode::DELEGATION_TOKEN_REQUEST_NOT_ALLOWED, "")
 }

@@ -12,16 +12,15 @@ use kr_metadata::image::Image;
 use kr_metadata::topic_name;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::Offset;
-use kr_wire::message::{ResponseKind, StrBytes};
+use kr_wire::message::StrBytes;
 use kr_wire::messages::delete_records_request::DeleteRecordsPartition;
 use kr_wire::messages::delete_records_response::{DeleteRecordsPartitionResult, DeleteRecordsTopicResult};
 use kr_wire::messages::{DeleteRecordsRequest, DeleteRecordsResponse};
 
 use crate::broker::replica::Replicas;
-use crate::broker::replica::delete_waits::{DeleteRecordsWait, PendingDeletion};
+use crate::broker::replica::delete_waits::{DeleteRecordsWait, PendingDeletion, complete_delete_records};
 use crate::broker::replica::lookup::AllowedReplicas;
 use crate::broker::replica::partition::PartitionKey;
-use crate::network::conns::Token;
 use crate::network::request::{Answer, Context};
 use crate::view::ClusterView;
 
@@ -92,41 +91,6 @@ fn delete_records(
         return Err(ErrorCode::KAFKA_STORAGE_ERROR);
     }
     Ok((key, offset))
-}
-
-/// Answers a request if no partition is pending or if it has timed out.
-pub(crate) fn complete_delete_records(
-    image: &Image,
-    replicas: &mut Replicas,
-    token: Token,
-    mut wait: DeleteRecordsWait,
-    give_up: bool,
-) -> Answer {
-    let pending = std::mem::take(&mut wait.pending);
-    for partition in pending {
-        let (topic, index) = partition.place;
-        let answer = &mut wait.response.topics[topic].partitions[index];
-        match low_watermark(image, replicas, partition.key) {
-            Err(code) => answer.error_code = code.0,
-            Ok(low) if low >= partition.offset => answer.low_watermark = low.0,
-            Ok(low) if give_up => {
-                answer.low_watermark = low.0;
-                answer.error_code = ErrorCode::REQUEST_TIMED_OUT.0;
-            }
-            Ok(_) => wait.pending.push(partition),
-        }
-    }
-    if wait.pending.is_empty() {
-        return Answer::now(ResponseKind::DeleteRecords(wait.response));
-    }
-    replicas.deletions.add(token, wait);
-    Answer::Later
-}
-
-fn low_watermark(image: &Image, replicas: &Replicas, key: PartitionKey) -> Result<Offset, ErrorCode> {
-    let partition = replicas.get(key).filter(|p| p.is_leader());
-    let partition = partition.ok_or(ErrorCode::NOT_LEADER_OR_FOLLOWER)?;
-    Ok(partition.low_watermark(|id| image.broker(id).is_some_and(|b| !b.fenced)))
 }
 
 #[cfg(test)]

@@ -8,15 +8,15 @@
 use std::collections::BTreeMap;
 
 use kr_metadata::controller::AclFilter;
-use kr_metadata::image::Image;
 use kr_wire::message::{ResponseKind, StrBytes};
 use kr_wire::messages::describe_acls_response::{AclDescription, DescribeAclsResource};
 use kr_wire::messages::{DescribeAclsRequest, DescribeAclsResponse};
 
-use crate::network::request::Answer;
+use crate::network::request::{Answer, Context};
+use crate::view::ClusterView;
 
 /// Handles DescribeAcls.
-pub(crate) fn handle(image: &Image, request: &DescribeAclsRequest) -> Answer {
+pub(crate) fn handle(view: &ClusterView<'_>, _: &Context, request: &DescribeAclsRequest) -> Answer {
     let filter = AclFilter {
         resource_type: request.resource_type_filter,
         resource_name: request.resource_name_filter.as_deref(),
@@ -28,7 +28,7 @@ pub(crate) fn handle(image: &Image, request: &DescribeAclsRequest) -> Answer {
     };
     let text = |value: &str| StrBytes::from_string(value.to_owned());
     let mut resources: BTreeMap<(i8, &str, i8), Vec<AclDescription>> = BTreeMap::new();
-    for acl in image.acls().values().filter(|acl| filter.matches(acl)) {
+    for acl in view.image.acls().values().filter(|acl| filter.matches(acl)) {
         let entry = AclDescription::default()
             .with_principal(text(&acl.principal))
             .with_host(text(&acl.host))

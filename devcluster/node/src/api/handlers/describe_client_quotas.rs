@@ -5,14 +5,15 @@
 //! kips: 546, 612
 //! left out: enforcement of quotas
 
-use kr_metadata::image::{Image, QuotaKey};
+use kr_metadata::image::QuotaKey;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::message::{ResponseKind, StrBytes};
 use kr_wire::messages::describe_client_quotas_request::ComponentData;
 use kr_wire::messages::describe_client_quotas_response::{EntityData, EntryData, ValueData};
 use kr_wire::messages::{DescribeClientQuotasRequest, DescribeClientQuotasResponse};
 
-use crate::network::request::Answer;
+use crate::network::request::{Answer, Context};
+use crate::view::ClusterView;
 
 /// Types of entities that can have quotas.
 const ENTITY_TYPES: [&str; 3] = ["user", "client-id", "ip"];
@@ -23,10 +24,10 @@ const DEFAULT: i8 = 1;
 const ANY: i8 = 2;
 
 /// Handles DescribeClientQuotas.
-pub(crate) fn handle(image: &Image, request: &DescribeClientQuotasRequest) -> Answer {
+pub(crate) fn handle(view: &ClusterView<'_>, _: &Context, request: &DescribeClientQuotasRequest) -> Answer {
     let response = match check(&request.components) {
         Ok(()) => {
-            let quotas = image.quotas().iter();
+            let quotas = view.image.quotas().iter();
             let matching = quotas.filter(|(entity, _)| matches(entity, &request.components, request.strict));
             let entries = matching.map(|(entity, values)| {
                 let values = values.iter().map(|(key, value)| {

@@ -17,8 +17,9 @@ use kr_wire::messages::describe_log_dirs_response::{
 };
 use kr_wire::messages::{DescribeLogDirsRequest, DescribeLogDirsResponse, TopicName};
 
+use crate::broker::driver::BrokerDriver;
 use crate::broker::replica::Replicas;
-use crate::log_dirs::{LogDir, LogDirs};
+use crate::log_dirs::LogDir;
 use crate::network::request::{Answer, Context};
 
 /// First version with the space of the file system.
@@ -26,12 +27,11 @@ const FIRST_WITH_SPACE: i16 = 4;
 
 /// Handles DescribeLogDirs.
 pub(crate) fn handle(
-    dirs: &LogDirs,
-    replicas: &Replicas,
-    disk: &dyn Disk,
+    driver: &mut BrokerDriver<'_>,
     ctx: &Context,
-    request: &DescribeLogDirsRequest,
+    request: DescribeLogDirsRequest,
 ) -> Answer {
+    let (dirs, replicas, disk) = (&driver.env.log_dirs, &driver.broker.replicas, &*driver.env.disk);
     let filter = Filter::new(request.topics.as_deref());
     let results = dirs.iter().map(|dir| describe(replicas, disk, ctx, dir, &filter)).collect();
     let response = DescribeLogDirsResponse::default().with_results(results);

@@ -5,7 +5,6 @@
 //! kips: 664
 //! left out: authorization
 
-use kr_metadata::image::Image;
 use kr_wire::ids::Offset;
 use kr_wire::message::ResponseKind;
 use kr_wire::messages::describe_producers_response::{PartitionResponse, ProducerState, TopicResponse};
@@ -13,17 +12,29 @@ use kr_wire::messages::{DescribeProducersRequest, DescribeProducersResponse};
 
 use crate::broker::replica::Replicas;
 use crate::broker::replica::lookup::AllowedReplicas;
-use crate::network::request::Answer;
+use crate::network::request::{Answer, Context};
+use crate::view::ClusterView;
 
 /// Leader epoch if the client does not send one.
 const NO_EPOCH: i32 = -1;
 
 /// Handles DescribeProducers.
-pub(crate) fn handle(image: &Image, replicas: &Replicas, request: &DescribeProducersRequest) -> Answer {
+pub(crate) fn handle(
+    view: &ClusterView<'_>,
+    replicas: &mut Replicas,
+    _: &Context,
+    request: &DescribeProducersRequest,
+) -> Answer {
     let topics = request.topics.iter().map(|topic| {
         let partitions = topic.partition_indexes.iter().map(|index| {
             let answer = PartitionResponse::default().with_partition_index(*index).with_error_message(None);
-            match replicas.answering_partition(image, &topic.name, *index, NO_EPOCH, AllowedReplicas::Any) {
+            match replicas.answering_partition(
+                view.image,
+                &topic.name,
+                *index,
+                NO_EPOCH,
+                AllowedReplicas::Any,
+            ) {
                 Ok((_, partition)) => {
                     let producers = partition.log.producers();
                     answer.with_active_producers(producers.iter().map(state).collect())

@@ -15,13 +15,16 @@ use kr_wire::messages::describe_quorum_response::{
 };
 use kr_wire::messages::{BrokerId, DescribeQuorumRequest, DescribeQuorumResponse, TopicName};
 
+use crate::env::Env;
 use crate::network::request::{Answer, Context};
+use crate::quorum::Quorum;
 
 /// First version with directory ids, listeners and error messages.
 const FIRST_WITH_NODES: i16 = 2;
 
 /// Handles DescribeQuorum on the controller listener, and forwarded requests.
-pub(crate) fn handle(raft: &Raft, ctx: &Context, request: &DescribeQuorumRequest) -> Answer {
+pub(crate) fn handle(_: &mut Env, quorum: &Quorum, ctx: &Context, request: &DescribeQuorumRequest) -> Answer {
+    let raft = &quorum.raft;
     let response = if !asks_for_metadata_log(request) {
         unknown_partitions(request)
     } else {

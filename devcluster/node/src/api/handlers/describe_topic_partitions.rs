@@ -21,11 +21,15 @@ use kr_wire::messages::{
 
 use super::metadata::{broker_ids, offline_replicas, reachable_leader, topic_name_of};
 use crate::network::advertised::TOPIC_OPERATIONS;
-use crate::network::request::Answer;
+use crate::network::request::{Answer, Context};
 use crate::view::ClusterView;
 
 /// Handles DescribeTopicPartitions.
-pub(crate) fn handle(view: &ClusterView<'_>, request: &DescribeTopicPartitionsRequest) -> Answer {
+pub(crate) fn handle(
+    view: &ClusterView<'_>,
+    _: &Context,
+    request: &DescribeTopicPartitionsRequest,
+) -> Answer {
     let limit = view.configs().broker_i64("max.request.partition.size.limit");
     let limit = limit.min(i64::from(request.response_partition_limit)).max(1);
     let limit = usize::try_from(limit).unwrap_or(1);

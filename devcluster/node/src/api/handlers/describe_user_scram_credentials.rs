@@ -16,22 +16,27 @@ use kr_wire::messages::describe_user_scram_credentials_response::{
 };
 use kr_wire::messages::{DescribeUserScramCredentialsRequest, DescribeUserScramCredentialsResponse};
 
-use crate::network::request::Answer;
+use crate::network::request::{Answer, Context};
+use crate::view::ClusterView;
 
 /// SCRAM-SHA-256 and SCRAM-SHA-512.
 const MECHANISMS: [i8; 2] = [1, 2];
 
 /// Handles DescribeUserScramCredentials.
-pub(crate) fn handle(image: &Image, request: &DescribeUserScramCredentialsRequest) -> Answer {
+pub(crate) fn handle(
+    view: &ClusterView<'_>,
+    _: &Context,
+    request: &DescribeUserScramCredentialsRequest,
+) -> Answer {
     let asked = request.users.iter().flatten().map(|user| user.name.to_string());
     let mut users: BTreeMap<String, usize> = BTreeMap::new();
     for user in asked {
         *users.entry(user).or_default() += 1;
     }
     if users.is_empty() {
-        users = image.scram().keys().map(|(_, user)| (user.clone(), 1)).collect();
+        users = view.image.scram().keys().map(|(_, user)| (user.clone(), 1)).collect();
     }
-    let results = users.iter().map(|(user, times)| describe(image, user, *times)).collect();
+    let results = users.iter().map(|(user, times)| describe(view.image, user, *times)).collect();
     let response =
         DescribeUserScramCredentialsResponse::default().with_error_message(None).with_results(results);
     Answer::now(ResponseKind::DescribeUserScramCredentials(response))

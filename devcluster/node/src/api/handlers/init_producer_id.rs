@@ -12,20 +12,20 @@ use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::ProducerId;
 use kr_wire::messages::InitProducerIdRequest;
 
-use crate::api::action::Action;
+use crate::broker::txn::TxnDriver;
 use crate::broker::txn::responses::init_refused;
-use crate::network::request::Answer;
+use crate::network::request::{Answer, Context};
 
 /// Handles InitProducerId.
-pub(crate) fn handle(request: &InitProducerIdRequest) -> Action {
-    let expected = match expected(request) {
+pub(crate) fn handle(driver: &mut TxnDriver<'_>, ctx: &Context, request: InitProducerIdRequest) -> Answer {
+    let expected = match expected(&request) {
         Ok(expected) => expected,
-        Err(code) => return Answer::now(init_refused(code)).into(),
+        Err(code) => return Answer::now(init_refused(code)),
     };
-    let Some(transactional_id) = &request.transactional_id else { return Action::InitIdempotentProducer };
+    let Some(transactional_id) = &request.transactional_id else { return driver.producer_id(ctx.token) };
     let transactional_id = transactional_id.to_string();
     let request = InitProducer { transactional_id, timeout_ms: request.transaction_timeout_ms, expected };
-    Action::InitTransactionalProducer(request)
+    driver.transactional_producer_id(ctx, request)
 }
 
 /// Returns the current producer if the request recovers from an error. Id and epoch must be both set or both absent.

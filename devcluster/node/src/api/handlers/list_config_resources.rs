@@ -14,6 +14,7 @@ use kr_wire::messages::list_config_resources_response::ConfigResource;
 use kr_wire::messages::{ListConfigResourcesRequest, ListConfigResourcesResponse};
 
 use crate::network::request::{Answer, Context};
+use crate::view::ClusterView;
 
 /// First version with the requested types.
 const FIRST_WITH_KINDS: i16 = 1;
@@ -23,7 +24,7 @@ const ALL: [ResourceType; 4] =
     [ResourceType::Topic, ResourceType::Broker, ResourceType::ClientMetrics, ResourceType::Group];
 
 /// Handles ListConfigResources.
-pub(crate) fn handle(image: &Image, ctx: &Context, request: &ListConfigResourcesRequest) -> Answer {
+pub(crate) fn handle(view: &ClusterView<'_>, ctx: &Context, request: &ListConfigResourcesRequest) -> Answer {
     let asked: Option<Vec<ResourceType>> = match request.resource_types.as_slice() {
         _ if ctx.version < FIRST_WITH_KINDS => Some(vec![ResourceType::ClientMetrics]),
         [] => Some(ALL.to_vec()),
@@ -31,7 +32,7 @@ pub(crate) fn handle(image: &Image, ctx: &Context, request: &ListConfigResources
     };
     let response = match asked {
         Some(kinds) => {
-            let found = kinds.iter().flat_map(|kind| resources(image, *kind));
+            let found = kinds.iter().flat_map(|kind| resources(view.image, *kind));
             ListConfigResourcesResponse::default().with_config_resources(found.collect())
         }
         None => ListConfigResourcesResponse::default().with_error_code(ErrorCode::UNSUPPORTED_VERSION.0),

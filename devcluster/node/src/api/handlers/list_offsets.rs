@@ -21,6 +21,7 @@ use crate::broker::replica::Replicas;
 use crate::broker::replica::lookup::AllowedReplicas;
 use crate::broker::replica::partition::Partition;
 use crate::network::request::{Answer, Context};
+use crate::view::ClusterView;
 
 /// First version whose response contains the leader epoch of the offset.
 const FIRST_WITH_EPOCH: i16 = 4;
@@ -63,8 +64,8 @@ fn wanted(timestamp: i64, version: i16) -> Result<Wanted, ErrorCode> {
 
 /// Handles ListOffsets.
 pub(crate) fn handle(
-    image: &Image,
-    replicas: &Replicas,
+    view: &ClusterView<'_>,
+    replicas: &mut Replicas,
     ctx: &Context,
     request: &ListOffsetsRequest,
 ) -> Answer {
@@ -81,7 +82,7 @@ pub(crate) fn handle(
             let found = if twice.contains(&(topic.name.as_str(), partition.partition_index)) {
                 Err(ErrorCode::INVALID_REQUEST)
             } else {
-                list_offset(image, replicas, &topic.name, partition, &requester)
+                list_offset(view.image, replicas, &topic.name, partition, &requester)
             };
             match found {
                 Ok(found) => answer

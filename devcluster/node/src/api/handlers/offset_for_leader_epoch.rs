@@ -7,7 +7,6 @@
 //! left out: authorization
 
 use kr_log::Log;
-use kr_metadata::image::Image;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::LeaderEpoch;
 use kr_wire::message::ResponseKind;
@@ -16,17 +15,23 @@ use kr_wire::messages::{OffsetForLeaderEpochRequest, OffsetForLeaderEpochRespons
 
 use crate::broker::replica::Replicas;
 use crate::broker::replica::lookup::AllowedReplicas;
-use crate::network::request::Answer;
+use crate::network::request::{Answer, Context};
+use crate::view::ClusterView;
 
 /// Handles OffsetForLeaderEpoch.
-pub(crate) fn handle(image: &Image, replicas: &Replicas, request: &OffsetForLeaderEpochRequest) -> Answer {
+pub(crate) fn handle(
+    view: &ClusterView<'_>,
+    replicas: &mut Replicas,
+    _: &Context,
+    request: &OffsetForLeaderEpochRequest,
+) -> Answer {
     let is_from_node = request.replica_id.0 >= 0;
     let topics = request.topics.iter().map(|topic| {
         let partitions = topic.partitions.iter().map(|asked| {
             let (answer, epoch) =
                 (EpochEndOffset::default().with_partition(asked.partition), asked.current_leader_epoch);
             let found = replicas.answering_partition(
-                image,
+                view.image,
                 &topic.topic,
                 asked.partition,
                 epoch,

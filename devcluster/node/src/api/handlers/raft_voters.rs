@@ -6,17 +6,22 @@
 //! left out: changes of the quorum, which require kraft.version 1
 
 use kr_wire::error_code::ErrorCode;
-use kr_wire::message::{RequestKind, ResponseKind};
+use kr_wire::message::RequestKind;
 
-use crate::network::refusals::refuse;
+use crate::network::refusals;
+use crate::network::request::Answer;
 
-/// Returns the response to a request that changes the voters, or `None` for other requests.
-pub(crate) fn answer(request: &RequestKind) -> Option<ResponseKind> {
-    let change = match request {
-        RequestKind::AddRaftVoter(_) => "adding",
-        RequestKind::RemoveRaftVoter(_) => "removing",
-        _ => return None,
-    };
+/// Rejects AddRaftVoter.
+pub(crate) fn reject_add(request: &RequestKind) -> Answer {
+    reject(request, "adding")
+}
+
+/// Rejects RemoveRaftVoter.
+pub(crate) fn reject_remove(request: &RequestKind) -> Answer {
+    reject(request, "removing")
+}
+
+fn reject(request: &RequestKind, change: &str) -> Answer {
     let message = format!("Cluster doesn't support {change} voter because the kraft.version feature is 0");
-    refuse(request, ErrorCode::UNSUPPORTED_VERSION, &message)
+    refusals::answer(request, ErrorCode::UNSUPPORTED_VERSION, &message)
 }

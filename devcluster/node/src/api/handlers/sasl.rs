@@ -6,17 +6,16 @@
 //! left out: SASL
 
 use kr_wire::error_code::ErrorCode;
-use kr_wire::message::{RequestKind, ResponseKind};
+use kr_wire::message::RequestKind;
 
-use crate::network::refusals::refuse;
+use crate::network::refusals;
+use crate::network::request::Answer;
 
-/// Returns the response to an authentication request, or `None` for other requests.
-pub(crate) fn answer(request: &RequestKind) -> Option<ResponseKind> {
-    let message = "the listener is PLAINTEXT: connect without SASL";
-    match request {
-        RequestKind::SaslHandshake(_) | RequestKind::SaslAuthenticate(_) => {
-            refuse(request, ErrorCode::ILLEGAL_SASL_STATE, message)
-        }
-        _ => None,
-    }
+/// Rejects an authentication request.
+pub(crate) fn reject(request: &RequestKind) -> Answer {
+    refusals::answer(
+        request,
+        ErrorCode::ILLEGAL_SASL_STATE,
+        "the listener is PLAINTEXT: connect without SASL",
+    )
 }

@@ -9,29 +9,21 @@
 //! kips: 932, 1191, 1206, 1222
 //! left out: authorization, quotas
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
 use kr_coordinator::{AcquireMode, AcquireRequest};
 use kr_metadata::features::SHARE_VERSION;
 use kr_wire::error_code::ErrorCode;
-use kr_wire::ids::{LeaderEpoch, NodeId, PartitionId, TopicId};
+use kr_wire::ids::{PartitionId, TopicId};
 use kr_wire::message::{ResponseKind, StrBytes};
-use kr_wire::messages::share_fetch_response::{
-    AcquiredRecords, NodeEndpoint, PartitionData, ShareFetchableTopicResponse,
-};
-use kr_wire::messages::{BrokerId, GroupId, ShareFetchRequest, ShareFetchResponse};
-use kr_wire::topic_ref::TopicRef;
+use kr_wire::messages::{GroupId, ShareFetchRequest, ShareFetchResponse};
 
-use crate::api::action::Action;
 use crate::broker::replica::partition::PartitionKey;
+use crate::broker::share::ShareDriver;
 use crate::broker::share::acknowledgements::{Asked, Outcomes, acknowledgement};
-use crate::broker::share::fetching::FetchedPartition;
 use crate::broker::share::requests::{NewShareRequest, ShareFetchWait, ShareRequest, Stage};
-use crate::broker::share::sessions::{ENDS, SessionChange, ShareMember, ShareSessions};
-use crate::event::ConnId;
-use crate::network::advertised::leader_hint;
+use crate::broker::share::sessions::{ENDS, SessionChange, ShareMember};
 use crate::network::request::{Answer, Context};
 use crate::view::ClusterView;
 
@@ -56,78 +48,40 @@ macro_rules! acknowledgements {
 }
 pub(super) use acknowledgements;
 
-/// Adds the result of a partition to the response to ShareFetch or ShareAcknowledge. If it sends the member to another
-/// broker, its leader is added too.
-macro_rules! add_partition {
-    ($view:ident, $local:expr, $response:ident, $topic:ident, $key:ident, $data:ident, $is_elsewhere:expr) => {
-        if $is_elsewhere {
-            let (leader, endpoint) =
-                leader_hint($view.image, &TopicRef::Id($key.topic), $key.partition, $local);
-            $data.current_leader.leader_id = NodeId::to_wire(leader.leader);
-            $data.current_leader.leader_epoch = LeaderEpoch::to_wire(leader.epoch);
-            let endpoint = endpoint.map(|leader| {
-                NodeEndpoint::default()
-                    .with_node_id(BrokerId(leader.node.0))
-                    .with_host(leader.host)
-                    .with_port(leader.port)
-                    .with_rack(leader.rack)
-            });
-            $response.node_endpoints.extend(endpoint.filter(|new| !$response.node_endpoints.contains(new)));
-        }
-        match $response.responses.last_mut().filter(|last| last.topic_id == $key.topic.0) {
-            Some(last) => last.partitions.push($data),
-            None => {
-                let topic = $topic::default().with_topic_id($key.topic.0);
-                $response.responses.push(topic.with_partitions(vec![$data]));
-            }
-        }
-    };
-}
-pub(super) use add_partition;
-
 /// Handles ShareFetch.
-pub(crate) fn handle(
-    view: &ClusterView<'_>,
-    sessions: &mut ShareSessions,
-    conn: Option<ConnId>,
-    ctx: &Context,
-    request: &ShareFetchRequest,
-) -> Action {
+pub(crate) fn handle(driver: &mut ShareDriver<'_>, ctx: &Context, request: ShareFetchRequest) -> Answer {
+    let view = &driver.env.view(driver.quorum);
     let member = match member(view, request.group_id.as_ref(), request.member_id.as_ref()) {
         Ok(member) => member,
-        Err(code) => return refused(code).into(),
+        Err(code) => return refused(code),
     };
     let is_empty =
         (request.max_bytes, request.min_bytes, request.max_records, request.max_wait_ms) == (0, 0, 0, 0);
-    let Some(conn) = conn.filter(|_| !request.is_renew_ack || is_empty) else {
-        return refused(ErrorCode::INVALID_REQUEST).into();
+    let Some(conn) = driver.env.conns.conn_of(ctx.token).filter(|_| !request.is_renew_ack || is_empty) else {
+        return refused(ErrorCode::INVALID_REQUEST);
     };
     let asked = acknowledgements!(request.topics);
     let asked: Vec<Asked> =
         asked.filter(|(_, batches): &Asked| batches.as_ref().is_none_or(|b| !b.is_empty())).collect();
-    let change = session_change(request, !asked.is_empty());
+    let change = session_change(&request, !asked.is_empty());
     let max_sessions = view.configs().broker_i64("group.share.max.share.sessions");
     let max_sessions = usize::try_from(max_sessions).unwrap_or(usize::MAX);
     let max_wait = Duration::from_millis(u64::try_from(request.max_wait_ms).unwrap_or(0));
     let deadline = view.now.mono + max_wait;
-    let partitions = sessions.fetch(&member, conn, change, max_sessions);
+    let partitions = driver.shares.sessions.fetch(&member, conn, change, max_sessions);
     let ends_session = request.share_session_epoch == ENDS;
     let (stage, asked) = match partitions {
         Err(code) if code == ErrorCode::SHARE_SESSION_LIMIT_REACHED => {
             (Stage::Refused { code, at: deadline }, Vec::new())
         }
-        Err(code) => return refused(code).into(),
+        Err(code) => return refused(code),
         Ok(_) if ends_session || request.is_renew_ack => (Stage::Fetched(Vec::new()), asked),
-        Ok(partitions) => (Stage::Fetching(wait(view, request, &member, partitions)), asked),
+        Ok(partitions) => (Stage::Fetching(wait(view, &request, &member, partitions)), asked),
     };
     let (outcomes, renews) = (Outcomes::default(), request.is_renew_ack);
     let request = ShareRequest { member, local: ctx.local.ip(), outcomes, ends_session, stage };
-    Action::Share(Box::new(NewShareRequest {
-        request,
-        acknowledgements: asked,
-        renews,
-        is_late: max_wait.is_zero(),
-    }))
+    let request = NewShareRequest { request, acknowledgements: asked, renews, is_late: max_wait.is_zero() };
+    driver.begin_share_request(ctx.token, request)
 }
 
 fn session_change(request: &ShareFetchRequest, has_acknowledgements: bool) -> SessionChange {
@@ -191,46 +145,4 @@ fn refused(code: ErrorCode) -> Answer {
 
 fn keys(topic: kr_wire::ids::Uuid, partitions: impl Iterator<Item = i32>) -> Vec<PartitionKey> {
     partitions.map(|index| PartitionKey { topic: TopicId(topic), partition: PartitionId(index) }).collect()
-}
-
-/// The response to a request whose records and acknowledgements are known.
-pub(crate) fn response(view: &ClusterView<'_>, request: ShareRequest) -> ResponseKind {
-    let lock_duration = view.share_config(&request.member.group).lock_duration;
-    let mut response = ShareFetchResponse::default()
-        .with_acquisition_lock_timeout_ms(i32::try_from(lock_duration.as_millis()).unwrap_or(i32::MAX));
-    let fetched = match request.stage {
-        Stage::Fetched(fetched) => fetched,
-        Stage::Refused { code, .. } => return ResponseKind::ShareFetch(response.with_error_code(code.0)),
-        Stage::Acknowledge | Stage::Fetching(_) => Vec::new(),
-    };
-    let mut partitions: BTreeMap<PartitionKey, PartitionData> =
-        fetched.into_iter().map(|fetched| (fetched.key, partition_data(fetched))).collect();
-    for (key, code) in request.outcomes.codes {
-        let data = PartitionData::default().with_partition_index(key.partition.0);
-        partitions.entry(key).or_insert(data).acknowledge_error_code = code.0;
-    }
-    for (key, mut data) in partitions {
-        let is_elsewhere = [data.error_code, data.acknowledge_error_code].into_iter().any(is_elsewhere);
-        add_partition!(view, request.local, response, ShareFetchableTopicResponse, key, data, is_elsewhere);
-    }
-    ResponseKind::ShareFetch(response)
-}
-
-fn partition_data(fetched: FetchedPartition) -> PartitionData {
-    let acquired = fetched.acquired.iter().map(|range| {
-        AcquiredRecords::default()
-            .with_first_offset(range.first.0)
-            .with_last_offset(range.end.0 - 1)
-            .with_delivery_count(range.deliveries)
-    });
-    PartitionData::default()
-        .with_partition_index(fetched.key.partition.0)
-        .with_error_code(fetched.code.0)
-        .with_acquired_records(acquired.collect())
-        .with_records(Some(fetched.records))
-}
-
-/// Returns true if an error sends the member to another broker.
-pub(crate) fn is_elsewhere(code: i16) -> bool {
-    matches!(ErrorCode(code), ErrorCode::NOT_LEADER_OR_FOLLOWER | ErrorCode::FENCED_LEADER_EPOCH)
 }

@@ -9,39 +9,84 @@
 
 use kr_coordinator::GroupRequest;
 use kr_metadata::features::SHARE_VERSION;
-use kr_metadata::image::Image;
 use kr_wire::error_code::ErrorCode;
-use kr_wire::message::RequestKind;
+use kr_wire::messages::{
+    AlterShareGroupOffsetsRequest, DeleteShareGroupOffsetsRequest, DescribeShareGroupOffsetsRequest,
+    ShareGroupDescribeRequest, ShareGroupHeartbeatRequest,
+};
 
-use crate::api::action::Action;
+use crate::broker::group::GroupDriver;
 use crate::broker::group::responses::GroupApi;
 use crate::network::refusals;
 use crate::network::request::{Answer, Context};
 
-/// Handles the requests about share groups.
-pub(crate) fn handle(image: &Image, ctx: &Context, request: RequestKind) -> Action {
-    if image.feature_level(SHARE_VERSION) == 0 {
-        let message =
-            "share groups are disabled: run kr feature upgrade share.version=1, or use a consumer group";
-        return refusals::answer(&request, ErrorCode::UNSUPPORTED_VERSION, message).into();
+/// Error message while the cluster has share groups disabled.
+const DISABLED: &str =
+    "share groups are disabled: run kr feature upgrade share.version=1, or use a consumer group";
+
+/// Handles ShareGroupHeartbeat.
+pub(crate) fn heartbeat(
+    driver: &mut GroupDriver<'_>,
+    ctx: &Context,
+    request: ShareGroupHeartbeatRequest,
+) -> Answer {
+    if is_disabled(driver) {
+        return refusals::answer(&request.into(), ErrorCode::UNSUPPORTED_VERSION, DISABLED);
     }
-    let (api, requests) = match request {
-        RequestKind::ShareGroupHeartbeat(r) => (GroupApi::Single, vec![GroupRequest::ShareHeartbeat(r)]),
-        RequestKind::AlterShareGroupOffsets(r) => {
-            (GroupApi::Single, vec![GroupRequest::AlterShareOffsets(r)])
-        }
-        RequestKind::DeleteShareGroupOffsets(r) => {
-            (GroupApi::Single, vec![GroupRequest::DeleteShareOffsets(r)])
-        }
-        RequestKind::ShareGroupDescribe(r) => {
-            (GroupApi::ShareDescribe, r.group_ids.into_iter().map(GroupRequest::ShareDescribe).collect())
-        }
-        RequestKind::DescribeShareGroupOffsets(r) => {
-            let groups = r.groups.iter().map(|group| GroupRequest::SharePartitions(group.group_id.clone()));
-            let groups = groups.collect();
-            (GroupApi::ShareOffsets(r.groups), groups)
-        }
-        _ => return Answer::HangUp(format!("API key {} is not about share groups", ctx.api_key)).into(),
-    };
-    Action::AskGroups(api, requests)
+    driver.ask_group_coordinators(ctx, GroupApi::Single, vec![GroupRequest::ShareHeartbeat(request)])
+}
+
+/// Handles ShareGroupDescribe.
+pub(crate) fn describe(
+    driver: &mut GroupDriver<'_>,
+    ctx: &Context,
+    request: ShareGroupDescribeRequest,
+) -> Answer {
+    if is_disabled(driver) {
+        return refusals::answer(&request.into(), ErrorCode::UNSUPPORTED_VERSION, DISABLED);
+    }
+    let requests = request.group_ids.into_iter().map(GroupRequest::ShareDescribe).collect();
+    driver.ask_group_coordinators(ctx, GroupApi::ShareDescribe, requests)
+}
+
+/// Handles DescribeShareGroupOffsets.
+pub(crate) fn describe_offsets(
+    driver: &mut GroupDriver<'_>,
+    ctx: &Context,
+    request: DescribeShareGroupOffsetsRequest,
+) -> Answer {
+    if is_disabled(driver) {
+        return refusals::answer(&request.into(), ErrorCode::UNSUPPORTED_VERSION, DISABLED);
+    }
+    let requests = request.groups.iter().map(|group| GroupRequest::SharePartitions(group.group_id.clone()));
+    let requests = requests.collect();
+    driver.ask_group_coordinators(ctx, GroupApi::ShareOffsets(request.groups), requests)
+}
+
+/// Handles AlterShareGroupOffsets.
+pub(crate) fn alter_offsets(
+    driver: &mut GroupDriver<'_>,
+    ctx: &Context,
+    request: AlterShareGroupOffsetsRequest,
+) -> Answer {
+    if is_disabled(driver) {
+        return refusals::answer(&request.into(), ErrorCode::UNSUPPORTED_VERSION, DISABLED);
+    }
+    driver.ask_group_coordinators(ctx, GroupApi::Single, vec![GroupRequest::AlterShareOffsets(request)])
+}
+
+/// Handles DeleteShareGroupOffsets.
+pub(crate) fn delete_offsets(
+    driver: &mut GroupDriver<'_>,
+    ctx: &Context,
+    request: DeleteShareGroupOffsetsRequest,
+) -> Answer {
+    if is_disabled(driver) {
+        return refusals::answer(&request.into(), ErrorCode::UNSUPPORTED_VERSION, DISABLED);
+    }
+    driver.ask_group_coordinators(ctx, GroupApi::Single, vec![GroupRequest::DeleteShareOffsets(request)])
+}
+
+fn is_disabled(driver: &GroupDriver<'_>) -> bool {
+    driver.quorum.image().feature_level(SHARE_VERSION) == 0
 }

@@ -9,19 +9,14 @@
 
 use kr_wire::message::RequestKind;
 
-use crate::api::action::Action;
-use crate::broker::share::state_parts::{ShareStateWait, ShareStateWaits, join, split};
+use crate::broker::share::ShareDriver;
+use crate::broker::share::state_parts::split;
 use crate::network::request::{Answer, Context};
 
 /// Handles the requests to a share coordinator.
-pub(crate) fn handle(waits: &mut ShareStateWaits, ctx: &Context, request: RequestKind) -> Action {
-    let Some((api, requests)) = split(request) else {
-        return Answer::HangUp(format!("API key {} is not about share state", ctx.api_key)).into();
-    };
-    if requests.is_empty() {
-        return Answer::now(join(api, Vec::new())).into();
+pub(crate) fn handle(driver: &mut ShareDriver<'_>, ctx: &Context, request: impl Into<RequestKind>) -> Answer {
+    match split(request.into()) {
+        Some((api, requests)) => driver.ask_share_states(ctx.token, api, requests),
+        None => Answer::HangUp(format!("API key {} is not about share state", ctx.api_key)),
     }
-    let parts = requests.iter().map(|request| (request.key.clone(), None)).collect();
-    waits.insert(ctx.token, ShareStateWait { api, parts, missing: requests.len() });
-    Action::AskShareStates(requests)
 }

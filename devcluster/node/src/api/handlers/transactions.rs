@@ -15,16 +15,17 @@ use kr_metadata::image::Image;
 use kr_metadata::topic_name::CONSUMER_OFFSETS;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::ProducerId;
-use kr_wire::message::RequestKind;
 use kr_wire::messages::add_partitions_to_txn_request::{
     AddPartitionsToTxnTopic, AddPartitionsToTxnTransaction,
 };
-use kr_wire::messages::{AddOffsetsToTxnRequest, AddPartitionsToTxnRequest, EndTxnRequest};
+use kr_wire::messages::{
+    AddOffsetsToTxnRequest, AddPartitionsToTxnRequest, DescribeTransactionsRequest, EndTxnRequest,
+    ListTransactionsRequest,
+};
 
-use crate::api::action::Action;
+use crate::broker::txn::TxnDriver;
 use crate::broker::txn::responses::{FIRST_BATCHED, TxnApi};
 use crate::network::request::{Answer, Context};
-use crate::view::ClusterView;
 
 /// First version of EndTxn in which clients get a new epoch for each transaction (KIP-890).
 const FIRST_WITH_EPOCH_BUMP: i16 = 5;
@@ -44,44 +45,55 @@ const STATES: [&str; 8] = [
     "PrepareEpochFence",
 ];
 
-/// Handles all requests for transaction coordinators.
-pub(crate) fn handle(view: &ClusterView<'_>, ctx: &Context, request: RequestKind) -> Action {
-    let (api, requests) = match request {
-        RequestKind::AddPartitionsToTxn(r) => return add_partitions(view.image, ctx, r),
-        RequestKind::AddOffsetsToTxn(r) => (TxnApi::AddOffsets, vec![TxnRequest::Add(add_offsets(view, &r))]),
-        RequestKind::EndTxn(r) => (TxnApi::End, vec![TxnRequest::End(end(&r, ctx.version))]),
-        RequestKind::DescribeTransactions(r) => {
-            (TxnApi::Describe, r.transactional_ids.into_iter().map(TxnRequest::Describe).collect())
-        }
-        RequestKind::ListTransactions(r) => {
-            let unknown = r.state_filters.iter().filter(|state| !STATES.contains(&state.as_str()));
-            return Action::ListTransactions(TxnApi::List(unknown.cloned().collect()), Box::new(r));
-        }
-        _ => return Answer::HangUp(format!("API key {} is not about transactions", ctx.api_key)).into(),
-    };
-    Action::AskTransactions(api, requests.into_iter().map(Ok).collect())
-}
-
-fn add_offsets(view: &ClusterView<'_>, request: &AddOffsetsToTxnRequest) -> AddPartitions {
-    let partition = view.offsets_partition(request.group_id.as_str());
-    AddPartitions {
+/// Handles AddOffsetsToTxn.
+pub(crate) fn add_offsets(
+    driver: &mut TxnDriver<'_>,
+    ctx: &Context,
+    request: AddOffsetsToTxnRequest,
+) -> Answer {
+    let partition = driver.view().offsets_partition(request.group_id.as_str());
+    let request = AddPartitions {
         transactional_id: request.transactional_id.to_string(),
         producer: Producer { id: ProducerId(request.producer_id.0), epoch: request.producer_epoch },
         partitions: BTreeSet::from([TopicPartition { topic: CONSUMER_OFFSETS.to_owned(), partition }]),
         client_version: EXPLICIT,
-    }
+    };
+    driver.ask_transaction_coordinators(ctx, TxnApi::AddOffsets, vec![Ok(TxnRequest::Add(request))])
 }
 
-fn end(request: &EndTxnRequest, version: i16) -> EndTransaction {
-    EndTransaction {
+/// Handles EndTxn.
+pub(crate) fn end(driver: &mut TxnDriver<'_>, ctx: &Context, request: EndTxnRequest) -> Answer {
+    let request = EndTransaction {
         transactional_id: request.transactional_id.to_string(),
         producer: Producer { id: ProducerId(request.producer_id.0), epoch: request.producer_epoch },
         ending: if request.committed { Ending::Commit } else { Ending::Abort },
-        client_version: if version >= FIRST_WITH_EPOCH_BUMP { IMPLICIT } else { EXPLICIT },
-    }
+        client_version: if ctx.version >= FIRST_WITH_EPOCH_BUMP { IMPLICIT } else { EXPLICIT },
+    };
+    driver.ask_transaction_coordinators(ctx, TxnApi::End, vec![Ok(TxnRequest::End(request))])
 }
 
-fn add_partitions(image: &Image, ctx: &Context, request: AddPartitionsToTxnRequest) -> Action {
+/// Handles DescribeTransactions.
+pub(crate) fn describe(
+    driver: &mut TxnDriver<'_>,
+    ctx: &Context,
+    request: DescribeTransactionsRequest,
+) -> Answer {
+    let parts = request.transactional_ids.into_iter().map(|id| Ok(TxnRequest::Describe(id))).collect();
+    driver.ask_transaction_coordinators(ctx, TxnApi::Describe, parts)
+}
+
+/// Handles ListTransactions.
+pub(crate) fn list(driver: &mut TxnDriver<'_>, ctx: &Context, request: ListTransactionsRequest) -> Answer {
+    let unknown = request.state_filters.iter().filter(|state| !STATES.contains(&state.as_str()));
+    driver.list_transactions(ctx, TxnApi::List(unknown.cloned().collect()), &request)
+}
+
+/// Handles AddPartitionsToTxn.
+pub(crate) fn add_partitions(
+    driver: &mut TxnDriver<'_>,
+    ctx: &Context,
+    request: AddPartitionsToTxnRequest,
+) -> Answer {
     let transactions = match ctx.version >= FIRST_BATCHED {
         true => request.transactions,
         false => vec![
@@ -96,7 +108,7 @@ fn add_partitions(image: &Image, ctx: &Context, request: AddPartitionsToTxnReque
     for transaction in transactions {
         let partitions = partitions(&transaction.topics);
         named.push((transaction.transactional_id.clone(), partitions.clone()));
-        if let Some(refused) = refuse_unknown(image, &partitions) {
+        if let Some(refused) = refuse_unknown(driver.quorum.image(), &partitions) {
             parts.push(Err(TxnResponse::Verify(refused)));
             continue;
         }
@@ -113,7 +125,7 @@ fn add_partitions(image: &Image, ctx: &Context, request: AddPartitionsToTxnReque
             false => TxnRequest::Add(request),
         }));
     }
-    Action::AskTransactions(TxnApi::AddPartitions(named), parts)
+    driver.ask_transaction_coordinators(ctx, TxnApi::AddPartitions(named), parts)
 }
 
 /// Returns error codes for all partitions if any of them does not exist. In this case, none is added.

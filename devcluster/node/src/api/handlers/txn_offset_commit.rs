@@ -8,23 +8,17 @@
 
 use std::collections::BTreeMap;
 
-use kr_coordinator::{GroupRequest, Producer};
-use kr_metadata::topic_name::CONSUMER_OFFSETS;
+use kr_coordinator::Producer;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::ProducerId;
 use kr_wire::messages::offset_commit_request::{OffsetCommitRequestPartition, OffsetCommitRequestTopic};
 use kr_wire::messages::{OffsetCommitRequest, TxnOffsetCommitRequest};
-use kr_wire::topic_ref::TopicRef;
 
-use crate::api::action::Action;
 use crate::broker::group::offset_topics::known_commits;
-use crate::broker::group::responses::{GroupApi, KnownCommit};
-use crate::broker::replica::Replicas;
-use crate::broker::replica::partition::PartitionKey;
-use crate::broker::replica::verified::FirstWrite;
-use crate::broker::txn::writes::{Refused, TxnClient, TxnWrite, Work};
-use crate::network::request::Context;
-use crate::view::ClusterView;
+use crate::broker::group::responses::KnownCommit;
+use crate::broker::txn::TxnDriver;
+use crate::broker::txn::writes::{TxnClient, TxnWrite, Work};
+use crate::network::request::{Answer, Context};
 
 /// First version with the error TRANSACTION_ABORTABLE.
 const FIRST_WITH_ABORTABLE: i16 = 4;
@@ -42,73 +36,24 @@ fn client(version: i16) -> TxnClient {
 }
 
 /// Handles TxnOffsetCommit.
-pub(crate) fn handle(
-    view: &ClusterView<'_>,
-    replicas: &Replicas,
-    ctx: &Context,
-    request: TxnOffsetCommitRequest,
-) -> Action {
+pub(crate) fn handle(driver: &mut TxnDriver<'_>, ctx: &Context, request: TxnOffsetCommitRequest) -> Answer {
     let transactional_id = request.transactional_id.to_string();
     let producer = Producer { id: ProducerId(request.producer_id.0), epoch: request.producer_epoch };
-    let (request, refused) = known_commits(view.image, commit(request), ctx.version >= FIRST_BY_ID);
+    let (request, refused) =
+        known_commits(driver.quorum.image(), commit(request), ctx.version >= FIRST_BY_ID);
     let known = KnownCommit { request, refused };
     if known.request.topics.is_empty() {
-        return known.refuse(ErrorCode::NONE).into();
+        return known.refuse(ErrorCode::NONE);
     }
     if known.request.group_id.is_empty() {
-        return known.refuse(ErrorCode::INVALID_GROUP_ID).into();
+        return known.refuse(ErrorCode::INVALID_GROUP_ID);
     }
-    let Some(key) = group_partition(view, replicas, known.request.group_id.as_str()) else {
-        return known.refuse(ErrorCode::NOT_COORDINATOR).into();
+    let Some(key) = driver.group_partition(known.request.group_id.as_str()) else {
+        return known.refuse(ErrorCode::NOT_COORDINATOR);
     };
     let (ctx, client, work) = (ctx.clone(), client(ctx.version), Work::OffsetCommit(known));
     let partitions = BTreeMap::from([(key, 0)]);
-    Action::WriteInTransaction(Box::new(TxnWrite {
-        ctx,
-        transactional_id,
-        producer,
-        client,
-        partitions,
-        work,
-    }))
-}
-
-/// Passes the offsets to the group coordinator, unless the transaction coordinator rejected the partition of the group.
-pub(crate) fn perform(
-    view: &ClusterView<'_>,
-    replicas: &Replicas,
-    ctx: &Context,
-    producer: Producer,
-    commit: KnownCommit,
-    refused: &Refused,
-) -> Action {
-    if let Some(code) = refused.values().next() {
-        return commit.refuse(unconfirmed(*code, ctx.version)).into();
-    }
-    let Producer { id, epoch } = producer;
-    let write = FirstWrite { producer: id, epoch, sequence: 0, begins_at_zero: false };
-    let key = group_partition(view, replicas, commit.request.group_id.as_str());
-    let partition = key.and_then(|key| replicas.get(key)).filter(|p| p.is_leader());
-    match partition.map(|partition| partition.check_first_write(write)) {
-        Some(Ok(())) => {
-            let KnownCommit { request, refused } = commit;
-            let api = GroupApi::Commit { refused, is_transactional: true };
-            Action::AskGroups(api, vec![GroupRequest::TxnOffsetCommit(producer, request)])
-        }
-        Some(Err(code)) => commit.refuse(code).into(),
-        None => commit.refuse(ErrorCode::NOT_COORDINATOR).into(),
-    }
-}
-
-/// Converts the error, because older clients retry only errors that a group coordinator usually returns.
-fn unconfirmed(code: ErrorCode, version: i16) -> ErrorCode {
-    match code {
-        ErrorCode::NETWORK_EXCEPTION => ErrorCode::COORDINATOR_LOAD_IN_PROGRESS,
-        ErrorCode::CONCURRENT_TRANSACTIONS if version < FIRST_IMPLICIT => {
-            ErrorCode::COORDINATOR_LOAD_IN_PROGRESS
-        }
-        code => code,
-    }
+    driver.write_in_transaction(TxnWrite { ctx, transactional_id, producer, client, partitions, work })
 }
 
 /// Converts the request to an OffsetCommit, without the producer.
@@ -132,10 +77,4 @@ fn commit(request: TxnOffsetCommitRequest) -> OffsetCommitRequest {
         .with_member_id(request.member_id)
         .with_group_instance_id(request.group_instance_id)
         .with_topics(topics.collect())
-}
-
-/// Returns the `__consumer_offsets` partition of a group, if this broker hosts it.
-fn group_partition(view: &ClusterView<'_>, replicas: &Replicas, group: &str) -> Option<PartitionKey> {
-    let partition = view.offsets_partition(group);
-    replicas.find_partition(view.image, &TopicRef::Name(CONSUMER_OFFSETS.into()), partition).ok()
 }

@@ -4,8 +4,7 @@
 use std::sync::Arc;
 
 use kr_coordinator::{
-    AppendId, Caller, ClusterMetadata, GroupRequest, GroupShard, Output, Replayed, ShareCallId,
-    ShareStateRequest, ShareStateResult,
+    AppendId, Caller, ClusterMetadata, GroupRequest, GroupShard, Output, Replayed, ShareStateResult,
 };
 use kr_metadata::{Delta, topic_name};
 use kr_wire::error_code::ErrorCode;
@@ -14,28 +13,52 @@ use kr_wire::primitives::DecodeError;
 use kr_wire::time::Now;
 
 use self::cluster_metadata::GroupSetup;
-use super::Broker;
-use super::coordinators::{Coordinators, Leadership, Shard, call_own_methods};
+use self::responses::GroupWaits;
+use super::auto_create::AutoCreate;
+use super::coordinators::{CoordinatorDriver, Coordinators, Leadership, Shard, call_own_methods};
 use super::replica::partition::PartitionKey;
 use super::replica::waits::CoordinatorKind;
-use super::share::state_queries::ShareStateResults;
+use super::replica::{ReplicaDriver, Replicas};
+use super::share::{ShareDriver, Shares};
+use crate::config::Settings;
+use crate::env::Env;
 use crate::network::conns::Token;
-use crate::node::Node;
+use crate::quorum::Quorum;
+use crate::view::ClusterView;
 
 pub(crate) mod cluster_metadata;
 pub(crate) mod offset_topics;
 pub(crate) mod requests;
 pub(crate) mod responses;
 
+/// Group coordinators of a broker, with the requests that wait for them.
+pub(crate) struct Groups {
+    pub(crate) coordinators: Coordinators<GroupShard>,
+    waits: GroupWaits,
+}
+
+impl Groups {
+    pub(crate) fn new(settings: &Settings, seed: u64) -> Self {
+        let setup = GroupSetup::new(settings.groups.clone(), seed);
+        Self { coordinators: Coordinators::new(setup), waits: GroupWaits::new() }
+    }
+}
+
+/// Group coordinators with the parts of the node that they use.
+pub(crate) struct GroupDriver<'a> {
+    pub(crate) groups: &'a mut Groups,
+    pub(crate) shares: &'a mut Shares,
+    pub(crate) replicas: &'a mut Replicas,
+    pub(crate) auto_create: &'a mut AutoCreate,
+    pub(crate) quorum: &'a Quorum,
+    pub(crate) env: &'a mut Env,
+}
+
 impl Shard for GroupShard {
     const KIND: CoordinatorKind = CoordinatorKind::Groups;
     const TOPIC: &'static str = topic_name::CONSUMER_OFFSETS;
     type Setup = GroupSetup;
     type Output = Output;
-
-    fn coordinators(broker: &mut Broker) -> &mut Coordinators<Self> {
-        &mut broker.groups
-    }
 
     fn create(setup: &mut GroupSetup) -> Self {
         setup.create_shard()
@@ -49,39 +72,55 @@ impl Shard for GroupShard {
         GroupShard::replay_end_transaction(self, producer, committed);
     }
 
-    fn activate(&mut self, node: &mut Node) {
-        if let Some(cluster) = node.metadata_for_groups() {
-            self.set_cluster_metadata(cluster);
-        }
-        self.loaded(node.now);
-    }
-
     call_own_methods!();
 
     fn appended(&mut self, id: AppendId, result: Result<Offset, ErrorCode>, now: Now) {
         GroupShard::appended(self, id, result.map(drop), now);
     }
+}
 
-    fn perform(node: &mut Node, led: Leadership, output: Output) {
+impl CoordinatorDriver for GroupDriver<'_> {
+    type Shard = GroupShard;
+
+    fn parts(&mut self) -> (&mut Coordinators<GroupShard>, ReplicaDriver<'_>) {
+        let replicas = ReplicaDriver { replicas: self.replicas, quorum: self.quorum, env: self.env };
+        (&mut self.groups.coordinators, replicas)
+    }
+
+    fn activate(&mut self, shard: &mut GroupShard) {
+        shard.set_cluster_metadata(self.metadata_for_groups());
+        shard.loaded(self.env.now);
+    }
+
+    fn perform(&mut self, led: Leadership, output: Output) {
         match output {
             Output::Reply { token, response } => {
-                let request = node.broker.as_mut().and_then(|broker| broker.groups.answered(token));
+                let request = self.groups.coordinators.answered(token);
                 if let Some((request, place)) = request {
-                    node.group_replied(request, place, response);
+                    self.group_replied(request, place, response);
                 }
             }
             Output::Append { id, records, transaction } => {
-                node.append_of_shard::<Self>(led, id, &records, transaction);
+                self.append_of_shard(led, id, &records, transaction);
             }
-            Output::ShareState { id, requests } => node.ask_for_group(led, id, requests),
+            Output::ShareState { id, requests } => self.share_driver().ask_for_group(led, id, requests),
         }
     }
 }
 
-impl Node {
+impl GroupDriver<'_> {
+    pub(crate) fn view(&self) -> ClusterView<'_> {
+        self.env.view(self.quorum)
+    }
+
+    fn share_driver(&mut self) -> ShareDriver<'_> {
+        let Self { shares, replicas, auto_create, quorum, env, .. } = self;
+        ShareDriver { shares, replicas, auto_create, quorum, env }
+    }
+
     /// Passes a request to its shard. The request concerns one group, or all groups of a partition.
     ///
-    /// The response is passed to [`Node::group_replied`] with the same request and position.
+    /// The response is passed to [`Self::group_replied`] with the same request and position.
     pub(crate) fn ask_group(
         &mut self,
         partition: PartitionId,
@@ -89,11 +128,10 @@ impl Node {
         caller: Caller,
         to: (Token, usize),
     ) {
-        let now = self.now;
-        let cluster = cluster_metadata::is_needed_for(&request).then(|| self.metadata_for_groups()).flatten();
-        let Some(broker) = &mut self.broker else { return };
-        let Some((shard, token)) = broker.groups.accept(partition, to) else {
-            let code = self.missing_coordinator::<GroupShard>();
+        let now = self.env.now;
+        let cluster = cluster_metadata::is_needed_for(&request).then(|| self.metadata_for_groups());
+        let Some((shard, token)) = self.groups.coordinators.accept(partition, to) else {
+            let code = self.groups.coordinators.missing(self.quorum.image());
             let response = request.refuse(code, caller.api_version);
             return self.group_replied(to.0, to.1, response);
         };
@@ -101,25 +139,27 @@ impl Node {
             shard.set_cluster_metadata(cluster);
         }
         shard.handle(request, caller, token, now);
-        self.drain_shard::<GroupShard>(partition);
+        self.drain_shard(partition);
     }
 
     /// Returns the current topics and group configs for the shards.
-    fn metadata_for_groups(&mut self) -> Option<Arc<ClusterMetadata>> {
-        let (quorum, node) = (&self.quorum, self.config.node_id);
+    fn metadata_for_groups(&mut self) -> Arc<ClusterMetadata> {
+        let (quorum, node) = (self.quorum, self.env.config.node_id);
         let read = || cluster_metadata::read(quorum.image(), quorum.applied(), node);
-        self.broker.as_mut().map(|broker| broker.groups.setup.cluster_metadata(read))
+        self.groups.coordinators.setup.cluster_metadata(read)
     }
 
-    /// Sends a request of a shard to the share coordinators, and passes their results to the shard.
-    fn ask_for_group(&mut self, led: Leadership, id: ShareCallId, requests: Vec<ShareStateRequest>) {
-        let answered = move |node: &mut Self, results: ShareStateResults| {
-            let now = node.now;
+    /// Passes the results of share coordinators to the shards that asked for them. Returns `true` if there were any.
+    pub(crate) fn receive_share_states(&mut self) -> bool {
+        let now = self.env.now;
+        let mut has_received = false;
+        while let Some((led, id, results)) = self.shares.next_group_results() {
             let code = |result: ShareStateResult| result.err().unwrap_or(ErrorCode::NONE);
             let results = results.into_iter().map(|(at, result)| (at, code(result))).collect();
-            node.change_shard_of(led, |shard: &mut GroupShard| shard.share_state_answered(id, results, now));
-        };
-        self.ask_share_coordinators(requests, Box::new(answered));
+            self.change_shard_of(led, |shard| shard.share_state_answered(id, results, now));
+            has_received = true;
+        }
+        has_received
     }
 
     /// Reports to a shard that the marker of a transaction is replicated in its partition.
@@ -129,8 +169,7 @@ impl Node {
         producer: ProducerId,
         committed: bool,
     ) {
-        let Some(broker) = &mut self.broker else { return };
-        if let Some(shard) = broker.groups.shard_of(key) {
+        if let Some(shard) = self.groups.coordinators.shard_of(key) {
             shard.replay_end_transaction(producer, committed);
         }
     }
@@ -138,12 +177,10 @@ impl Node {
     /// Updates the group coordinators for committed metadata. They move with the leaders of their partitions, and
     /// offsets of deleted topics are removed.
     pub(crate) fn publish_to_groups(&mut self, delta: &Delta) {
-        if let Some(broker) = &mut self.broker
-            && cluster_metadata::has_changed(delta)
-        {
-            broker.groups.setup.forget_cluster_metadata();
+        if cluster_metadata::has_changed(delta) {
+            self.groups.coordinators.setup.forget_cluster_metadata();
         }
-        self.move_coordinators::<GroupShard>(delta);
+        self.move_coordinators(delta);
         if delta.deleted.is_empty() {
             return;
         }
@@ -152,7 +189,7 @@ impl Node {
             .iter()
             .map(|topic| (topic.name.to_string(), topic.partitions.keys().copied().collect()))
             .collect();
-        let now = self.now;
+        let now = self.env.now;
         self.change_shards(|_: &GroupShard| true, |shard| shard.partitions_deleted(&deleted, now));
     }
 }

@@ -1,23 +1,28 @@
 //! Passes the parts of a request to the group coordinators, and answers it when all of them have responded.
 
-use kr_coordinator::{Caller, GroupRequest, GroupResponse};
+use kr_coordinator::{Caller, GroupRequest, GroupResponse, MISSING_INTERNAL_TOPICS};
 use kr_wire::ids::PartitionId;
-use kr_wire::message::ResponseKind;
+use kr_wire::message::{ResponseKind, StrBytes};
 use kr_wire::messages::ListGroupsRequest;
+use kr_wire::time::Mono;
 
+use super::GroupDriver;
 use super::offset_topics::add_topic_ids;
 use super::responses::{GroupApi, GroupWait};
-use crate::api::handlers::streams_groups::create_internal_topics;
+use crate::broker::auto_create::AutoCreate;
 use crate::network::conns::Token;
 use crate::network::request::{Answer, Context};
-use crate::node::Node;
 
-impl Node {
+/// Maximum number of failed topics in the status of a member.
+const MAX_FAILURES: usize = 3;
+
+impl GroupDriver<'_> {
     /// Passes a request to all group coordinators of this broker.
-    pub(crate) fn list_groups(&mut self, ctx: &Context, request: &ListGroupsRequest) {
-        let partitions = self.broker.as_ref().map(|b| b.groups.coordinated()).unwrap_or_default();
+    pub(crate) fn list_groups(&mut self, ctx: &Context, request: &ListGroupsRequest) -> Answer {
+        let partitions = self.groups.coordinators.coordinated();
         let requests = partitions.iter().map(|_| GroupRequest::List(request.clone())).collect();
         self.begin_groups(ctx, GroupApi::List, partitions, requests);
+        Answer::Later
     }
 
     /// Passes requests to the coordinators of their groups.
@@ -26,12 +31,13 @@ impl Node {
         ctx: &Context,
         api: GroupApi,
         requests: Vec<GroupRequest>,
-    ) {
+    ) -> Answer {
         let view = self.view();
         let partition =
             |request: &GroupRequest| view.offsets_partition(request.group_id().unwrap_or_default());
         let partitions = requests.iter().map(partition).collect();
         self.begin_groups(ctx, api, partitions, requests);
+        Answer::Later
     }
 
     fn begin_groups(
@@ -43,8 +49,7 @@ impl Node {
     ) {
         let parts = requests.iter().map(|_| None).collect();
         let wait = GroupWait { version: ctx.version, api, parts, missing: requests.len() };
-        let Some(broker) = &mut self.broker else { return };
-        broker.group_waits.insert(ctx.token, wait);
+        self.groups.waits.insert(ctx.token, wait);
         if requests.is_empty() {
             return self.finish_groups(ctx.token);
         }
@@ -60,9 +65,8 @@ impl Node {
 
     /// Handles the response of one coordinator.
     pub(crate) fn group_replied(&mut self, request: Token, place: usize, response: GroupResponse) {
-        let Some(broker) = &mut self.broker else { return };
-        let response = create_internal_topics(&mut broker.auto_create, self.now.mono, response);
-        let Some(wait) = broker.group_waits.get_mut(&request) else { return };
+        let response = create_internal_topics(self.auto_create, self.env.now.mono, response);
+        let Some(wait) = self.groups.waits.get_mut(&request) else { return };
         wait.missing -= usize::from(wait.parts[place].replace(response).is_none());
         if wait.missing == 0 {
             self.finish_groups(request);
@@ -70,19 +74,43 @@ impl Node {
     }
 
     fn finish_groups(&mut self, token: Token) {
-        let Some(wait) = self.broker.as_mut().and_then(|b| b.group_waits.remove(&token)) else { return };
+        let Some(wait) = self.groups.waits.remove(&token) else { return };
         let version = wait.version;
         let wait = match wait.api {
-            GroupApi::ShareOffsets(groups) => return self.read_share_offsets(token, groups, wait.parts),
+            GroupApi::ShareOffsets(groups) => {
+                return self.share_driver().read_share_offsets(token, groups, wait.parts);
+            }
             api => GroupWait { api, ..wait },
         };
         match wait.answer() {
             Some(ResponseKind::OffsetFetch(mut response)) => {
                 add_topic_ids(self.quorum.image(), &mut response, version);
-                self.respond(token, ResponseKind::OffsetFetch(response));
+                self.env.respond(token, ResponseKind::OffsetFetch(response));
             }
-            Some(response) => self.respond(token, response),
-            None => self.answer(token, Answer::HangUp("a coordinator sent the wrong response".to_owned())),
+            Some(response) => self.env.respond(token, response),
+            None => {
+                self.env.answer(token, Answer::HangUp("a coordinator sent the wrong response".to_owned()))
+            }
         }
     }
+}
+
+/// Schedules the creation of internal topics that do not exist yet. Adds the reason to the member's status if that
+/// failed before.
+fn create_internal_topics(auto_create: &mut AutoCreate, now: Mono, response: GroupResponse) -> GroupResponse {
+    let GroupResponse::StreamsHeartbeat(mut heartbeat, topics) = response else { return response };
+    let mut failures = Vec::new();
+    for topic in topics {
+        let name = topic.name.as_str().to_owned();
+        failures.extend(auto_create.want_specified(topic, now).map(|reason| format!("{name} ({reason})")));
+    }
+    failures.truncate(MAX_FAILURES);
+    let mut statuses = heartbeat.status.iter_mut().flatten();
+    if let Some(status) = statuses.find(|status| status.status_code == MISSING_INTERNAL_TOPICS)
+        && !failures.is_empty()
+    {
+        let detail = format!("{}; creation failed: {}", status.status_detail, failures.join(", "));
+        status.status_detail = StrBytes::from_string(detail);
+    }
+    GroupResponse::StreamsHeartbeat(heartbeat, Vec::new())
 }

@@ -8,17 +8,17 @@ use kr_metadata::configs::Scope;
 use kr_metadata::{Delta, PartitionDelta, ResourceType, Topic};
 use kr_wire::ids::{NodeId, Offset, PartitionId, TopicId};
 
+use super::ReplicaDriver;
 use super::log_config::PartitionSettings;
 use super::partition::{Assignment, Partition, PartitionKey, Turn};
 use super::preload::OpenedLog;
 use crate::log_dirs::Place;
-use crate::node::Node;
 use crate::output::Level;
 
 /// Maximum number of logs opened per turn.
 const OPENED_PER_TURN: usize = 64;
 
-impl Node {
+impl ReplicaDriver<'_> {
     /// Updates the partitions of this broker for committed metadata.
     pub(crate) fn publish_to_replicas(&mut self, delta: &Delta) {
         for topic in &delta.deleted {
@@ -38,7 +38,7 @@ impl Node {
     /// Assigns or deletes the replica of a partition.
     pub(crate) fn partition_changed(&mut self, change: &PartitionDelta) {
         let key = key_of(change.topic_id, change.partition);
-        if !change.after.replicas.contains(&self.config.node_id) {
+        if !change.after.replicas.contains(&self.env.config.node_id) {
             return self.delete_replica(key);
         }
         let assignment = Assignment {
@@ -53,14 +53,11 @@ impl Node {
     }
 
     fn assign_replica(&mut self, key: PartitionKey, topic: &str, assignment: Assignment) {
-        if self.broker.as_ref().is_some_and(|b| b.replicas.get(key).is_none())
-            && !self.open_replica(key, topic)
-        {
+        if self.replicas.get(key).is_none() && !self.open_replica(key, topic) {
             return;
         }
-        let now = self.now;
-        let Some(broker) = &mut self.broker else { return };
-        let Some(partition) = broker.replicas.touch(key) else { return };
+        let now = self.env.now;
+        let Some(partition) = self.replicas.touch(key) else { return };
         let (turn, failed) = match partition.assign(assignment, now) {
             Ok(turn) => (turn, None),
             Err(error) => (Turn::Waits, Some(error)),
@@ -70,14 +67,14 @@ impl Node {
             // The high watermark may have waited for a replica that left the ISR.
             Turn::Stays => self.advance_high_watermark(key),
             Turn::Leads => {
-                broker.replicas.fetchers.remove(key);
+                self.replicas.fetchers.remove(key);
                 self.advance_high_watermark(key);
             }
             Turn::Follows => {
                 let leader = leader.expect("a follower has a leader");
-                broker.replicas.fetchers.follow(key, leader);
+                self.replicas.fetchers.follow(key, leader);
             }
-            Turn::Waits => broker.replicas.fetchers.remove(key),
+            Turn::Waits => self.replicas.fetchers.remove(key),
         }
         if let Some(error) = failed {
             self.storage_failed(&error, &format!("write the log of {topic}-{}", key.partition));
@@ -87,20 +84,24 @@ impl Node {
     }
 
     fn open_replica(&mut self, key: PartitionKey, topic: &str) -> bool {
-        let ahead = self.broker.as_mut().and_then(|broker| broker.replicas.preload.take(key));
+        let ahead = self.replicas.preload.take(key);
         let Some((mut log, high_watermark)) = ahead.or_else(|| self.open_log(key, topic)) else {
             return false;
         };
-        let Some(settings) = self.partition_settings(topic) else { return false };
+        let settings = self.partition_settings(topic);
         log.set_config(settings.log);
-        let mut partition =
-            Partition::new(self.config.node_id, topic.to_owned(), key, log, high_watermark, settings.min_isr);
+        let mut partition = Partition::new(
+            self.env.config.node_id,
+            topic.to_owned(),
+            key,
+            log,
+            high_watermark,
+            settings.min_isr,
+        );
         partition.flush_interval = settings.flush_interval;
-        if let Some(broker) = &mut self.broker {
-            broker.replicas.index.update(key, Some(&partition));
-            broker.replicas.partitions.insert(key, Box::new(partition));
-        }
-        if let Some(to) = self.log_dirs.take_interrupted(key) {
+        self.replicas.index.update(key, Some(&partition));
+        self.replicas.partitions.insert(key, Box::new(partition));
+        if let Some(to) = self.env.log_dirs.take_interrupted(key) {
             self.move_log(key, &to);
         }
         true
@@ -110,22 +111,22 @@ impl Node {
     /// or the node stops.
     fn open_log(&mut self, key: PartitionKey, topic: &str) -> Option<OpenedLog> {
         let name = (topic.to_owned(), key.partition);
-        let config = self.partition_settings(topic)?.log;
+        let config = self.partition_settings(topic).log;
         let Place { dir, is_new, is_stray } = self.place_log(key, topic)?;
-        let broker = self.broker.as_mut()?;
+
         // The checkpoints identify logs by topic name and describe the logs at startup. They must not be used for a
         // later log of a new topic with the same name.
-        let found = &mut broker.replicas.found;
+        let found = &mut self.replicas.found;
         let recovery_point = found.recovery_points.remove(&name).filter(|_| !is_stray);
         let high_watermark =
             found.high_watermarks.remove(&name).filter(|_| !is_stray).unwrap_or(Offset::ZERO);
         let log_start = found.log_starts.remove(&name).filter(|_| !is_stray);
         let cleaned_to = found.cleaned.remove(&name).filter(|_| !is_stray);
         let clean = found.clean.is_some();
-        let open = self.open_at(key, dir, config, recovery_point.unwrap_or(Offset::ZERO))?;
+        let open = self.open_at(key, dir, config, recovery_point.unwrap_or(Offset::ZERO));
         let open = OpenLog { clean, log_start, high_watermark, ..open };
         #[cfg(feature = "mutants")]
-        kr_log::mutants::plant(self.config.mutants.log);
+        kr_log::mutants::plant(self.env.config.mutants.log);
         let opened = match is_new {
             true => Log::open_new(open).map(|log| (log, Recovered::default())),
             false => Log::open(open),
@@ -138,11 +139,11 @@ impl Node {
                         "recovered {topic}-{}: {} bytes of a torn tail cut off",
                         key.partition, recovered.truncated_bytes
                     );
-                    self.log(Level::Warn, message);
+                    self.env.log(Level::Warn, message);
                 }
                 for file in recovered.repaired {
                     let message = format!("{} was damaged or missing and is rebuilt", file.display());
-                    self.log(Level::Warn, message);
+                    self.env.log(Level::Warn, message);
                 }
                 Some((log, high_watermark))
             }
@@ -160,29 +161,28 @@ impl Node {
         dir: PathBuf,
         config: LogConfig,
         recovery_point: Offset,
-    ) -> Option<OpenLog> {
-        Some(OpenLog {
-            disk: std::sync::Arc::clone(&self.disk),
+    ) -> OpenLog {
+        OpenLog {
+            disk: std::sync::Arc::clone(&self.env.disk),
             dir,
             topic_id: key.topic,
             config,
-            tail: self.broker.as_ref()?.replicas.tail.clone(),
+            tail: self.replicas.tail.clone(),
             clean: false,
             recovery_point,
             log_start: None,
             high_watermark: Offset::ZERO,
-            now: self.now,
-        })
+            now: self.env.now,
+        }
     }
 
     /// Stops a replica that is no longer assigned to this broker. Its files are deleted later.
     fn delete_replica(&mut self, key: PartitionKey) {
         self.cancel_move(key);
-        let id = self.random_uuid();
-        let Some(broker) = &mut self.broker else { return };
-        let Some(partition) = broker.replicas.partitions.remove(&key) else { return };
-        broker.replicas.fetchers.remove(key);
-        broker.replicas.touched.insert(key);
+        let id = self.env.random_uuid();
+        let Some(partition) = self.replicas.partitions.remove(&key) else { return };
+        self.replicas.fetchers.remove(key);
+        self.replicas.touched.insert(key);
         let label = format!("{}-{}", partition.topic, key.partition);
         match partition.log.mark_deleted(id) {
             Ok(Some(dir)) => self.schedule_dir_deletion(dir),
@@ -193,7 +193,6 @@ impl Node {
 
     /// Applies changed configs of topics or brokers to the partitions.
     fn reconfigure_logs(&mut self, delta: &Delta) {
-        let Some(broker) = &self.broker else { return };
         let image = self.quorum.image();
         let mut topics: Vec<&Topic> = if delta.configs.iter().any(|(kind, _)| *kind == ResourceType::Broker) {
             image.topics().collect()
@@ -206,11 +205,11 @@ impl Node {
         topics.retain(|topic| !created.contains(&topic.id));
         let keys =
             topics.iter().flat_map(|topic| topic.partitions.keys().map(|index| key_of(topic.id, *index)));
-        let hosted = keys.filter_map(|key| broker.replicas.get(key));
+        let hosted = keys.filter_map(|key| self.replicas.get(key));
         let hit: Vec<(PartitionKey, String)> = hosted.map(|p| (p.key, p.topic.clone())).collect();
         for (key, topic) in hit {
-            let Some(settings) = self.partition_settings(&topic) else { return };
-            let Some(partition) = self.broker.as_mut().and_then(|b| b.replicas.touch(key)) else { continue };
+            let settings = self.partition_settings(&topic);
+            let Some(partition) = self.replicas.touch(key) else { continue };
             partition.log.set_config(settings.log);
             partition.min_isr = settings.min_isr;
             partition.flush_interval = settings.flush_interval;
@@ -220,15 +219,14 @@ impl Node {
 
     /// Handles changed brokers. They may affect high watermarks and the ISRs that replicas may join.
     fn brokers_changed(&mut self, changed: &[NodeId]) {
-        let Some(broker) = &mut self.broker else { return };
         let image = self.quorum.image();
         for id in changed {
             let address =
                 image.broker(*id).and_then(|b| b.endpoint("PLAINTEXT")).map(|e| (e.host.clone(), e.port));
-            broker.replicas.fetchers.moved(*id, address);
+            self.replicas.fetchers.moved(*id, address);
         }
         // If all replicas are in sync, none can join, and the high watermark does not depend on brokers.
-        for key in broker.replicas.index.under_replicated.clone() {
+        for key in self.replicas.index.under_replicated.clone() {
             for id in changed {
                 self.try_expand_isr(key, *id);
             }
@@ -237,38 +235,24 @@ impl Node {
     }
 
     /// Returns the settings for the partitions of a topic.
-    fn partition_settings(&mut self, topic: &str) -> Option<PartitionSettings> {
+    fn partition_settings(&mut self, topic: &str) -> PartitionSettings {
         let configs = self.quorum.image().configs();
-        let scope = Scope { configs, node: self.config.node_id, static_config: &self.properties };
-        Some(self.broker.as_mut()?.replicas.last_settings.of(topic, &scope))
+        let scope = Scope { configs, node: self.env.config.node_id, static_config: &self.env.properties };
+        self.replicas.last_settings.of(topic, &scope)
     }
 
     /// Schedules the logs that must be opened before the broker takes part.
     pub(crate) fn expect_logs(&mut self, delta: &Delta) {
-        if let Some(broker) = &mut self.broker {
-            broker.replicas.preload.expect(delta, self.config.node_id, &self.log_dirs, self.now.mono);
-        }
+        self.replicas.preload.expect(delta, self.env.config.node_id, &self.env.log_dirs, self.env.now.mono);
     }
 
     /// Opens the next group of logs before the broker takes part.
     pub(crate) fn open_logs_ahead(&mut self) {
-        if self.broker.as_ref().is_none_or(|broker| broker.is_serving) {
-            return;
-        }
         for _ in 0..OPENED_PER_TURN {
-            let Some(broker) = &mut self.broker else { return };
-            let Some((key, topic)) = broker.replicas.preload.next(self.now.mono) else { return };
+            let Some((key, topic)) = self.replicas.preload.next(self.env.now.mono) else { return };
             let Some(opened) = self.open_log(key, &topic) else { return };
-            if let Some(broker) = &mut self.broker {
-                broker.replicas.preload.add(key, opened);
-            }
+            self.replicas.preload.add(key, opened);
         }
-    }
-
-    /// Assigns the next group of replicas just before the broker takes part.
-    pub(crate) fn assign_next_replicas(&mut self) {
-        let Some(joining) = self.broker.as_mut().and_then(|broker| broker.joining.as_mut()) else { return };
-        joining.next_group().iter().for_each(|change| self.partition_changed(change));
     }
 }
 

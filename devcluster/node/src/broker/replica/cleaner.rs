@@ -8,18 +8,17 @@
 use kr_log::{CleanerLimits, Cleaning, CleaningStep, Dirt, Log, LogError, layout};
 use rand_chacha::rand_core::Rng;
 
-use super::RunningCleaning;
 use super::partition::PartitionKey;
+use super::{ReplicaDriver, RunningCleaning};
+use crate::env::FlushPurpose;
 use crate::event::CleaningToken;
-use crate::node::{FlushPurpose, Node};
 use crate::output::{Level, Output};
 
-impl Node {
+impl ReplicaDriver<'_> {
     /// Starts to clean the logs with the highest dirty ratios, up to the number of cleaner threads, if a check is due.
     pub(crate) fn tick_cleaner(&mut self) {
-        let now = self.now.mono;
-        let Some(broker) = &self.broker else { return };
-        if broker.replicas.cleaner.next_check.is_some_and(|at| at > now) {
+        let now = self.env.now.mono;
+        if self.replicas.cleaner.next_check.is_some_and(|at| at > now) {
             return;
         }
         let scope = self.view().configs();
@@ -28,32 +27,30 @@ impl Node {
             true => usize::try_from(scope.broker_i64("log.cleaner.threads")).unwrap_or_default(),
             false => 0,
         };
-        while self.broker.as_ref().is_some_and(|b| b.replicas.cleaner.running.len() < threads) {
+        while self.replicas.cleaner.running.len() < threads {
             if !self.clean_dirtiest(threads) {
                 break;
             }
         }
         self.checkpoint_cleaned();
-        if let Some(broker) = &mut self.broker {
-            // A backoff of 0 would cause an endless loop.
-            let backoff = std::time::Duration::from_millis(backoff.max(1));
-            broker.replicas.cleaner.next_check = Some(now + backoff);
-        }
+        // A backoff of 0 would cause an endless loop.
+        let backoff = std::time::Duration::from_millis(backoff.max(1));
+        self.replicas.cleaner.next_check = Some(now + backoff);
     }
 
     /// Starts to clean the log with the highest dirty ratio. Returns `false` if there is none.
     fn clean_dirtiest(&mut self, threads: usize) -> bool {
-        let now = self.now;
+        let now = self.env.now;
         let Some((key, dirt)) = self.dirtiest() else { return false };
         let (limits, max_bytes_per_second) = self.cleaner_limits(threads);
-        let seed = self.rng.next_u64();
-        let Some(replicas) = self.broker.as_mut().map(|broker| &mut broker.replicas) else { return false };
+        let seed = self.env.rng.next_u64();
+        let replicas = &mut *self.replicas;
         let Some(partition) = replicas.partitions.get_mut(&key) else { return false };
         let cleaning = match partition.log.begin_cleaning(&dirt, limits, seed, now) {
             Ok(cleaning) => cleaning,
             Err(error) => {
                 replicas.cleaner.uncleanable.insert(key);
-                self.log(Level::Warn, format!("cannot clean a log: {error}"));
+                self.env.log(Level::Warn, format!("cannot clean a log: {error}"));
                 return true;
             }
         };
@@ -62,13 +59,12 @@ impl Node {
     }
 
     fn hand_to_driver(&mut self, key: PartitionKey, cleaning: Box<Cleaning>, max_bytes_per_second: f64) {
-        let Some(broker) = &mut self.broker else { return };
-        let cleaner = &mut broker.replicas.cleaner;
+        let cleaner = &mut self.replicas.cleaner;
         let token = CleaningToken(cleaner.next_token);
         cleaner.next_token += 1;
         let running = RunningCleaning { key, dir: cleaning.dir().to_owned(), id: cleaning.id() };
         cleaner.running.insert(token, running);
-        self.out.push_back(Output::Clean { token, cleaning, max_bytes_per_second });
+        self.env.out.push_back(Output::Clean { token, cleaning, max_bytes_per_second });
     }
 
     /// Returns the log with the highest dirty ratio among those that exceed their minimum or their maximum compaction
@@ -76,10 +72,10 @@ impl Node {
     fn dirtiest(&mut self) -> Option<(PartitionKey, Dirt)> {
         let mut dirtiest: Option<(PartitionKey, Dirt)> = None;
         let mut unreadable = Vec::new();
-        let scope = self.view().configs();
-        let replicas = &self.broker.as_ref()?.replicas;
+        let scope = self.env.view(self.quorum).configs();
+        let replicas = &*self.replicas;
         for partition in replicas.written().filter(|partition| replicas.cleaner.may_clean(partition)) {
-            let dirt = match partition.log.dirt(partition.last_stable_offset(), self.now) {
+            let dirt = match partition.log.dirt(partition.last_stable_offset(), self.env.now) {
                 Ok(dirt) => dirt,
                 Err(error) => {
                     unreadable.push((partition.key, error));
@@ -94,10 +90,8 @@ impl Node {
             }
         }
         for (key, error) in unreadable {
-            if let Some(broker) = &mut self.broker {
-                broker.replicas.cleaner.uncleanable.insert(key);
-            }
-            self.log(Level::Warn, format!("cannot clean a log: {error}"));
+            self.replicas.cleaner.uncleanable.insert(key);
+            self.env.log(Level::Warn, format!("cannot clean a log: {error}"));
         }
         dirtiest
     }
@@ -123,7 +117,7 @@ impl Node {
         token: CleaningToken,
         result: Result<(Box<Cleaning>, CleaningStep), LogError>,
     ) {
-        let Some(replicas) = self.broker.as_mut().map(|broker| &mut broker.replicas) else { return };
+        let replicas = &mut *self.replicas;
         let Some(RunningCleaning { key, id, .. }) = replicas.cleaner.running.remove(&token) else { return };
         let partition = replicas.partitions.get_mut(&key);
         let Some(partition) = partition.filter(|partition| partition.log.is_cleaned_by(id)) else {
@@ -143,7 +137,7 @@ impl Node {
                 self.end_cleaning(key);
             }
             Ok((cleaning, CleaningStep::Segment(segment))) => {
-                if let Err(error) = partition.log.install_cleaned(&segment, self.now) {
+                if let Err(error) = partition.log.install_cleaned(&segment, self.env.now) {
                     return self.storage_failed(&error, &format!("replace the segments of {label}"));
                 }
                 self.schedule_reap(key);
@@ -158,21 +152,21 @@ impl Node {
                 if matches!(error, LogError::Corrupt { .. }) {
                     replicas.cleaner.uncleanable.insert(key);
                 }
-                self.log(Level::Warn, format!("cannot clean {label}: {error}"));
+                self.env.log(Level::Warn, format!("cannot clean {label}: {error}"));
             }
         }
     }
 
     /// Ends a cleaning: flushes the renamed files, and checks for the next log immediately.
     fn end_cleaning(&mut self, key: PartitionKey) {
-        let now = self.now.mono;
-        let Some(replicas) = self.broker.as_mut().map(|broker| &mut broker.replicas) else { return };
+        let now = self.env.now.mono;
+        let replicas = &mut *self.replicas;
         replicas.cleaner.next_check = Some(now);
         let Some(partition) = replicas.partitions.get_mut(&key) else { return };
         partition.log.end_cleaning();
         match partition.log.unflushed() {
             Ok(Some(request)) => {
-                self.flush(request.files, FlushPurpose::Partition { key, mark: request.mark });
+                self.env.flush(request.files, FlushPurpose::Partition { key, mark: request.mark });
             }
             Ok(None) => {}
             Err(error) => self.storage_failed(&error, "flush a cleaned log"),
@@ -181,12 +175,11 @@ impl Node {
 
     /// Writes the cleaner checkpoint if it has changed.
     fn checkpoint_cleaned(&mut self) {
-        let Some(broker) = &mut self.broker else { return };
-        let cleaned = broker.replicas.cleaned_offsets(Log::durably_cleaned_to);
-        if cleaned == broker.replicas.cleaner.saved {
+        let cleaned = self.replicas.cleaned_offsets(Log::durably_cleaned_to);
+        if cleaned == self.replicas.cleaner.saved {
             return;
         }
-        broker.replicas.cleaner.saved = cleaned;
+        self.replicas.cleaner.saved = cleaned;
         self.write_checkpoints(layout::CLEANER_CHECKPOINT, |partition| partition.log.durably_cleaned_to());
     }
 }

@@ -3,24 +3,21 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
+use super::ReplicaDriver;
 use super::partition::PartitionKey;
-use crate::node::Node;
 
-impl Node {
+impl ReplicaDriver<'_> {
     /// Schedules the deletion of a replica's directory. Its topic config may no longer exist, so the broker's default
     /// delay applies.
     pub(super) fn schedule_dir_deletion(&mut self, dir: PathBuf) {
         let delay = self.view().configs().broker_i64("log.segment.delete.delay.ms");
-        let at = self.now.mono + Duration::from_millis(u64::try_from(delay).unwrap_or_default());
-        if let Some(broker) = &mut self.broker {
-            broker.replicas.delayed_deletions.dirs.insert((at, dir));
-        }
+        let at = self.env.now.mono + Duration::from_millis(u64::try_from(delay).unwrap_or_default());
+        self.replicas.delayed_deletions.dirs.insert((at, dir));
     }
 
     /// Schedules the deletion of a log's next removed segment.
     pub(super) fn schedule_reap(&mut self, key: PartitionKey) {
-        let Some(broker) = &mut self.broker else { return };
-        let replicas = &mut broker.replicas;
+        let replicas = &mut *self.replicas;
         if let Some(at) = replicas.partitions.get(&key).and_then(|partition| partition.log.next_reap()) {
             replicas.delayed_deletions.logs.insert((at, key));
         }
@@ -28,10 +25,10 @@ impl Node {
 
     /// Deletes all files that are due.
     pub(super) fn delete_due_files(&mut self) {
-        let now = self.now;
+        let now = self.env.now;
         let mut failed = None;
-        while let Some(broker) = &mut self.broker {
-            let replicas = &mut broker.replicas;
+        loop {
+            let replicas = &mut *self.replicas;
             let Some((_, key)) =
                 replicas.delayed_deletions.logs.first().filter(|(at, _)| *at <= now.mono).copied()
             else {
@@ -43,14 +40,14 @@ impl Node {
                 self.schedule_reap(key);
             }
         }
-        while let Some(broker) = &mut self.broker {
-            let dirs = &mut broker.replicas.delayed_deletions.dirs;
+        loop {
+            let dirs = &mut self.replicas.delayed_deletions.dirs;
             if dirs.first().is_none_or(|(at, _)| *at > now.mono) {
                 break;
             }
             if let Some((_, dir)) = dirs.pop_first() {
                 // The error is ignored, because leftovers only use disk space and are deleted at the next start.
-                let _ = self.disk.remove_dir_all(&dir);
+                let _ = self.env.disk.remove_dir_all(&dir);
             }
         }
         if let Some(error) = failed {

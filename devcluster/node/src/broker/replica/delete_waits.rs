@@ -2,14 +2,17 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use kr_metadata::image::Image;
+use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::Offset;
+use kr_wire::message::ResponseKind;
 use kr_wire::messages::DeleteRecordsResponse;
 use kr_wire::time::Mono;
 
 use super::partition::PartitionKey;
-use crate::api::handlers::delete_records::complete_delete_records;
+use super::{ReplicaDriver, Replicas};
 use crate::network::conns::Token;
-use crate::node::Node;
+use crate::network::request::Answer;
 
 /// Requests that wait for the low watermark of partitions (Kafka: `DelayedDeleteRecords`).
 #[derive(Debug, Default)]
@@ -66,32 +69,63 @@ impl DeleteRecordsWaits {
     }
 }
 
-impl Node {
+impl ReplicaDriver<'_> {
     /// Checks the requests that wait for the low watermark of a partition again, because the partition has changed.
     pub(crate) fn wake_delete_records(&mut self, key: PartitionKey) {
-        let Some(broker) = &self.broker else { return };
-        for token in broker.replicas.deletions.watching(key) {
+        for token in self.replicas.deletions.watching(key) {
             self.retry_delete_records(token, false);
         }
     }
 
     /// Answers the requests that have timed out.
     pub(crate) fn tick_delete_records(&mut self) {
-        let Some(broker) = &self.broker else { return };
-        for token in broker.replicas.deletions.late(self.now.mono) {
+        for token in self.replicas.deletions.late(self.env.now.mono) {
             self.retry_delete_records(token, true);
         }
     }
 
     fn retry_delete_records(&mut self, token: Token, give_up: bool) {
-        let Some(broker) = &mut self.broker else { return };
-        let Some(wait) = broker.replicas.deletions.remove(token) else { return };
-        if self.conns.is_waiting(token) {
-            let answer =
-                complete_delete_records(self.quorum.image(), &mut broker.replicas, token, wait, give_up);
-            self.answer(token, answer);
+        let Some(wait) = self.replicas.deletions.remove(token) else { return };
+        if self.env.conns.is_waiting(token) {
+            let answer = complete_delete_records(self.quorum.image(), self.replicas, token, wait, give_up);
+            self.env.answer(token, answer);
         }
     }
+}
+
+/// Answers a request if no partition is pending or if it has timed out.
+pub(crate) fn complete_delete_records(
+    image: &Image,
+    replicas: &mut Replicas,
+    token: Token,
+    mut wait: DeleteRecordsWait,
+    give_up: bool,
+) -> Answer {
+    let pending = std::mem::take(&mut wait.pending);
+    for partition in pending {
+        let (topic, index) = partition.place;
+        let answer = &mut wait.response.topics[topic].partitions[index];
+        match low_watermark(image, replicas, partition.key) {
+            Err(code) => answer.error_code = code.0,
+            Ok(low) if low >= partition.offset => answer.low_watermark = low.0,
+            Ok(low) if give_up => {
+                answer.low_watermark = low.0;
+                answer.error_code = ErrorCode::REQUEST_TIMED_OUT.0;
+            }
+            Ok(_) => wait.pending.push(partition),
+        }
+    }
+    if wait.pending.is_empty() {
+        return Answer::now(ResponseKind::DeleteRecords(wait.response));
+    }
+    replicas.deletions.add(token, wait);
+    Answer::Later
+}
+
+fn low_watermark(image: &Image, replicas: &Replicas, key: PartitionKey) -> Result<Offset, ErrorCode> {
+    let partition = replicas.get(key).filter(|p| p.is_leader());
+    let partition = partition.ok_or(ErrorCode::NOT_LEADER_OR_FOLLOWER)?;
+    Ok(partition.low_watermark(|id| image.broker(id).is_some_and(|b| !b.fenced)))
 }
 
 #[cfg(test)]

@@ -1,6 +1,6 @@
 //! Fetch requests that wait for records (Kafka: `DelayedFetch`).
 //!
-//! The handler of the request decides when it can be answered.
+//! [`super::fetch`] decides when it can be answered.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
@@ -12,10 +12,10 @@ use kr_wire::message::StrBytes;
 use kr_wire::time::Mono;
 use kr_wire::topic_ref::TopicRef;
 
+use super::ReplicaDriver;
+use super::fetch::complete_fetch;
 use super::partition::{Partition, PartitionKey};
-use crate::api::handlers::fetch::complete_fetch;
 use crate::network::conns::Token;
-use crate::node::Node;
 
 /// Fetch request that may have to wait for records.
 #[derive(Debug)]
@@ -140,18 +140,16 @@ impl FetchWaits {
     }
 }
 
-impl Node {
+impl ReplicaDriver<'_> {
     /// Includes a changed partition in the fetches of its followers again.
     fn include_in_fetches(&mut self, key: PartitionKey) {
-        let Some(broker) = &mut self.broker else { return };
         let topic = TopicRef::Id(key.topic);
-        for due in broker.fetch_sessions.partition_changed(&topic, key.partition) {
-            let Some(broker) = &mut self.broker else { return };
-            let target = broker.replicas.fetch_target(self.quorum.image(), topic.clone(), due.asked);
-            if let Some(partition) = broker.replicas.untouched(key) {
+        for due in self.replicas.fetch_sessions.partition_changed(&topic, key.partition) {
+            let target = self.replicas.fetch_target(self.quorum.image(), topic.clone(), due.asked);
+            if let Some(partition) = self.replicas.untouched(key) {
                 partition.follower_was_caught_up(due.follower, due.fetched_at);
             }
-            if let Some(token) = broker.replicas.fetches.extend(due.session_id, target) {
+            if let Some(token) = self.replicas.fetches.extend(due.session_id, target) {
                 self.retry_fetch(token, false);
             }
         }
@@ -160,10 +158,9 @@ impl Node {
     /// Checks the fetches that wait for a partition again.
     pub(crate) fn wake_fetches(&mut self, key: PartitionKey) {
         self.include_in_fetches(key);
-        let Some(broker) = &self.broker else { return };
-        let fetches = &broker.replicas.fetches;
+        let fetches = &self.replicas.fetches;
         let Some(watchers) = fetches.watchers.get(&key) else { return };
-        let partition = broker.replicas.get(key);
+        let partition = self.replicas.get(key);
         let woken: Vec<Token> = watchers
             .iter()
             .filter(|(token, place)| {
@@ -178,9 +175,8 @@ impl Node {
 
     /// Answers fetches that have timed out with the available records.
     pub(crate) fn tick_fetches(&mut self) {
-        let now = self.now.mono;
-        while let Some(broker) = &self.broker
-            && let Some((at, token)) = broker.replicas.fetches.deadlines.first().copied()
+        let now = self.env.now.mono;
+        while let Some((at, token)) = self.replicas.fetches.deadlines.first().copied()
             && at <= now
         {
             self.retry_fetch(token, true);
@@ -188,13 +184,12 @@ impl Node {
     }
 
     fn retry_fetch(&mut self, token: Token, give_up: bool) {
-        let Some(wait) = self.broker.as_mut().and_then(|b| b.replicas.fetches.remove(token)) else { return };
-        if !self.conns.is_waiting(token) {
+        let Some(wait) = self.replicas.fetches.remove(token) else { return };
+        if !self.env.conns.is_waiting(token) {
             return;
         }
-        let Some((view, broker)) = self.broker_parts() else { return };
-        let answer =
-            complete_fetch(&view, &mut broker.replicas, &mut broker.fetch_sessions, token, wait, give_up);
-        self.answer(token, answer);
+        let view = self.env.view(self.quorum);
+        let answer = complete_fetch(&view, self.replicas, token, wait, give_up);
+        self.env.answer(token, answer);
     }
 }

@@ -13,14 +13,14 @@ use kr_wire::fetch::{
     FetchPartition, FetchPartitionResponse, FetchReplica, FetchRequest, FetchResponse, FetchTopic,
     ForgottenTopic, IsolationLevel,
 };
-use kr_wire::ids::{NodeId, Offset};
+use kr_wire::ids::{BrokerEpoch, NodeId, Offset};
 use kr_wire::message::StrBytes;
 use kr_wire::time::Mono;
 use kr_wire::topic_ref::TopicRef;
 
+use super::ReplicaDriver;
 use super::partition::{Partition, PartitionKey};
 use crate::network::links::{Call, CallBody, CallFailure, CallReply, CallTag, Purpose};
-use crate::node::Node;
 
 /// Fetchers of a broker, one per leader.
 #[derive(Debug, Default)]
@@ -209,12 +209,11 @@ fn position(partition: &Partition, max_bytes: i32) -> FetchPartition {
 /// Time in addition to the maximum wait time within which a leader must answer.
 const FETCH_GRACE: Duration = Duration::from_secs(2);
 
-impl Node {
+impl ReplicaDriver<'_> {
     /// Sends a fetch to each leader that has no pending one. Returns `true` if any was sent.
-    pub(crate) fn run_fetchers(&mut self) -> bool {
-        let now = self.now.mono;
-        let Some(broker) = &mut self.broker else { return false };
-        let ready: Vec<NodeId> = broker
+    pub(crate) fn run_fetchers(&mut self, epoch: Option<BrokerEpoch>) -> bool {
+        let now = self.env.now.mono;
+        let ready: Vec<NodeId> = self
             .replicas
             .fetchers
             .by_leader
@@ -225,51 +224,48 @@ impl Node {
             .collect();
         let mut sent = false;
         for leader in ready {
-            sent |= self.send_fetch(leader);
+            sent |= self.send_fetch(leader, epoch);
         }
         sent
     }
 
-    fn send_fetch(&mut self, leader: NodeId) -> bool {
+    fn send_fetch(&mut self, leader: NodeId, epoch: Option<BrokerEpoch>) -> bool {
         let address = self
             .quorum
             .image()
             .broker(leader)
             .and_then(|b| b.endpoint("PLAINTEXT"))
             .map(|e| (e.host.clone(), e.port));
-        let now = self.now;
-        let Some(broker) = &mut self.broker else { return false };
-        let epoch = broker.lifecycle.epoch();
-        let replicas = &mut broker.replicas;
+        let now = self.env.now;
+        let replicas = &mut *self.replicas;
         let Some(fetcher) = replicas.fetchers.by_leader.get_mut(&leader) else { return false };
         let Some((host, port)) = address else {
-            fetcher.retry_at = Some(now.mono + self.settings.replica_fetch_backoff);
+            fetcher.retry_at = Some(now.mono + self.env.settings.replica_fetch_backoff);
             return false;
         };
         fetcher.resume(now.mono);
-        let mut request = changes(fetcher, &replicas.partitions, self.settings.replica_fetch_bytes);
+        let mut request = changes(fetcher, &replicas.partitions, self.env.settings.replica_fetch_bytes);
         if fetcher.in_session.is_empty() && request.forgotten.is_empty() {
             // The pause is over but there is nothing to fetch. Partitions that are backed off have their own deadlines.
             fetcher.retry_at = None;
             return false;
         }
-        request.replica = Some(FetchReplica { id: self.config.node_id, epoch });
+        request.replica = Some(FetchReplica { id: self.env.config.node_id, epoch });
         // If there are more changes, the leader answers immediately, and the next request contains them.
-        let wait = if fetcher.changed.is_empty() { self.settings.replica_fetch_wait } else { Duration::ZERO };
+        let wait =
+            if fetcher.changed.is_empty() { self.env.settings.replica_fetch_wait } else { Duration::ZERO };
         request.max_wait_ms = i32::try_from(wait.as_millis()).unwrap_or(i32::MAX);
         request.min_bytes = 1;
-        request.max_bytes = self.settings.replica_fetch_response_bytes;
+        request.max_bytes = self.env.settings.replica_fetch_response_bytes;
         replicas.fetchers.next_generation += 1;
         fetcher.generation = replicas.fetchers.next_generation;
         fetcher.in_flight = true;
         fetcher.retry_at = None;
         let tag = CallTag::ReplicaFetch { leader, generation: fetcher.generation };
-        let timeout = self.settings.replica_fetch_wait + FETCH_GRACE;
+        let timeout = self.env.settings.replica_fetch_wait + FETCH_GRACE;
         let call = Call { tag, body: CallBody::Fetch(Box::new(request)), timeout };
         let purpose = Purpose::Replica(leader);
-        if let Some(ended) = self.links.call(purpose, (&host, port), call, now, &mut self.out) {
-            self.call_ended(ended.tag, ended.result);
-        }
+        self.env.call(purpose, (&host, port), call);
         true
     }
 
@@ -280,9 +276,8 @@ impl Node {
         generation: u64,
         result: Result<CallReply, CallFailure>,
     ) {
-        let retry_at = self.now.mono + self.settings.replica_fetch_backoff;
-        let Some(fetcher) = self.broker.as_mut().and_then(|b| b.replicas.fetchers.by_leader.get_mut(&leader))
-        else {
+        let retry_at = self.env.now.mono + self.env.settings.replica_fetch_backoff;
+        let Some(fetcher) = self.replicas.fetchers.by_leader.get_mut(&leader) else {
             return;
         };
         if fetcher.generation != generation {
@@ -316,10 +311,7 @@ impl Node {
         fetcher.is_session_refused = is_sessionless;
         self.copy(leader, response);
         // The partitions are removed only now, because they are needed to interpret the response.
-        if is_sessionless
-            && let Some(fetcher) =
-                self.broker.as_mut().and_then(|b| b.replicas.fetchers.by_leader.get_mut(&leader))
-        {
+        if is_sessionless && let Some(fetcher) = self.replicas.fetchers.by_leader.get_mut(&leader) {
             fetcher.changed.extend(std::mem::take(&mut fetcher.in_session).into_keys());
         }
     }
@@ -335,10 +327,9 @@ impl Node {
     }
 
     fn copy_partition(&mut self, leader: NodeId, key: PartitionKey, answer: FetchPartitionResponse) {
-        let now = self.now;
-        let backoff = now.mono + self.settings.replica_fetch_backoff;
-        let Some(broker) = &mut self.broker else { return };
-        let replicas = &mut broker.replicas;
+        let now = self.env.now;
+        let backoff = now.mono + self.env.settings.replica_fetch_backoff;
+        let replicas = &mut *self.replicas;
         let Some(fetcher) = replicas.fetchers.by_leader.get_mut(&leader) else { return };
         let Some(asked) = fetcher.in_session.get(&key).copied() else { return };
         if !fetcher.partitions.contains_key(&key) {
@@ -358,8 +349,7 @@ impl Node {
             ErrorCode::OFFSET_OUT_OF_RANGE => self.out_of_range(key, &answer),
             _ => {}
         }
-        let Some(broker) = &mut self.broker else { return };
-        let Some(fetcher) = broker.replicas.fetchers.by_leader.get_mut(&leader) else { return };
+        let Some(fetcher) = self.replicas.fetchers.by_leader.get_mut(&leader) else { return };
         if answer.error == ErrorCode::FENCED_LEADER_EPOCH {
             fetcher.partitions.insert(key, State::Fenced);
             fetcher.changed.insert(key);
@@ -371,10 +361,10 @@ impl Node {
     /// Appends records from the leader, or truncates the log where it diverges. Returns `false` if the batches are
     /// invalid.
     fn copy_records(&mut self, key: PartitionKey, answer: &FetchPartitionResponse) -> bool {
-        let now = self.now;
+        let now = self.env.now;
         #[cfg(feature = "mutants")]
-        let by_high_watermark = self.config.mutants.truncate_to_high_watermark;
-        let Some(partition) = self.broker.as_mut().and_then(|b| b.replicas.touch(key)) else { return true };
+        let by_high_watermark = self.env.config.mutants.truncate_to_high_watermark;
+        let Some(partition) = self.replicas.touch(key) else { return true };
         let label = format!("{}-{}", partition.topic, key.partition);
         let recovery_point = partition.log.recovery_point();
         let result = (|| {
@@ -409,7 +399,7 @@ impl Node {
             }
             // Corrupt or unexpected batches are fetched again after a pause.
             Err(error) => {
-                self.log(
+                self.env.log(
                     crate::output::Level::Warn,
                     format!("fetched batch of {label} was not appended: {error}"),
                 );
@@ -420,7 +410,7 @@ impl Node {
 
     /// Handles an out-of-range error: the leader lost the end of its log, or has deleted the records that come next.
     fn out_of_range(&mut self, key: PartitionKey, answer: &FetchPartitionResponse) {
-        let Some(partition) = self.broker.as_mut().and_then(|b| b.replicas.touch(key)) else { return };
+        let Some(partition) = self.replicas.touch(key) else { return };
         let label = format!("{}-{}", partition.topic, key.partition);
         let end = partition.log.end_offset();
         let leaders_start = answer.log_start_offset.unwrap_or(Offset::ZERO);

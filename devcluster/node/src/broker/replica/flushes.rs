@@ -6,15 +6,15 @@ use std::time::Duration;
 
 use kr_log::{FlushMark, LogError};
 
-use super::Replicas;
 use super::partition::PartitionKey;
-use crate::node::{FlushPurpose, Node};
+use super::{ReplicaDriver, Replicas};
+use crate::env::FlushPurpose;
 
 /// Default interval between two checks for logs to flush. Apache Kafka does not check by default, so `flush.ms` alone
 /// has no effect there.
 const DEFAULT_INTERVAL: Duration = Duration::from_secs(1);
 
-impl Node {
+impl ReplicaDriver<'_> {
     /// Returns the interval between two checks for logs whose `flush.ms` has passed.
     fn flush_interval(&self) -> Duration {
         let interval = self.view().configs().broker_i64("log.flush.scheduler.interval.ms");
@@ -27,9 +27,8 @@ impl Node {
     /// Flushes logs that have rolled a segment since their last flush, as Kafka does. After a crash, only the active
     /// segment must then be recovered.
     pub(super) fn flush_rolled(&mut self) {
-        let Some(broker) = &mut self.broker else { return };
         let mut rolled = Vec::new();
-        let Replicas { index, partitions, .. } = &mut broker.replicas;
+        let Replicas { index, partitions, .. } = self.replicas;
         for key in &index.written {
             let Some(partition) = partitions.get_mut(key) else { continue };
             let segments = partition.log.segment_count();
@@ -42,12 +41,11 @@ impl Node {
 
     /// Flushes logs whose `flush.ms` has passed, and schedules the next check.
     pub(super) fn flush_aged(&mut self) {
-        let now = self.now.mono;
+        let now = self.env.now.mono;
         let next_flush = now + self.flush_interval();
-        let Some(broker) = &mut self.broker else { return };
-        broker.replicas.next_flush = next_flush;
+        self.replicas.next_flush = next_flush;
         let mut aged = Vec::new();
-        let Replicas { index, partitions, .. } = &mut broker.replicas;
+        let Replicas { index, partitions, .. } = self.replicas;
         for key in &index.written {
             let Some(partition) = partitions.get_mut(key) else { continue };
             let is_aged =
@@ -62,10 +60,10 @@ impl Node {
 
     fn flush_logs(&mut self, keys: Vec<PartitionKey>) {
         for key in keys {
-            let partition = self.broker.as_mut().and_then(|broker| broker.replicas.partitions.get_mut(&key));
+            let partition = self.replicas.partitions.get_mut(&key);
             match partition.map(|partition| partition.log.unflushed()) {
                 Some(Ok(Some(request))) => {
-                    self.flush(request.files, FlushPurpose::Partition { key, mark: request.mark });
+                    self.env.flush(request.files, FlushPurpose::Partition { key, mark: request.mark });
                 }
                 Some(Err(error)) => self.storage_failed(&error, "flush a log"),
                 Some(Ok(None)) | None => {}
@@ -75,7 +73,7 @@ impl Node {
 
     /// Handles a failed flush of a partition's log.
     pub(crate) fn partition_not_flushed(&mut self, key: PartitionKey, reason: String) {
-        let partition = self.broker.as_ref().and_then(|broker| broker.replicas.get(key));
+        let partition = self.replicas.get(key);
         // A deleted replica needs no flush.
         if let Some(path) = partition.map(|partition| partition.log.dir().to_owned()) {
             let source = std::io::Error::other(reason);
@@ -85,7 +83,7 @@ impl Node {
 
     /// Handles a completed flush of a partition's log.
     pub(crate) fn partition_flushed(&mut self, key: PartitionKey, mark: FlushMark) {
-        if let Some(partition) = self.broker.as_mut().and_then(|b| b.replicas.untouched(key)) {
+        if let Some(partition) = self.replicas.untouched(key) {
             partition.log.flushed(mark);
         }
     }

@@ -13,10 +13,9 @@ use kr_wire::message::{RequestKind, ResponseKind};
 use kr_wire::messages::AlterPartitionRequest;
 use kr_wire::messages::alter_partition_request::{BrokerState, PartitionData, TopicData};
 
-use super::Replicas;
 use super::partition::{PartitionKey, Role};
+use super::{ReplicaDriver, Replicas};
 use crate::network::links::CallTag;
-use crate::node::Node;
 use crate::view::ClusterView;
 
 /// Delay before a failed request is sent again.
@@ -45,25 +44,20 @@ impl Replicas {
     }
 }
 
-impl Node {
-    /// Calls [`Replicas::advance_high_watermark`] if this node is a broker.
+impl ReplicaDriver<'_> {
+    /// Calls [`Replicas::advance_high_watermark`] with the current metadata.
     pub(crate) fn advance_high_watermark(&mut self, key: PartitionKey) {
-        if let Some((view, broker)) = self.broker_parts() {
-            broker.replicas.advance_high_watermark(&view, key);
-        }
+        self.replicas.advance_high_watermark(&self.env.view(self.quorum), key);
     }
 
-    /// Calls [`Replicas::try_expand_isr`] if this node is a broker.
+    /// Calls [`Replicas::try_expand_isr`] with the current metadata.
     pub(crate) fn try_expand_isr(&mut self, key: PartitionKey, id: NodeId) {
-        if let Some((view, broker)) = self.broker_parts() {
-            broker.replicas.try_expand_isr(&view, key, id);
-        }
+        self.replicas.try_expand_isr(&self.env.view(self.quorum), key, id);
     }
 
     pub(super) fn shrink_isrs(&mut self) {
-        let (lag, now) = (self.settings.replica_lag_max, self.now);
-        let Some(broker) = &mut self.broker else { return };
-        let Replicas { index, partitions, isr, .. } = &mut broker.replicas;
+        let (lag, now) = (self.env.settings.replica_lag_max, self.env.now);
+        let Replicas { index, partitions, isr, .. } = self.replicas;
         index.lagging.retain(|key| {
             let Some(partition) = partitions.get_mut(key) else { return false };
             if partition.shrink_isr(lag, now) {
@@ -74,31 +68,33 @@ impl Node {
     }
 
     /// Sends the waiting changes, unless a request is pending.
-    pub(crate) fn send_isr_changes(&mut self) {
-        let now = self.now.mono;
+    pub(crate) fn send_isr_changes(&mut self, epoch: Option<BrokerEpoch>) {
+        let now = self.env.now.mono;
         let has_controller = self.quorum.leader().is_some();
-        let Some(broker) = &mut self.broker else { return };
-        let sender = &broker.replicas.isr;
+        let sender = &self.replicas.isr;
         if sender.dirty.is_empty() || sender.in_flight.is_some() || sender.retry_at.is_some_and(|at| at > now)
         {
             return;
         }
-        let Some(epoch) = broker.lifecycle.epoch().filter(|_| has_controller) else {
+        let Some(epoch) = epoch.filter(|_| has_controller) else {
             // This is retried later. A request with thousands of partitions takes too long to be built in vain.
-            broker.replicas.isr.retry_at = Some(now + RETRY);
+            self.replicas.isr.retry_at = Some(now + RETRY);
             return;
         };
         let keys: BTreeSet<PartitionKey> = sender.dirty.iter().copied().take(MAX_PARTITIONS).collect();
         let (request, sent) = self.alter_partition(epoch, &keys);
-        let Some(broker) = &mut self.broker else { return };
-        let sender = &mut broker.replicas.isr;
+        let sender = &mut self.replicas.isr;
         sender.dirty.retain(|key| !keys.contains(key));
         if sent.is_empty() {
             return;
         }
         sender.retry_at = None;
         sender.in_flight = Some(sent);
-        if !self.call_controller(CallTag::AlterPartition, RequestKind::AlterPartition(request)) {
+        if !self.env.call_controller(
+            self.quorum,
+            CallTag::AlterPartition,
+            RequestKind::AlterPartition(request),
+        ) {
             self.isr_answered(None);
         }
     }
@@ -112,7 +108,7 @@ impl Node {
         let mut topics: BTreeMap<TopicId, Vec<PartitionData>> = BTreeMap::new();
         let mut sent = BTreeSet::new();
         for key in keys {
-            let Some(partition) = self.broker.as_mut().and_then(|b| b.replicas.touch(*key)) else { continue };
+            let Some(partition) = self.replicas.touch(*key) else { continue };
             let (assignment, role) = (&partition.assignment, &mut partition.role);
             let Role::Leader(leader) = role else { continue };
             let Some(change) = &mut leader.change else { continue };
@@ -136,7 +132,7 @@ impl Node {
             sent.insert(*key);
         }
         let mut request = AlterPartitionRequest::default();
-        request.broker_id = self.config.node_id.0.into();
+        request.broker_id = self.env.config.node_id.0.into();
         request.broker_epoch = epoch.0;
         request.topics = topics
             .into_iter()
@@ -152,9 +148,8 @@ impl Node {
 
     /// Handles the response of the controller, or `None` if there is none.
     pub(crate) fn isr_answered(&mut self, response: Option<ResponseKind>) {
-        let retry_at = Some(self.now.mono + RETRY);
-        let Some(broker) = &mut self.broker else { return };
-        let Some(mut sent) = broker.replicas.isr.in_flight.take() else { return };
+        let retry_at = Some(self.env.now.mono + RETRY);
+        let Some(mut sent) = self.replicas.isr.in_flight.take() else { return };
         if let Some(ResponseKind::AlterPartition(response)) = response
             && response.error_code == 0
         {
@@ -173,12 +168,11 @@ impl Node {
                 }
             }
         }
-        let Some(broker) = &mut self.broker else { return };
         for key in sent {
-            if let Some(partition) = broker.replicas.touch(key) {
+            if let Some(partition) = self.replicas.touch(key) {
                 partition.isr_change_unsent();
-                broker.replicas.isr.dirty.insert(key);
-                broker.replicas.isr.retry_at = retry_at;
+                self.replicas.isr.dirty.insert(key);
+                self.replicas.isr.retry_at = retry_at;
             }
         }
     }
@@ -191,16 +185,15 @@ impl Node {
         isr: Vec<NodeId>,
         epochs: (LeaderEpoch, i32),
     ) -> bool {
-        let Some(partition) = self.broker.as_mut().and_then(|b| b.replicas.touch(key)) else { return false };
+        let Some(partition) = self.replicas.touch(key) else { return false };
         match code {
             ErrorCode::NONE => {
                 partition.isr_changed(isr, epochs.0, epochs.1);
                 self.advance_high_watermark(key);
                 // Another follower may have caught up while the request was pending.
                 let followers: Vec<NodeId> = self
-                    .broker
-                    .as_ref()
-                    .and_then(|b| b.replicas.get(key))
+                    .replicas
+                    .get(key)
                     .and_then(|p| p.leader())
                     .map(|l| l.followers.keys().copied().collect())
                     .unwrap_or_default();

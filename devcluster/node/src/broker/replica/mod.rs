@@ -1,7 +1,7 @@
 //! State of the partitions of a broker, including the requests that wait for them.
 //!
 //! [`assignment`] applies metadata changes, [`isr`] advances high watermarks and updates ISRs according to the rules in
-//! [`partition`], and [`upkeep`] runs periodic tasks and answers waiting requests as soon as possible.
+//! [`partition`], and [`upkeep`] runs periodic tasks. [`produce`] and [`fetch`] write and read records for requests.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -9,6 +9,7 @@ use std::path::{Path, PathBuf};
 use kr_log::checkpoint::{self, Offsets};
 use kr_log::clean_shutdown::CleanShutdown;
 use kr_log::{CleaningId, Disk, Log, LogError, TailCache, layout};
+use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::Offset;
 use kr_wire::time::{Mono, Now};
 
@@ -20,14 +21,19 @@ use self::log_config::LastSettings;
 use self::partition::{Partition, PartitionKey};
 use self::placements::Placements;
 use self::preload::Preload;
-use self::waits::AppendWaits;
+use self::sessions::FetchSessions;
+use self::waits::{AppendWaits, Owner};
 use crate::config::Settings;
+use crate::env::Env;
 use crate::event::CleaningToken;
+use crate::quorum::Quorum;
+use crate::view::ClusterView;
 
 mod assignment;
 mod cleaner;
 mod delayed_deletions;
 pub(crate) mod delete_waits;
+pub(crate) mod fetch;
 pub(crate) mod fetch_waits;
 pub(crate) mod fetcher;
 mod flushes;
@@ -41,6 +47,7 @@ mod own_appends;
 pub(crate) mod partition;
 mod placements;
 pub(crate) mod preload;
+pub(crate) mod produce;
 pub(crate) mod sessions;
 mod storage;
 mod upkeep;
@@ -66,9 +73,9 @@ pub(crate) struct Replicas {
     partitions: BTreeMap<PartitionKey, Box<Partition>>,
     pub(crate) appends: AppendWaits,
     pub(crate) produces: BTreeMap<crate::network::conns::Token, waits::ProduceWait>,
-    pub(crate) markers: waits::MarkerWaits,
     pub(crate) deletions: DeleteRecordsWaits,
     pub(crate) fetches: FetchWaits,
+    pub(crate) fetch_sessions: FetchSessions,
     pub(crate) fetchers: Fetchers,
     pub(crate) isr: IsrSender,
     pub(crate) moves: Moves,
@@ -79,6 +86,8 @@ pub(crate) struct Replicas {
     touched: BTreeSet<PartitionKey>,
     /// Disk errors that the node has not handled yet, each with the operation that failed.
     pub(crate) storage_errors: Vec<(LogError, String)>,
+    /// True if a log directory has failed, and no heartbeat was scheduled for it yet.
+    has_directory_failure: bool,
     found: Found,
     pub(crate) preload: Preload,
     tail: TailCache,
@@ -93,16 +102,29 @@ pub(crate) struct Replicas {
     next_producer_expiration: Mono,
 }
 
+/// Replicas with the parts of the node that they use.
+pub(crate) struct ReplicaDriver<'a> {
+    pub(crate) replicas: &'a mut Replicas,
+    pub(crate) quorum: &'a Quorum,
+    pub(crate) env: &'a mut Env,
+}
+
+impl ReplicaDriver<'_> {
+    fn view(&self) -> ClusterView<'_> {
+        self.env.view(self.quorum)
+    }
+}
+
 impl Replicas {
-    pub(crate) fn new(found: Found, settings: &Settings, now: Now) -> Self {
+    pub(crate) fn new(found: Found, settings: &Settings, seed: u64, now: Now) -> Self {
         Self {
             cleaner: Cleaner::new(found.cleaned.clone(), now),
             partitions: BTreeMap::new(),
             appends: AppendWaits::default(),
             produces: BTreeMap::new(),
-            markers: BTreeMap::new(),
             deletions: DeleteRecordsWaits::default(),
             fetches: FetchWaits::default(),
+            fetch_sessions: FetchSessions::new(settings.fetch_sessions, seed),
             fetchers: Fetchers::default(),
             isr: IsrSender::default(),
             moves: Moves::default(),
@@ -111,6 +133,7 @@ impl Replicas {
             index: PartitionIndex::default(),
             touched: BTreeSet::new(),
             storage_errors: Vec::new(),
+            has_directory_failure: false,
             found,
             preload: Preload::default(),
             tail: TailCache::new(TAIL_BYTES, TAIL_BYTES_PER_LOG),
@@ -139,6 +162,25 @@ impl Replicas {
         let partition = self.partitions.get_mut(&key)?;
         self.touched.insert(key);
         Some(&mut **partition)
+    }
+
+    /// Returns the partitions that have changed since the last call. Each must be passed to [`examine`](Self::examine).
+    pub(crate) fn take_touched(&mut self) -> BTreeSet<PartitionKey> {
+        std::mem::take(&mut self.touched)
+    }
+
+    /// Updates the indexes for a partition that has changed. Returns the appends that no longer wait, with their results.
+    pub(crate) fn examine(&mut self, key: PartitionKey) -> Vec<(Owner, ErrorCode)> {
+        let partition = self.partitions.get(&key).map(Box::as_ref);
+        let decided = self.appends.decided(key, partition);
+        self.index.update(key, partition);
+        self.fetchers.check(key);
+        decided
+    }
+
+    /// Returns true if a log directory has failed since the last call.
+    pub(crate) fn take_directory_failure(&mut self) -> bool {
+        std::mem::take(&mut self.has_directory_failure)
     }
 
     /// Returns a partition for a change that no request waits for.

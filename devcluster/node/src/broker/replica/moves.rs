@@ -10,9 +10,8 @@ use kr_log::layout::{self, DirState};
 use kr_log::{AppendError, Log, LogError, OpenLog, ReadError};
 use kr_wire::ids::Offset;
 
-use super::LogCopy;
 use super::partition::PartitionKey;
-use crate::node::Node;
+use super::{LogCopy, ReplicaDriver};
 
 /// Maximum number of bytes that are copied from a log at once.
 const SLICE: usize = 1 << 20;
@@ -27,12 +26,12 @@ enum Progress {
     Complete,
 }
 
-impl Node {
+impl ReplicaDriver<'_> {
     /// Starts to move a log to another directory. An earlier move of the log is cancelled.
     pub(crate) fn move_log(&mut self, key: PartitionKey, to: &Path) {
-        let Some(partition) = self.broker.as_ref().and_then(|b| b.replicas.get(key)) else { return };
+        let Some(partition) = self.replicas.get(key) else { return };
         let stays = partition.log.dir().starts_with(to);
-        let copy = self.broker.as_ref().and_then(|b| b.replicas.moves.copy(key));
+        let copy = self.replicas.moves.copy(key);
         if copy.is_some_and(|copy| copy.dir().starts_with(to)) {
             return;
         }
@@ -40,24 +39,21 @@ impl Node {
         if stays {
             return;
         }
-        let id = self.random_uuid();
-        let Some(broker) = &mut self.broker else { return };
-        let Some(partition) = broker.replicas.partitions.get(&key) else { return };
+        let id = self.env.random_uuid();
+        let Some(partition) = self.replicas.partitions.get(&key) else { return };
         let dir = to.join(layout::partition_dir_in(DirState::Future, &partition.topic, key.partition, id));
         let (start, truncations) = (partition.log.start_offset(), partition.log.truncations());
         let config = partition.log.config().clone();
-        let Some(open) = self.open_at(key, dir, config, Offset::ZERO) else { return };
+        let open = self.open_at(key, dir, config, Offset::ZERO);
         let opened = Log::open(open).and_then(|(mut log, _)| {
             log.truncate_fully_and_start_at(start)?;
             Ok(log)
         });
         match opened {
             Ok(log) => {
-                let now = self.now.mono;
-                if let Some(broker) = &mut self.broker {
-                    broker.replicas.moves.copies.insert(key, LogCopy { log, truncations });
-                    broker.replicas.moves.next_at = Some(now);
-                }
+                let now = self.env.now.mono;
+                self.replicas.moves.copies.insert(key, LogCopy { log, truncations });
+                self.replicas.moves.next_at = Some(now);
             }
             Err(error) => self.storage_failed(&error, "copy a log"),
         }
@@ -65,7 +61,7 @@ impl Node {
 
     /// Cancels the move of a log and deletes the copy.
     pub(super) fn cancel_move(&mut self, key: PartitionKey) {
-        let copy = self.broker.as_mut().and_then(|b| b.replicas.moves.copies.remove(&key));
+        let copy = self.replicas.moves.copies.remove(&key);
         if let Some(copy) = copy {
             let dir = copy.log.dir().to_owned();
             drop(copy);
@@ -75,12 +71,11 @@ impl Node {
 
     /// Copies the next part of each log, and replaces logs whose copies are complete.
     pub(super) fn tick_moves(&mut self) {
-        let now = self.now.mono;
-        let Some(broker) = &mut self.broker else { return };
-        if broker.replicas.moves.next_at.is_none_or(|at| at > now) {
+        let now = self.env.now.mono;
+        if self.replicas.moves.next_at.is_none_or(|at| at > now) {
             return;
         }
-        let keys: Vec<PartitionKey> = broker.replicas.moves.copies.keys().copied().collect();
+        let keys: Vec<PartitionKey> = self.replicas.moves.copies.keys().copied().collect();
         let mut next_at = now + PAUSE;
         for key in keys {
             match self.copy_slice(key) {
@@ -96,15 +91,12 @@ impl Node {
                 }
             }
         }
-        if let Some(broker) = &mut self.broker {
-            broker.replicas.moves.next_at = Some(next_at);
-        }
+        self.replicas.moves.next_at = Some(next_at);
     }
 
     fn copy_slice(&mut self, key: PartitionKey) -> Result<Progress, LogError> {
-        let now = self.now;
-        let Some(broker) = &mut self.broker else { return Ok(Progress::Behind) };
-        let replicas = &mut broker.replicas;
+        let now = self.env.now;
+        let replicas = &mut *self.replicas;
         let Some(copy) = replicas.moves.copies.get_mut(&key) else { return Ok(Progress::Behind) };
         let Some(partition) = replicas.partitions.get(&key) else {
             self.cancel_move(key);
@@ -133,9 +125,8 @@ impl Node {
 
     /// Replaces a log by its complete copy. Nothing is appended during this call.
     fn finish_move(&mut self, key: PartitionKey) -> Result<(), LogError> {
-        let now = self.now;
-        let Some(broker) = &mut self.broker else { return Ok(()) };
-        let replicas = &mut broker.replicas;
+        let now = self.env.now;
+        let replicas = &mut *self.replicas;
         let Some(partition) = replicas.partitions.get(&key).filter(|p| !p.log.is_being_cleaned()) else {
             return Ok(());
         };
@@ -147,20 +138,20 @@ impl Node {
         let from = copy.log.dir().to_owned();
         copy.log.close(true)?;
         let to = from.with_file_name(layout::partition_dir(&topic, key.partition));
-        if self.disk.exists(&from) {
+        if self.env.disk.exists(&from) {
             let io = |action| {
                 let path = from.clone();
                 move |source| LogError::Io { action, path, source }
             };
-            self.disk.rename(&from, &to).map_err(io("rename"))?;
-            self.disk.sync_dir(to.parent().unwrap_or(&to)).map_err(io("sync"))?;
+            self.env.disk.rename(&from, &to).map_err(io("rename"))?;
+            self.env.disk.sync_dir(to.parent().unwrap_or(&to)).map_err(io("sync"))?;
         }
-        let Some(open) = self.open_at(key, to, config, end) else { return Ok(()) };
+        let open = self.open_at(key, to, config, end);
         let (mut log, _) =
             Log::open(OpenLog { clean: true, log_start: Some(start), high_watermark, ..open })?;
         cleaned_to.into_iter().for_each(|offset| log.set_cleaned_to(offset));
-        let id = self.random_uuid();
-        let Some(partition) = self.broker.as_mut().and_then(|b| b.replicas.touch(key)) else { return Ok(()) };
+        let id = self.env.random_uuid();
+        let Some(partition) = self.replicas.touch(key) else { return Ok(()) };
         partition.segments_flushed = log.segment_count();
         partition.flushed_at = now.mono;
         let old = std::mem::replace(&mut partition.log, log);

@@ -95,7 +95,7 @@ impl Joining {
     }
 
     /// Removes and returns the replicas to assign in this turn.
-    pub(super) fn next_group(&mut self) -> Vec<PartitionDelta> {
+    pub(crate) fn next_group(&mut self) -> Vec<PartitionDelta> {
         self.left.drain(..self.left.len().min(ASSIGNED)).collect()
     }
 

@@ -3,16 +3,16 @@
 use std::path::{Path, PathBuf};
 
 use kr_log::{LogError, checkpoint, layout, partition_metadata};
-use kr_wire::ids::{DirectoryId, Offset};
+use kr_wire::ids::{BrokerEpoch, DirectoryId, Offset};
 use kr_wire::message::{RequestKind, ResponseKind};
 
+use super::ReplicaDriver;
 use super::partition::{Partition, PartitionKey};
 use crate::log_dirs::Place;
 use crate::network::links::CallTag;
-use crate::node::Node;
 use crate::output::Level;
 
-impl Node {
+impl ReplicaDriver<'_> {
     /// Returns the location of a partition's log, or selects a directory for a new one. Returns `None` if the log is in
     /// a failed directory.
     pub(super) fn place_log(&mut self, key: PartitionKey, topic: &str) -> Option<Place> {
@@ -21,10 +21,10 @@ impl Node {
                 Ok(place) => return place,
                 Err(error) => error,
             };
-            let online = self.log_dirs.online().len();
+            let online = self.env.log_dirs.online().len();
             self.storage_failed(&error, &format!("find the log of {topic}-{}", key.partition));
             // If no directory was marked as failed, the node is stopping.
-            if self.log_dirs.online().len() == online {
+            if self.env.log_dirs.online().len() == online {
                 return None;
             }
         }
@@ -33,10 +33,10 @@ impl Node {
     fn find_log(&mut self, key: PartitionKey, topic: &str) -> Result<Option<Place>, LogError> {
         let name = layout::partition_dir(topic, key.partition);
         let (mut found, mut is_stray) = (None, false);
-        let candidates = self.log_dirs.candidates(&name);
+        let candidates = self.env.log_dirs.candidates(&name);
         let is_new = candidates.is_empty();
         for dir in candidates {
-            match partition_metadata::read(&*self.disk, &dir)? {
+            match partition_metadata::read(&*self.env.disk, &dir)? {
                 None => {}
                 Some(id) if id == key.topic && found.is_none() => found = Some(dir),
                 // The log belongs to a deleted topic of the same name. Or the node crashed after it had moved the log
@@ -50,21 +50,21 @@ impl Node {
         if found.is_none() {
             let partition =
                 self.quorum.image().topic(key.topic).and_then(|t| t.partitions.get(&key.partition));
-            let assigned = partition.and_then(|partition| partition.directory(self.config.node_id));
-            found = self.log_dirs.choose(topic, key.partition, assigned).map(|dir| dir.join(&name));
+            let assigned = partition.and_then(|partition| partition.directory(self.env.config.node_id));
+            found = self.env.log_dirs.choose(topic, key.partition, assigned).map(|dir| dir.join(&name));
         }
         Ok(found.map(|dir| {
-            self.log_dirs.count(&dir);
+            self.env.log_dirs.count(&dir);
             Place { dir, is_new, is_stray }
         }))
     }
 
     fn set_aside(&mut self, dir: &Path) -> Result<(), LogError> {
-        let suffix = self.random_uuid().simple().to_string();
+        let suffix = self.env.random_uuid().simple().to_string();
         let mut aside = dir.as_os_str().to_owned();
         aside.push(format!(".{suffix}-delete"));
         let aside = PathBuf::from(aside);
-        let renamed = self.disk.rename(dir, &aside);
+        let renamed = self.env.disk.rename(dir, &aside);
         renamed.map_err(|source| LogError::Io { action: "rename", path: dir.to_owned(), source })?;
         self.schedule_dir_deletion(aside);
         Ok(())
@@ -72,8 +72,7 @@ impl Node {
 
     /// Handles the disk errors that occurred while the replicas were written to.
     pub(crate) fn handle_storage_errors(&mut self) {
-        let Some(broker) = &mut self.broker else { return };
-        for (error, what) in std::mem::take(&mut broker.replicas.storage_errors) {
+        for (error, what) in std::mem::take(&mut self.replicas.storage_errors) {
             self.storage_failed(&error, &what);
         }
     }
@@ -82,22 +81,20 @@ impl Node {
     #[track_caller]
     pub(crate) fn storage_failed(&mut self, error: &LogError, what: &str) {
         let reason = format!("cannot {what}: {error}");
-        let was_online = self.log_dirs.holding(error.path()).is_some_and(|dir| dir.is_online);
-        let Some(dir) = self.log_dirs.fail(error.path()).map(|dir| dir.path.clone()) else {
-            return self.fatal(reason);
+        let was_online = self.env.log_dirs.holding(error.path()).is_some_and(|dir| dir.is_online);
+        let Some(dir) = self.env.log_dirs.fail(error.path()).map(|dir| dir.path.clone()) else {
+            return self.env.fatal(reason);
         };
         if was_online {
-            self.log(Level::Error, format!("{reason}; log directory {} is offline", dir.display()));
+            self.env.log(Level::Error, format!("{reason}; log directory {} is offline", dir.display()));
             self.take_logs_offline(&dir);
         }
     }
 
     /// Stops the replicas in a failed directory. The next heartbeat reports it to the controller.
     fn take_logs_offline(&mut self, dir: &Path) {
-        let now = self.now;
-        let Some(broker) = &mut self.broker else { return };
-        broker.lifecycle.send_soon(now);
-        let replicas = &mut broker.replicas;
+        self.replicas.has_directory_failure = true;
+        let replicas = &mut *self.replicas;
         let lost: Vec<PartitionKey> =
             replicas.iter().filter(|partition| partition.log.dir().starts_with(dir)).map(|p| p.key).collect();
         for key in lost {
@@ -110,10 +107,9 @@ impl Node {
 
     /// Writes a checkpoint of all partitions, each into its directory.
     pub(super) fn write_checkpoints(&mut self, file: &str, offset: impl Fn(&Partition) -> Option<Offset>) {
-        for dir in self.log_dirs.online() {
-            let Some(broker) = &self.broker else { return };
-            let offsets = broker.replicas.offsets_in(&dir, &offset);
-            if let Err(error) = checkpoint::write_offsets(&*self.disk, &dir.join(file), &offsets) {
+        for dir in self.env.log_dirs.online() {
+            let offsets = self.replicas.offsets_in(&dir, &offset);
+            if let Err(error) = checkpoint::write_offsets(&*self.env.disk, &dir.join(file), &offsets) {
                 self.storage_failed(&error, "write a checkpoint");
             }
         }
@@ -121,31 +117,34 @@ impl Node {
 
     /// Schedules a report to the controller for a log that was opened or moved, or whose assignment has changed.
     pub(super) fn log_placed(&mut self, key: PartitionKey) {
-        if let Some(broker) = self.broker.as_mut().filter(|_| !self.log_dirs.is_single()) {
-            broker.replicas.placements.add(key);
+        if !self.env.log_dirs.is_single() {
+            self.replicas.placements.add(key);
         }
     }
 
     /// Returns the directory of a replica if the controller knows a different one.
     fn unknown_placement(&self, key: PartitionKey) -> Option<DirectoryId> {
-        let log = &self.broker.as_ref()?.replicas.get(key)?.log;
+        let log = &self.replicas.get(key)?.log;
         let known = self.quorum.image().topic(key.topic)?.partitions.get(&key.partition)?;
-        let directory = self.log_dirs.id_of(log.dir())?;
-        (known.directory(self.config.node_id)? != directory).then_some(directory)
+        let directory = self.env.log_dirs.id_of(log.dir())?;
+        (known.directory(self.env.config.node_id)? != directory).then_some(directory)
     }
 
     /// Reports unknown directories to the controller, unless a request is pending.
-    pub(super) fn send_placements(&mut self) {
-        let now = self.now.mono;
-        let due = self.broker.as_ref().map(|broker| broker.replicas.placements.due(now)).unwrap_or_default();
+    pub(super) fn send_placements(&mut self, epoch: Option<BrokerEpoch>) {
+        let now = self.env.now.mono;
+        let due = self.replicas.placements.due(now);
         if due.is_empty() {
             return;
         }
         let unknown = due.iter().filter_map(|key| Some((*key, self.unknown_placement(*key)?))).collect();
-        let Some(broker) = &mut self.broker else { return };
-        let sender = (self.config.node_id, broker.lifecycle.epoch());
-        if let Some(request) = broker.replicas.placements.report(&due, unknown, sender, now)
-            && !self.call_controller(CallTag::Placements, RequestKind::AssignReplicasToDirs(request))
+        let sender = (self.env.config.node_id, epoch);
+        if let Some(request) = self.replicas.placements.report(&due, unknown, sender, now)
+            && !self.env.call_controller(
+                self.quorum,
+                CallTag::Placements,
+                RequestKind::AssignReplicasToDirs(request),
+            )
         {
             self.placements_answered(None);
         }
@@ -153,8 +152,6 @@ impl Node {
 
     /// Handles the response of the controller, or `None` if there is none.
     pub(crate) fn placements_answered(&mut self, response: Option<&ResponseKind>) {
-        if let Some(broker) = &mut self.broker {
-            broker.replicas.placements.answered(response, self.now.mono);
-        }
+        self.replicas.placements.answered(response, self.env.now.mono);
     }
 }

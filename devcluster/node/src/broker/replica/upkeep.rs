@@ -1,38 +1,34 @@
-//! Periodic tasks for the replicas of a broker, and the tasks that follow a change of a partition.
+//! Periodic tasks for the replicas of a broker, and their requests to other nodes.
 
 use std::time::Duration;
 
 use kr_log::layout;
-use kr_wire::ids::Offset;
+use kr_wire::ids::{BrokerEpoch, Offset};
 use kr_wire::time::{Mono, Now};
 
-use super::{Replicas, inner_start};
-use crate::node::Node;
+use super::{ReplicaDriver, Replicas, inner_start};
 
-impl Node {
-    /// Runs periodic tasks: timeouts, ISR shrinks, checkpoints, flushes, retention and the expiration of producers.
+impl ReplicaDriver<'_> {
+    /// Runs periodic tasks: timeouts of fetches, ISR shrinks, checkpoints, flushes, retention and the expiration of
+    /// producers.
     pub(crate) fn tick_replicas(&mut self) {
-        let now = self.now;
-        let Some(broker) = &mut self.broker else { return };
-        let late = broker.replicas.appends.expired(now.mono);
-        let shrink = due(&mut broker.replicas.next_shrink, self.settings.replica_lag_max / 2, now);
+        let now = self.env.now;
+        let shrink = due(&mut self.replicas.next_shrink, self.env.settings.replica_lag_max / 2, now);
         let marks = due(
-            &mut broker.replicas.next_high_watermarks,
-            self.settings.high_watermark_checkpoint_interval,
+            &mut self.replicas.next_high_watermarks,
+            self.env.settings.high_watermark_checkpoint_interval,
             now,
         );
         let points =
-            due(&mut broker.replicas.next_recovery_points, self.settings.recovery_checkpoint_interval, now);
+            due(&mut self.replicas.next_recovery_points, self.env.settings.recovery_checkpoint_interval, now);
         let starts =
-            due(&mut broker.replicas.next_log_starts, self.settings.log_start_checkpoint_interval, now);
-        let flush = broker.replicas.next_flush <= now.mono;
-        let retention = due(&mut broker.replicas.next_retention, self.settings.retention_check_interval, now);
-        let interval = self.settings.producer_expiration_check_interval;
-        if due(&mut broker.replicas.next_producer_expiration, interval, now) {
-            broker.replicas.expire_producers(now);
-        }
-        for owner in late {
-            self.append_decided(owner, kr_wire::error_code::ErrorCode::REQUEST_TIMED_OUT);
+            due(&mut self.replicas.next_log_starts, self.env.settings.log_start_checkpoint_interval, now);
+        let flush = self.replicas.next_flush <= now.mono;
+        let retention =
+            due(&mut self.replicas.next_retention, self.env.settings.retention_check_interval, now);
+        let interval = self.env.settings.producer_expiration_check_interval;
+        if due(&mut self.replicas.next_producer_expiration, interval, now) {
+            self.replicas.expire_producers(now);
         }
         if shrink {
             self.shrink_isrs();
@@ -58,29 +54,12 @@ impl Node {
         self.tick_fetches();
     }
 
-    /// Completes all work that the changes of this turn made possible. Returns `true` if there was any.
-    pub(crate) fn run_replicas(&mut self) -> bool {
-        let Some(broker) = &mut self.broker else { return false };
-        let touched = std::mem::take(&mut broker.replicas.touched);
-        let mut moved = !touched.is_empty();
-        for key in touched {
-            let Some(broker) = &mut self.broker else { return moved };
-            let replicas = &mut broker.replicas;
-            let partition = replicas.partitions.get(&key).map(Box::as_ref);
-            let decided = replicas.appends.decided(key, partition);
-            replicas.index.update(key, partition);
-            replicas.fetchers.check(key);
-            for (owner, code) in decided {
-                self.append_decided(owner, code);
-            }
-            self.wake_fetches(key);
-            self.wake_delete_records(key);
-            self.partition_moved_for_shares(key);
-        }
-        moved |= self.run_fetchers();
-        self.send_isr_changes();
-        self.send_placements();
-        moved
+    /// Sends fetches, ISR changes and log directories as the broker with this epoch. Returns `true` if a fetch was sent.
+    pub(crate) fn send_requests(&mut self, epoch: Option<BrokerEpoch>) -> bool {
+        let has_fetched = self.run_fetchers(epoch);
+        self.send_isr_changes(epoch);
+        self.send_placements(epoch);
+        has_fetched
     }
 
     fn checkpoint_high_watermarks(&mut self) {
@@ -98,10 +77,9 @@ impl Node {
     }
 
     fn apply_retention(&mut self) {
-        let now = self.now;
-        let Some(broker) = &mut self.broker else { return };
+        let now = self.env.now;
         let (mut failed, mut shortened) = (None, Vec::new());
-        let Replicas { index, partitions, touched, .. } = &mut broker.replicas;
+        let Replicas { index, partitions, touched, .. } = self.replicas;
         for key in &index.written {
             let Some(partition) = partitions.get_mut(key) else { continue };
             match partition.log.retain(partition.high_watermark(), now) {

@@ -9,6 +9,11 @@ use std::collections::BTreeMap;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::ProducerId;
 
+use super::partition::PartitionKey;
+
+/// Errors from the transaction coordinator, by partition.
+pub(crate) type RefusedPartitions = BTreeMap<PartitionKey, ErrorCode>;
+
 /// Producers with a requested or confirmed verification.
 #[derive(Debug, Default)]
 pub(crate) struct VerifiedProducers {

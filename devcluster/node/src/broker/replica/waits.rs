@@ -6,15 +6,11 @@ use std::net::IpAddr;
 use kr_coordinator::AppendId;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::{LeaderEpoch, Offset, PartitionId, ProducerId};
-use kr_wire::message::ResponseKind;
-use kr_wire::messages::WriteTxnMarkersResponse;
 use kr_wire::produce::ProduceResponse;
 use kr_wire::time::Mono;
 
 use super::partition::{Partition, PartitionKey};
-use crate::api::handlers::produce::produce_decided;
 use crate::network::conns::Token;
-use crate::node::Node;
 
 /// Component or request that waits for an append to be replicated.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -72,16 +68,6 @@ pub(crate) struct ProduceWait {
     pub(crate) response: ProduceResponse,
     pub(crate) missing: usize,
 }
-
-/// Request that waits until all its markers are replicated.
-#[derive(Debug)]
-pub(crate) struct MarkerWait {
-    pub(crate) response: WriteTxnMarkersResponse,
-    pub(crate) missing: usize,
-}
-
-/// Requests by token. They are kept after the connection was closed, because the markers still take effect.
-pub(crate) type MarkerWaits = BTreeMap<Token, MarkerWait>;
 
 #[derive(Clone, Copy, Debug)]
 struct Wait {
@@ -169,47 +155,5 @@ impl AppendWaits {
 
     pub(crate) fn next_deadline(&self) -> Option<Mono> {
         self.deadlines.first().map(|(deadline, ..)| *deadline)
-    }
-}
-
-impl Node {
-    /// Passes the result of an append to the component or request that waits for it.
-    pub(crate) fn append_decided(&mut self, owner: Owner, code: ErrorCode) {
-        match owner {
-            Owner::Produce { token, topic, partition } => {
-                let Some(broker) = &mut self.broker else { return };
-                let answer = produce_decided(
-                    self.quorum.image(),
-                    &mut broker.replicas,
-                    token,
-                    (topic, partition),
-                    code,
-                );
-                self.answer(token, answer);
-            }
-            Owner::Coordinator(append) => self.shard_append_decided(append, code),
-            Owner::Marker { token, place, marker } => self.marker_decided(token, place, marker, code),
-        }
-    }
-
-    /// Handles the result of replicating a marker.
-    fn marker_decided(&mut self, token: Token, place: MarkerPlace, marker: WrittenMarker, code: ErrorCode) {
-        let is_written = code.is_ok() || code == ErrorCode::NOT_ENOUGH_REPLICAS_AFTER_APPEND;
-        if is_written && marker.ends_offsets {
-            self.group_transaction_ended(marker.key, marker.producer, marker.commit);
-        }
-        let Some(broker) = &mut self.broker else { return };
-        let Some(wait) = broker.replicas.markers.get_mut(&token) else { return };
-        if !is_written {
-            let topic = &mut wait.response.markers[place.marker].topics[place.topic];
-            topic.partitions[place.partition].error_code = code.0;
-        }
-        wait.missing -= 1;
-        if wait.missing > 0 {
-            return;
-        }
-        if let Some(wait) = broker.replicas.markers.remove(&token) {
-            self.respond(token, ResponseKind::WriteTxnMarkers(wait.response));
-        }
     }
 }

@@ -7,11 +7,10 @@ use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::Offset;
 use kr_wire::topic_ref::TopicRef;
 
-use super::ShareKey;
 use super::sessions::ShareMember;
+use super::{ShareDriver, ShareKey};
 use crate::broker::replica::partition::PartitionKey;
 use crate::network::conns::Token;
-use crate::node::Node;
 
 /// Acknowledgements for one partition; `None` if a type is unknown.
 pub(crate) type Asked = (PartitionKey, Option<Vec<Acknowledgement>>);
@@ -33,7 +32,7 @@ pub(crate) fn acknowledgement(first: i64, last: i64, types: &[i8]) -> Option<Ack
     Some(Acknowledgement { first: Offset(first), last: Offset(last), types })
 }
 
-impl Node {
+impl ShareDriver<'_> {
     /// Applies the acknowledgements of a request. `renews` allows it to renew locks.
     pub(crate) fn acknowledge_records(
         &mut self,
@@ -70,38 +69,35 @@ impl Node {
     ) -> Result<bool, ErrorCode> {
         let batches = batches.filter(|batches| check_acknowledgements(batches, renews));
         let batches = batches.ok_or(ErrorCode::INVALID_REQUEST)?;
-        let replicas = &self.broker.as_ref().ok_or(ErrorCode::NOT_LEADER_OR_FOLLOWER)?.replicas;
+        let replicas = &*self.replicas;
         replicas.find_partition(self.quorum.image(), &TopicRef::Id(partition.topic), partition.partition)?;
         if batches.is_empty() {
             return Ok(true);
         }
         let config = self.view().share_config(&member.group);
-        let now = self.now.mono;
-        let Some(broker) = &mut self.broker else { return Err(ErrorCode::NOT_LEADER_OR_FOLLOWER) };
-        if !broker.replicas.get(partition).is_some_and(|replica| replica.is_leader()) {
+        let now = self.env.now.mono;
+        if !self.replicas.get(partition).is_some_and(|replica| replica.is_leader()) {
             return Err(ErrorCode::NOT_LEADER_OR_FOLLOWER);
         }
         let key = ShareKey { partition, group: member.group.clone() };
         // The leader has lost the locks of this member (Kafka returns the same code).
-        let shared = broker.shares.partitions.open(&key).ok_or(ErrorCode::UNKNOWN_TOPIC_OR_PARTITION)?;
+        let shared = self.shares.partitions.open(&key).ok_or(ErrorCode::UNKNOWN_TOPIC_OR_PARTITION)?;
         let update = shared.acknowledge(&member.member, &batches, &config, now);
-        broker.shares.partitions.touch(&key);
+        self.shares.partitions.touch(&key);
         let Some(update) = update.map_err(kr_coordinator::AcknowledgeError::code)? else { return Ok(true) };
-        broker.shares.requests.unsaved.insert((key, update), token);
+        self.shares.requests.unsaved.insert((key, update), token);
         Ok(false)
     }
 
     /// The share coordinator has saved acknowledgements, or has not.
     pub(super) fn acknowledgement_saved(&mut self, key: &ShareKey, update: UpdateId, code: ErrorCode) {
-        let Some(broker) = &mut self.broker else { return };
-        let Some(token) = broker.shares.requests.unsaved.remove(&(key.clone(), update)) else { return };
+        let Some(token) = self.shares.requests.unsaved.remove(&(key.clone(), update)) else { return };
         self.acknowledgement_decided(token, key.partition, code);
     }
 
     /// A share partition was dropped before its acknowledgements were saved.
     pub(super) fn acknowledgements_lost(&mut self, key: &ShareKey, code: ErrorCode) {
-        let Some(broker) = &mut self.broker else { return };
-        let unsaved = &mut broker.shares.requests.unsaved;
+        let unsaved = &mut self.shares.requests.unsaved;
         let lost = unsaved.keys().filter(|(of, _)| of == key).cloned().collect::<Vec<_>>();
         let lost: Vec<Token> = lost.iter().filter_map(|place| unsaved.remove(place)).collect();
         for token in lost {

@@ -5,14 +5,14 @@ use kr_wire::message::StrBytes;
 use kr_wire::messages::TopicName;
 use kr_wire::messages::create_topics_request::{CreatableTopic, CreatableTopicConfig};
 
-use crate::node::Node;
+use super::ShareDriver;
 
 /// Config of a topic that allows share groups to write their dead letters to it.
 const ALLOWS_GROUPS: &str = "errors.deadletterqueue.group.enable";
 const AUTO_CREATE: &str = "errors.deadletterqueue.auto.create.topics.enable";
 const PREFIX: &str = "errors.deadletterqueue.topic.name.prefix";
 
-impl Node {
+impl ShareDriver<'_> {
     /// Returns the dead-letter topic of a share group, or `None` if it must be created first.
     ///
     /// # Errors
@@ -53,6 +53,6 @@ impl Node {
                 config(ALLOWS_GROUPS, "true"),
                 config("message.timestamp.type", "CreateTime"),
             ]);
-        self.broker.as_mut()?.auto_create.want_specified(topic, self.now.mono)
+        self.auto_create.want_specified(topic, self.env.now.mono)
     }
 }

@@ -14,10 +14,10 @@ use kr_wire::messages::ProduceRequest;
 use kr_wire::messages::produce_request::{PartitionProduceData, TopicProduceData};
 use kr_wire::time::Mono;
 
+use super::ShareDriver;
 use super::dead_letter_batch::{DeadLetterSource, Originals};
 use super::key::ShareKey;
 use crate::network::links::{CallTag, Purpose};
-use crate::node::Node;
 use crate::output::Level;
 
 /// First pause before a copy is repeated; it doubles with each attempt.
@@ -75,16 +75,15 @@ enum NotSent {
     Ever(String),
 }
 
-impl Node {
+impl ShareDriver<'_> {
     /// Sends the dead letters whose time has come; true if there were any.
     pub(crate) fn run_dead_letters(&mut self) -> bool {
-        let now = self.now.mono;
+        let now = self.env.now.mono;
         let mut has_sent = false;
-        while let Some(broker) = &mut self.broker
-            && let Some((at, number)) = broker.shares.dead_letters.due.first().copied()
+        while let Some((at, number)) = self.shares.dead_letters.due.first().copied()
             && at <= now
         {
-            broker.shares.dead_letters.due.pop_first();
+            self.shares.dead_letters.due.pop_first();
             match self.send_dead_letters(number) {
                 Ok(()) => {}
                 Err(NotSent::Yet(reason)) => self.retry_dead_letters(number, &reason),
@@ -96,7 +95,7 @@ impl Node {
     }
 
     fn send_dead_letters(&mut self, number: u64) -> Result<(), NotSent> {
-        let copying = self.broker.as_ref().and_then(|broker| broker.shares.dead_letters.copies.get(&number));
+        let copying = self.shares.dead_letters.copies.get(&number);
         let Some(copying) = copying else { return Ok(()) };
         let group = copying.key.group.clone();
         if self.dead_letter_topic(&group).map_err(NotSent::Ever)?.is_none() {
@@ -104,13 +103,11 @@ impl Node {
             return Err(NotSent::Yet(reason.unwrap_or_else(|| "the topic does not exist yet".to_owned())));
         }
         let (leader, request, sent) = self.dead_letter_request(copying)?;
-        if let Some(broker) = &mut self.broker
-            && let Some(copying) = broker.shares.dead_letters.copies.get_mut(&number)
-        {
+        if let Some(copying) = self.shares.dead_letters.copies.get_mut(&number) {
             copying.sent = sent;
         }
         let (purpose, tag) = (Purpose::DeadLetters(leader), CallTag::DeadLetters { copy: number });
-        match self.call_broker(purpose, tag, RequestKind::Produce(request)) {
+        match self.env.call_broker(self.quorum, purpose, tag, RequestKind::Produce(request)) {
             true => Ok(()),
             false => Err(NotSent::Yet(format!("broker {leader} is not available"))),
         }
@@ -128,7 +125,7 @@ impl Node {
         let max_bytes = self.view().configs().topic_i64(&topic.name, "max.message.bytes");
         let max_bytes = usize::try_from(max_bytes).unwrap_or(0);
 
-        let replica = self.broker.as_ref().and_then(|broker| broker.replicas.get(key.partition));
+        let replica = self.replicas.get(key.partition);
         let originals = match replica.filter(|_| self.view().copies_whole_records(&key.group)) {
             Some(replica) => Originals::read(&replica.log, *next, letters.end, max_bytes),
             None => Originals::none(letters.end),
@@ -140,7 +137,7 @@ impl Node {
             partition: key.partition.partition,
             letters,
         };
-        let (batch, end) = source.batch(*next, &originals, max_bytes, self.now.wall_ms);
+        let (batch, end) = source.batch(*next, &originals, max_bytes, self.env.now.wall_ms);
         let partition = PartitionProduceData::default().with_index(index.0).with_records(Some(batch));
         let data = TopicProduceData::default()
             .with_name(StrBytes::from_string(topic.name.to_string()).into())
@@ -169,9 +166,8 @@ impl Node {
     }
 
     fn dead_letters_copied(&mut self, number: u64) {
-        let now = self.now.mono;
-        let Some(broker) = &mut self.broker else { return };
-        let DeadLetterCopies { copies, due, .. } = &mut broker.shares.dead_letters;
+        let now = self.env.now.mono;
+        let DeadLetterCopies { copies, due, .. } = &mut self.shares.dead_letters;
         let Some(copying) = copies.get_mut(&number) else { return };
         if copying.sent >= copying.letters.end {
             return self.end_dead_letters(number, Ok(()));
@@ -181,14 +177,13 @@ impl Node {
     }
 
     fn retry_dead_letters(&mut self, number: u64, reason: &str) {
-        let now = self.now.mono;
-        let Some(broker) = &mut self.broker else { return };
-        let DeadLetterCopies { copies, due, .. } = &mut broker.shares.dead_letters;
+        let now = self.env.now.mono;
+        let DeadLetterCopies { copies, due, .. } = &mut self.shares.dead_letters;
         let Some(copying) = copies.get_mut(&number) else { return };
         if now >= copying.give_up_at {
             return self.end_dead_letters(number, Err(reason));
         }
-        if !broker.shares.partitions.is_current(&copying.key, copying.share_partition) {
+        if !self.shares.partitions.is_current(&copying.key, copying.share_partition) {
             // The next leader copies the records.
             copies.remove(&number);
             return;
@@ -199,8 +194,7 @@ impl Node {
 
     /// Archives dead letters, copied or not: the group continues in any case.
     fn end_dead_letters(&mut self, number: u64, result: Result<(), &str>) {
-        let Some(broker) = &mut self.broker else { return };
-        let Some(copying) = broker.shares.dead_letters.copies.remove(&number) else { return };
+        let Some(copying) = self.shares.dead_letters.copies.remove(&number) else { return };
         let Copying { key, share_partition, letters, next, .. } = copying;
         if let Err(reason) = result {
             let topic = self.quorum.image().topic(key.partition.topic);
@@ -208,7 +202,7 @@ impl Node {
             let (group, partition, last) = (&key.group, key.partition.partition, letters.end - 1);
             let what =
                 format!("share group {group:?} archives offsets {next} to {last} of {topic}-{partition}");
-            self.log(Level::Warn, format!("{what} without a copy in its dead-letter topic: {reason}"));
+            self.env.log(Level::Warn, format!("{what} without a copy in its dead-letter topic: {reason}"));
         }
         self.archive_dead_letters(&key, share_partition, &letters);
     }

@@ -7,11 +7,10 @@ use kr_wire::batch::{BatchHeader, Batches};
 use kr_wire::error_code::ErrorCode;
 use kr_wire::topic_ref::TopicRef;
 
-use super::ShareKey;
 use super::requests::ShareFetchWait;
 use super::sessions::ShareMember;
+use super::{ShareDriver, ShareKey};
 use crate::broker::replica::partition::PartitionKey;
-use crate::node::Node;
 
 /// Maximum number of reads for one partition in which the group must not see any record.
 const MAX_SKIPPED_READS: usize = 100;
@@ -31,7 +30,7 @@ struct Read {
     batches: Vec<FetchedBatch>,
 }
 
-impl Node {
+impl ShareDriver<'_> {
     /// Acquires records for a member; `None` if it should wait for more.
     pub(super) fn fetch_for_member(
         &mut self,
@@ -88,17 +87,16 @@ impl Node {
         max_bytes: usize,
     ) -> Result<(Bytes, Vec<AcquiredRecords>), ErrorCode> {
         let config = self.view().share_config(&key.group);
-        let now = self.now.mono;
+        let now = self.env.now.mono;
         let mut read = Some(first);
         for _ in 0..MAX_SKIPPED_READS {
             let Some(Read { bytes, batches }) = read else { break };
-            let Some(broker) = &mut self.broker else { break };
-            let Some(partition) = broker.shares.partitions.open(key) else { break };
+            let Some(partition) = self.shares.partitions.open(key) else { break };
             let before = partition.next_fetch_offset();
             let acquired = partition.acquire(request, &batches, &config, now);
             let is_stuck = partition.next_fetch_offset() == before;
             if partition.has_unsaved_changes() {
-                broker.shares.partitions.touch(key);
+                self.shares.partitions.touch(key);
             }
             if let (Some(first), Some(last)) = (acquired.first(), acquired.last()) {
                 let (first, end) = (first.first, last.end);
@@ -119,7 +117,7 @@ impl Node {
 
     /// Reads the log from the next record to deliver on; `None` if there is nothing that can be acquired now.
     fn read_for_group(&mut self, key: &ShareKey, max_bytes: usize) -> Result<Option<Read>, ErrorCode> {
-        let replicas = &self.broker.as_ref().ok_or(ErrorCode::NOT_LEADER_OR_FOLLOWER)?.replicas;
+        let replicas = &*self.replicas;
         replicas.find_partition(
             self.quorum.image(),
             &TopicRef::Id(key.partition.topic),
@@ -130,9 +128,8 @@ impl Node {
         }
         let config = self.view().share_config(&key.group);
         let reads_committed = self.view().share_reads_committed(&key.group);
-        let Some(broker) = &mut self.broker else { return Ok(None) };
-        let Some(replica) = broker.replicas.get(key.partition) else { return Ok(None) };
-        let Some(partition) = broker.shares.partitions.open(key) else { return Ok(None) };
+        let Some(replica) = self.replicas.get(key.partition) else { return Ok(None) };
+        let Some(partition) = self.shares.partitions.open(key) else { return Ok(None) };
         partition.log_starts_at(replica.log.start_offset());
         let from = partition.next_fetch_offset();
         let below = if reads_committed { replica.last_stable_offset() } else { replica.high_watermark() };

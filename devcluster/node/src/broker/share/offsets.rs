@@ -22,10 +22,10 @@ use kr_wire::messages::{
 };
 use kr_wire::share_records::SharePartitionKey;
 
+use super::ShareDriver;
 use super::state_queries::ShareStateResults;
 use crate::network::conns::Token;
 use crate::network::links::{CallTag, Purpose};
-use crate::node::Node;
 
 /// Value of an unknown start offset or lag.
 const UNKNOWN: i64 = -1;
@@ -62,7 +62,7 @@ struct TopicOffsets {
     partitions: Vec<i32>,
 }
 
-impl Node {
+impl ShareDriver<'_> {
     /// Reads the start offsets of the partitions that the group coordinators returned.
     pub(crate) fn read_share_offsets(
         &mut self,
@@ -96,14 +96,14 @@ impl Node {
             });
         }
         let requests: Vec<_> = groups.iter().map(GroupOffsets::summary_requests).collect();
-        let Some(broker) = &mut self.broker else { return };
         let wait = ShareOffsetsWait { groups, ends: BTreeMap::new(), open: requests.len() };
-        broker.share_offsets_waits.insert(token, wait);
+        self.shares.offsets_waits.insert(token, wait);
         if requests.is_empty() {
             return self.describe_share_offsets(token);
         }
         for (place, requests) in requests.into_iter().enumerate() {
-            let read = move |node: &mut Self, results| node.share_offsets_read(token, place, results);
+            let read =
+                move |shares: &mut ShareDriver<'_>, results| shares.share_offsets_read(token, place, results);
             self.ask_share_coordinators(requests, Box::new(read));
         }
     }
@@ -115,7 +115,7 @@ impl Node {
 
     /// Handles the start offsets of a group. After the last group, requests the end offsets.
     fn share_offsets_read(&mut self, token: Token, place: usize, results: ShareStateResults) {
-        let Some(wait) = self.broker.as_mut().and_then(|b| b.share_offsets_waits.get_mut(&token)) else {
+        let Some(wait) = self.shares.offsets_waits.get_mut(&token) else {
             return;
         };
         wait.groups[place].results = results;
@@ -124,7 +124,7 @@ impl Node {
             return;
         }
         let requests = self.end_offset_requests(token);
-        let Some(wait) = self.broker.as_mut().and_then(|b| b.share_offsets_waits.get_mut(&token)) else {
+        let Some(wait) = self.shares.offsets_waits.get_mut(&token) else {
             return;
         };
         wait.open = requests.len();
@@ -133,7 +133,12 @@ impl Node {
         }
         for (leader, request) in requests {
             let tag = CallTag::ShareEndOffsets { request: token };
-            if !self.call_broker(Purpose::ShareState(leader), tag, RequestKind::ListOffsets(request)) {
+            if !self.env.call_broker(
+                self.quorum,
+                Purpose::ShareState(leader),
+                tag,
+                RequestKind::ListOffsets(request),
+            ) {
                 self.share_end_offsets_read(token, None);
             }
         }
@@ -142,7 +147,7 @@ impl Node {
     /// Builds a request for each leader of partitions whose lag can be computed.
     fn end_offset_requests(&self, token: Token) -> BTreeMap<NodeId, ListOffsetsRequest> {
         let mut requests = BTreeMap::<NodeId, ListOffsetsRequest>::new();
-        let Some(wait) = self.broker.as_ref().and_then(|b| b.share_offsets_waits.get(&token)) else {
+        let Some(wait) = self.shares.offsets_waits.get(&token) else {
             return requests;
         };
         for (name, partition) in wait.groups.iter().flat_map(GroupOffsets::with_lag) {
@@ -171,7 +176,7 @@ impl Node {
 
     /// Handles the end offsets of a leader. `None` if the request failed.
     pub(crate) fn share_end_offsets_read(&mut self, token: Token, response: Option<ResponseKind>) {
-        let Some(wait) = self.broker.as_mut().and_then(|b| b.share_offsets_waits.get_mut(&token)) else {
+        let Some(wait) = self.shares.offsets_waits.get_mut(&token) else {
             return;
         };
         if let Some(ResponseKind::ListOffsets(response)) = response {
@@ -189,13 +194,13 @@ impl Node {
     }
 
     fn describe_share_offsets(&mut self, token: Token) {
-        let Some(wait) = self.broker.as_mut().and_then(|b| b.share_offsets_waits.remove(&token)) else {
+        let Some(wait) = self.shares.offsets_waits.remove(&token) else {
             return;
         };
         let ShareOffsetsWait { groups, ends, .. } = wait;
         let groups = groups.iter().map(|group| group.describe(&ends)).collect();
         let response = DescribeShareGroupOffsetsResponse::default().with_groups(groups);
-        self.respond(token, ResponseKind::DescribeShareGroupOffsets(response));
+        self.env.respond(token, ResponseKind::DescribeShareGroupOffsets(response));
     }
 }
 

@@ -15,11 +15,10 @@ use kr_wire::ids::{LeaderEpoch, Offset};
 use kr_wire::share_records::SharePartitionKey;
 use kr_wire::time::Mono;
 
-use super::ShareKey;
 use super::config::OffsetReset;
 use super::sessions::ShareMember;
+use super::{ShareDriver, ShareKey};
 use crate::broker::replica::partition::{Partition, PartitionKey};
-use crate::node::Node;
 use crate::output::Level;
 
 /// Share partitions of a broker.
@@ -94,13 +93,12 @@ impl SharePartitions {
     }
 }
 
-impl Node {
+impl ShareDriver<'_> {
     /// Loads a share partition unless that has been done. Returns true if records can be acquired.
     pub(super) fn load_share_partition(&mut self, key: &ShareKey) -> Result<bool, ErrorCode> {
-        let Some(broker) = &mut self.broker else { return Err(ErrorCode::NOT_LEADER_OR_FOLLOWER) };
-        let replica = broker.replicas.get(key.partition).filter(|replica| replica.is_leader());
+        let replica = self.replicas.get(key.partition).filter(|replica| replica.is_leader());
         let epoch = replica.ok_or(ErrorCode::NOT_LEADER_OR_FOLLOWER)?.assignment.leader_epoch;
-        let shares = &mut broker.shares.partitions;
+        let shares = &mut self.shares.partitions;
         match shares.partitions.get(key).map(|led| &led.stage) {
             Some(Stage::Open { partition, .. }) => return Ok(partition.is_ready()),
             Some(Stage::Loading | Stage::Locating(_)) => return Ok(false),
@@ -117,36 +115,35 @@ impl Node {
         let action = ShareStateAction::Read { leader_epoch: epoch.0 };
         let request = ShareStateRequest { key: coordinator_key(key), action };
         let key = key.clone();
-        let answered = move |node: &mut Self, result| node.share_state_read(&key, number, result);
+        let answered =
+            move |shares: &mut ShareDriver<'_>, result| shares.share_state_read(&key, number, result);
         self.ask_share_coordinator(request, Box::new(answered));
         Ok(false)
     }
 
     fn share_state_read(&mut self, key: &ShareKey, number: u64, result: ShareStateResult) {
-        let Some(broker) = &mut self.broker else { return };
-        let Some(led) = broker.shares.partitions.current(key, number) else { return };
+        let Some(led) = self.shares.partitions.current(key, number) else { return };
         led.stage = match result {
             Ok(ShareStateResponse::State(state)) => Stage::Locating(state),
             Ok(_) => Stage::Failed(ErrorCode::UNKNOWN_SERVER_ERROR),
             // Without a state, the group is new, or this broker has asked a share coordinator that was replaced.
             Err(code) if is_retriable(code) || code == ErrorCode::INVALID_REQUEST => {
                 // The next fetch tries again: there is no error that members would take for a passing one.
-                broker.shares.partitions.partitions.remove(key);
+                self.shares.partitions.partitions.remove(key);
                 return;
             }
             Err(code) => Stage::Failed(code_for_members(code)),
         };
-        broker.shares.partitions.touch(key);
+        self.shares.partitions.touch(key);
     }
 
     /// Opens a share partition whose state is known, as soon as its start offset is.
     fn open_share_partition(&mut self, key: &ShareKey) {
         let reset = self.view().share_offset_reset(&key.group);
         let config = self.view().share_config(&key.group);
-        let wall_ms = self.now.wall_ms;
-        let Some(broker) = &mut self.broker else { return };
-        let Some(replica) = broker.replicas.get(key.partition) else { return };
-        let Some(led) = broker.shares.partitions.partitions.get_mut(key) else { return };
+        let wall_ms = self.env.now.wall_ms;
+        let Some(replica) = self.replicas.get(key.partition) else { return };
+        let Some(led) = self.shares.partitions.partitions.get_mut(key) else { return };
         let Stage::Locating(state) = &led.stage else { return };
         let initial = match state.start_offset {
             Some(start) => start,
@@ -166,28 +163,25 @@ impl Node {
 
     /// Releases records whose locks have expired.
     pub(crate) fn tick_share_partitions(&mut self) {
-        let now = self.now.mono;
-        let Some(broker) = &self.broker else { return };
+        let now = self.env.now.mono;
         let is_due = |led: &LedSharePartition| match &led.stage {
             Stage::Open { partition, .. } => partition.next_deadline().is_some_and(|at| at <= now),
             _ => false,
         };
-        let due = broker.shares.partitions.partitions.iter().filter(|(_, led)| is_due(led));
+        let due = self.shares.partitions.partitions.iter().filter(|(_, led)| is_due(led));
         let due: Vec<ShareKey> = due.map(|(key, _)| key.clone()).collect();
         for key in due {
             let config = self.view().share_config(&key.group);
-            let Some(broker) = &mut self.broker else { return };
-            if let Some(partition) = broker.shares.partitions.open(&key) {
+            if let Some(partition) = self.shares.partitions.open(&key) {
                 partition.tick(&config, now);
             }
-            broker.shares.partitions.touch(&key);
+            self.shares.partitions.touch(&key);
         }
     }
 
     /// Saves changed share partitions and answers waiting members. Returns true if there were any changes.
     pub(crate) fn run_share_partitions(&mut self) -> bool {
-        let Some(broker) = &mut self.broker else { return false };
-        let changed = std::mem::take(&mut broker.shares.partitions.changed);
+        let changed = std::mem::take(&mut self.shares.partitions.changed);
         for key in &changed {
             self.open_share_partition(key);
             self.save_share_partition(key);
@@ -199,14 +193,13 @@ impl Node {
 
     /// The log or the leader of a partition has changed.
     pub(crate) fn partition_moved_for_shares(&mut self, partition: PartitionKey) {
-        let Some(broker) = &mut self.broker else { return };
-        if broker.shares.partitions.partitions.is_empty() && broker.shares.requests.is_empty() {
+        if self.shares.partitions.partitions.is_empty() && self.shares.requests.is_empty() {
             return;
         }
-        let replica = broker.replicas.get(partition).filter(|replica| replica.is_leader());
+        let replica = self.replicas.get(partition).filter(|replica| replica.is_leader());
         let epoch = replica.map(|replica| replica.assignment.leader_epoch);
-        for key in broker.shares.partitions.in_partition(partition) {
-            let led = self.broker.as_ref().and_then(|b| b.shares.partitions.partitions.get(&key));
+        for key in self.shares.partitions.in_partition(partition) {
+            let led = self.shares.partitions.partitions.get(&key);
             if led.is_some_and(|led| Some(led.epoch) != epoch) {
                 self.drop_share_partition(&key, ErrorCode::NOT_LEADER_OR_FOLLOWER);
             }
@@ -216,8 +209,7 @@ impl Node {
     }
 
     fn save_share_partition(&mut self, key: &ShareKey) {
-        let Some(broker) = &mut self.broker else { return };
-        let Some(led) = broker.shares.partitions.partitions.get_mut(key) else { return };
+        let Some(led) = self.shares.partitions.partitions.get_mut(key) else { return };
         let (number, leader_epoch) = (led.number, led.epoch.0);
         let Stage::Open { state_epoch, partition } = &mut led.stage else { return };
         let Some(write) = partition.next_write() else { return };
@@ -230,25 +222,26 @@ impl Node {
         };
         let request = ShareStateRequest { key: coordinator_key(key), action };
         let key = key.clone();
-        let answered = move |node: &mut Self, result| node.share_state_written(&key, number, result);
+        let answered =
+            move |shares: &mut ShareDriver<'_>, result| shares.share_state_written(&key, number, result);
         self.ask_share_coordinator(request, Box::new(answered));
     }
 
     fn share_state_written(&mut self, key: &ShareKey, number: u64, result: ShareStateResult) {
-        let now = self.now.mono;
+        let now = self.env.now.mono;
         let config = self.view().share_config(&key.group);
-        let Some(broker) = &mut self.broker else { return };
-        let Some(led) = broker.shares.partitions.current(key, number) else { return };
+        let Some(led) = self.shares.partitions.current(key, number) else { return };
         let Stage::Open { partition, .. } = &mut led.stage else { return };
         let code = result.err().unwrap_or(ErrorCode::NONE);
         let decided = partition.written(code.is_ok(), &config, now);
         let is_usable = partition.is_ready();
-        broker.shares.partitions.touch(key);
+        self.shares.partitions.touch(key);
         for update in decided {
             self.acknowledgement_saved(key, update, code_for_members(code));
         }
         if !code.is_ok() {
-            self.log(Level::Warn, format!("cannot save the state of share group {:?}: {code}", key.group));
+            self.env
+                .log(Level::Warn, format!("cannot save the state of share group {:?}: {code}", key.group));
         }
         if !code.is_ok() && (!is_usable || !is_retriable(code)) {
             self.drop_share_partition(key, code_for_members(code));
@@ -258,46 +251,42 @@ impl Node {
 
     /// Begins to copy the records that the group has given up.
     fn copy_dead_letters(&mut self, key: &ShareKey) {
-        let now = self.now.mono;
-        let Some(broker) = &mut self.broker else { return };
-        let Some(led) = broker.shares.partitions.partitions.get_mut(key) else { return };
+        let now = self.env.now.mono;
+        let Some(led) = self.shares.partitions.partitions.get_mut(key) else { return };
         let Stage::Open { partition, .. } = &mut led.stage else { return };
         for letters in partition.take_dead_letters() {
-            broker.shares.dead_letters.add(key, led.number, letters, now);
+            self.shares.dead_letters.add(key, led.number, letters, now);
         }
     }
 
     /// The copy of dead letters has ended.
     pub(super) fn archive_dead_letters(&mut self, key: &ShareKey, number: u64, letters: &DeadLetters) {
-        let Some(broker) = &mut self.broker else { return };
-        let Some(led) = broker.shares.partitions.current(key, number) else { return };
+        let Some(led) = self.shares.partitions.current(key, number) else { return };
         let Stage::Open { partition, .. } = &mut led.stage else { return };
         partition.archive_dead_letters(letters);
-        broker.shares.partitions.touch(key);
+        self.shares.partitions.touch(key);
         self.drop_unused_share_partitions(&key.group);
     }
 
     /// Forgets a share partition. Acknowledgements that are not saved fail; the next fetch loads the state again.
     fn drop_share_partition(&mut self, key: &ShareKey, code: ErrorCode) {
-        let Some(broker) = &mut self.broker else { return };
-        if broker.shares.partitions.partitions.remove(key).is_some() {
-            broker.shares.partitions.touch(key);
+        if self.shares.partitions.partitions.remove(key).is_some() {
+            self.shares.partitions.touch(key);
             self.acknowledgements_lost(key, code);
         }
     }
 
     /// Forgets the share partitions of a group without members, whose offsets an administrator may change.
     fn drop_unused_share_partitions(&mut self, group: &str) {
-        let Some(broker) = &mut self.broker else { return };
-        if broker.shares.sessions.has_members(group) {
+        if self.shares.sessions.has_members(group) {
             return;
         }
-        for key in broker.shares.partitions.of_group(group) {
+        for key in self.shares.partitions.of_group(group) {
             let is_busy = |partition: &mut SharePartition| {
                 partition.has_unsaved_changes() || partition.has_dead_letters()
             };
-            if !broker.shares.partitions.open(&key).is_some_and(is_busy) {
-                broker.shares.partitions.partitions.remove(&key);
+            if !self.shares.partitions.open(&key).is_some_and(is_busy) {
+                self.shares.partitions.partitions.remove(&key);
             }
         }
     }
@@ -305,13 +294,12 @@ impl Node {
     /// Ends the session of a member, and releases its records.
     pub(crate) fn end_share_session(&mut self, member: &ShareMember) {
         let config = self.view().share_config(&member.group);
-        let Some(broker) = &mut self.broker else { return };
-        broker.shares.sessions.end(member);
-        for key in broker.shares.partitions.of_group(&member.group) {
-            if let Some(partition) = broker.shares.partitions.open(&key)
+        self.shares.sessions.end(member);
+        for key in self.shares.partitions.of_group(&member.group) {
+            if let Some(partition) = self.shares.partitions.open(&key)
                 && partition.release_member(&member.member, &config)
             {
-                broker.shares.partitions.touch(&key);
+                self.shares.partitions.touch(&key);
             }
         }
         self.drop_unused_share_partitions(&member.group);

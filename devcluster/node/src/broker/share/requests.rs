@@ -9,13 +9,14 @@ use kr_coordinator::AcquireRequest;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::time::Mono;
 
+use super::ShareDriver;
 use super::acknowledgements::{Asked, Outcomes, UnsavedAcknowledgements};
 use super::fetching::FetchedPartition;
+use super::responses::{acknowledge_response, fetch_response};
 use super::sessions::ShareMember;
-use crate::api::handlers::{share_acknowledge, share_fetch};
 use crate::broker::replica::partition::PartitionKey;
 use crate::network::conns::Token;
-use crate::node::Node;
+use crate::network::request::Answer;
 
 /// A request of a member that has no response yet.
 #[derive(Debug)]
@@ -121,17 +122,18 @@ impl ShareRequests {
     }
 }
 
-impl Node {
+impl ShareDriver<'_> {
     /// Applies the acknowledgements of a request, and answers it if it does not have to wait.
-    pub(crate) fn begin_share_request(&mut self, token: Token, new: NewShareRequest) {
+    pub(crate) fn begin_share_request(&mut self, token: Token, new: NewShareRequest) -> Answer {
         let NewShareRequest { mut request, acknowledgements, renews, is_late } = new;
         request.outcomes = self.acknowledge_records(token, &request.member, acknowledgements, renews);
         self.complete_share_request(token, request, is_late);
+        Answer::Later
     }
 
     /// Answers a request if its response is complete. Otherwise, it waits.
     fn complete_share_request(&mut self, token: Token, mut request: ShareRequest, is_late: bool) {
-        if !self.conns.is_waiting(token) {
+        if !self.env.conns.is_waiting(token) {
             return;
         }
         if let Stage::Fetching(wait) = &request.stage
@@ -145,24 +147,22 @@ impl Node {
             Stage::Fetching(_) => false,
         };
         if !is_ready {
-            if let Some(broker) = &mut self.broker {
-                broker.shares.requests.insert(token, request);
-            }
+            self.shares.requests.insert(token, request);
             return;
         }
         if request.ends_session {
             self.end_share_session(&request.member);
         }
         let response = match request.stage {
-            Stage::Acknowledge => share_acknowledge::response(&self.view(), &request),
-            _ => share_fetch::response(&self.view(), request),
+            Stage::Acknowledge => acknowledge_response(&self.view(), &request),
+            _ => fetch_response(&self.view(), request),
         };
-        self.respond(token, response);
+        self.env.respond(token, response);
     }
 
     /// Retries the fetches that wait for records of a partition.
     pub(super) fn wake_share_fetches(&mut self, key: PartitionKey) {
-        let watchers = self.broker.as_ref().and_then(|b| b.shares.requests.watchers.get(&key));
+        let watchers = self.shares.requests.watchers.get(&key);
         for token in watchers.cloned().unwrap_or_default() {
             self.retry_share_request(token, false);
         }
@@ -170,9 +170,8 @@ impl Node {
 
     /// Answers the requests that have timed out.
     pub(crate) fn tick_share_requests(&mut self) {
-        let now = self.now.mono;
-        while let Some(broker) = &self.broker
-            && let Some((at, token)) = broker.shares.requests.deadlines.first().copied()
+        let now = self.env.now.mono;
+        while let Some((at, token)) = self.shares.requests.deadlines.first().copied()
             && at <= now
         {
             self.retry_share_request(token, true);
@@ -180,15 +179,14 @@ impl Node {
     }
 
     fn retry_share_request(&mut self, token: Token, is_late: bool) {
-        if let Some(request) = self.broker.as_mut().and_then(|b| b.shares.requests.remove(token)) {
+        if let Some(request) = self.shares.requests.remove(token) {
             self.complete_share_request(token, request, is_late);
         }
     }
 
     /// Handles the result of saving the acknowledgements of a request for one partition.
     pub(super) fn acknowledgement_decided(&mut self, token: Token, key: PartitionKey, code: ErrorCode) {
-        let Some(broker) = &mut self.broker else { return };
-        let Some(request) = broker.shares.requests.requests.get_mut(&token) else { return };
+        let Some(request) = self.shares.requests.requests.get_mut(&token) else { return };
         request.outcomes.unsaved.remove(&key);
         request.outcomes.codes.insert(key, code);
         if request.outcomes.unsaved.is_empty() {

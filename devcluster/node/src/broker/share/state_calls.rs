@@ -5,7 +5,7 @@
 //!
 //! ```text
 //! let request = ShareStateRequest { key, action: ShareStateAction::Read { leader_epoch } };
-//! node.ask_share_coordinator(request, Box::new(move |node, result| node.share_partition_read(key, result)));
+//! shares.ask_share_coordinator(request, Box::new(move |shares, result| shares.share_state_read(key, result)));
 //! ```
 //!
 //! The result arrives exactly once, and never before the call returns. While the coordinator moves, loads or does not
@@ -21,9 +21,8 @@ use kr_wire::error_code::ErrorCode;
 use kr_wire::message::ResponseKind;
 use kr_wire::time::Mono;
 
-use super::state_messages;
+use super::{ShareDriver, state_messages};
 use crate::network::links::{CallTag, Purpose};
-use crate::node::Node;
 
 /// First pause before a request is repeated; it doubles with each attempt.
 const FIRST_BACKOFF: Duration = Duration::from_millis(10);
@@ -33,7 +32,7 @@ const MAX_BACKOFF: Duration = Duration::from_millis(500);
 const MAX_WAIT: Duration = Duration::from_secs(15);
 
 /// Continuation of whoever asked a share coordinator.
-pub(crate) type ShareStateAnswered = Box<dyn FnOnce(&mut Node, ShareStateResult) + Send>;
+pub(crate) type ShareStateAnswered = Box<dyn FnOnce(&mut ShareDriver<'_>, ShareStateResult) + Send>;
 
 /// Requests to share coordinators that have no result yet, by number.
 #[derive(Default)]
@@ -56,13 +55,12 @@ impl ShareStateCalls {
     }
 }
 
-impl Node {
+impl ShareDriver<'_> {
     /// Sends a request to the share coordinator of its share partition, which may be this broker, and hands the result
     /// to `answered`.
     pub(crate) fn ask_share_coordinator(&mut self, request: ShareStateRequest, answered: ShareStateAnswered) {
-        let now = self.now.mono;
-        let Some(broker) = &mut self.broker else { return };
-        let calls = &mut broker.share_state_calls;
+        let now = self.env.now.mono;
+        let calls = &mut self.shares.state_calls;
         let number = calls.next;
         calls.next += 1;
         let give_up_at = now + MAX_WAIT;
@@ -73,13 +71,12 @@ impl Node {
 
     /// Sends the requests whose time has come; `true` if there was one.
     pub(crate) fn run_share_state_calls(&mut self) -> bool {
-        let now = self.now.mono;
+        let now = self.env.now.mono;
         let mut has_sent = false;
-        while let Some(broker) = &mut self.broker
-            && let Some((at, number)) = broker.share_state_calls.retries.first().copied()
+        while let Some((at, number)) = self.shares.state_calls.retries.first().copied()
             && at <= now
         {
-            broker.share_state_calls.retries.pop_first();
+            self.shares.state_calls.retries.pop_first();
             self.send_to_share_coordinator(number);
             has_sent = true;
         }
@@ -87,20 +84,20 @@ impl Node {
     }
 
     fn send_to_share_coordinator(&mut self, number: u64) {
-        let call = self.broker.as_ref().and_then(|b| b.share_state_calls.calls.get(&number));
+        let call = self.shares.state_calls.calls.get(&number);
         let Some(request) = call.map(|call| call.request.clone()) else { return };
         let image = self.quorum.image();
         if image.topic_by_name(SHARE_GROUP_STATE).is_none() {
-            if let Some(broker) = &mut self.broker {
-                broker.auto_create.want(SHARE_GROUP_STATE, self.now.mono);
-            }
+            self.auto_create.want(SHARE_GROUP_STATE, self.env.now.mono);
             return self.share_coordinator_answered(number, Err(ErrorCode::COORDINATOR_NOT_AVAILABLE));
         }
         let partition = self.share_state_partition(&request.key);
         let leader = image.partition_by_name(SHARE_GROUP_STATE, partition).and_then(|p| p.leader);
         let message = state_messages::request(request);
         let tag = CallTag::ShareState { call: number };
-        if !leader.is_some_and(|node| self.call_broker(Purpose::ShareState(node), tag, message)) {
+        if !leader
+            .is_some_and(|node| self.env.call_broker(self.quorum, Purpose::ShareState(node), tag, message))
+        {
             self.share_coordinator_answered(number, Err(ErrorCode::COORDINATOR_NOT_AVAILABLE));
         }
     }
@@ -116,9 +113,8 @@ impl Node {
 
     /// Passes a result to the caller, unless a retry may succeed.
     fn share_coordinator_answered(&mut self, number: u64, result: ShareStateResult) {
-        let now = self.now.mono;
-        let Some(broker) = &mut self.broker else { return };
-        let calls = &mut broker.share_state_calls;
+        let now = self.env.now.mono;
+        let calls = &mut self.shares.state_calls;
         let Some(call) = calls.calls.get_mut(&number) else { return };
         let topic_exists = self.quorum.image().topic(call.request.key.topic_id).is_some();
         let may_improve = result.as_ref().is_err_and(|error| is_retriable(*error, topic_exists));

@@ -11,9 +11,9 @@ use kr_wire::message::{RequestKind, ResponseKind, StrBytes};
 use kr_wire::messages::write_txn_markers_request::{WritableTxnMarker, WritableTxnMarkerTopic};
 use kr_wire::messages::{TopicName, WriteTxnMarkersRequest, WriteTxnMarkersResponse};
 
-use crate::broker::coordinators::Leadership;
+use super::TxnDriver;
+use crate::broker::coordinators::{CoordinatorDriver, Leadership};
 use crate::network::links::{CallTag, Purpose};
-use crate::node::Node;
 
 /// Pending requests with markers, by their ids.
 #[derive(Debug, Default)]
@@ -32,7 +32,7 @@ struct MarkerCall {
     partitions: BTreeSet<TopicPartition>,
 }
 
-impl Node {
+impl TxnDriver<'_> {
     /// Sends markers to the leaders of their partitions.
     pub(crate) fn send_markers(&mut self, coordinator: Leadership, markers: &Markers) {
         let image = self.quorum.image();
@@ -52,14 +52,13 @@ impl Node {
         self.markers_decided(coordinator, id, producer, decided);
         for (leader, partitions) in by_leader {
             let request = request(markers, &partitions, coordinator.epoch);
-            let Some(broker) = &mut self.broker else { return };
-            let calls = &mut broker.marker_calls;
+            let calls = &mut self.transactions.marker_calls;
             let call = calls.next;
             calls.next += 1;
             let transactional_id = id.clone();
             calls.calls.insert(call, MarkerCall { coordinator, transactional_id, producer, partitions });
             let (purpose, tag) = (Purpose::Markers(leader), CallTag::TxnMarkers { call });
-            if !self.call_broker(purpose, tag, RequestKind::WriteTxnMarkers(request)) {
+            if !self.env.call_broker(self.quorum, purpose, tag, RequestKind::WriteTxnMarkers(request)) {
                 self.markers_answered(call, None);
             }
         }
@@ -67,7 +66,7 @@ impl Node {
 
     /// Handles the response of a broker, or `None` if there is none.
     pub(crate) fn markers_answered(&mut self, call: u64, response: Option<ResponseKind>) {
-        let Some(call) = self.broker.as_mut().and_then(|b| b.marker_calls.calls.remove(&call)) else {
+        let Some(call) = self.transactions.marker_calls.calls.remove(&call) else {
             return;
         };
         let codes = match &response {
@@ -90,7 +89,7 @@ impl Node {
         producer: Producer,
         decided: Vec<(TopicPartition, Result<(), ErrorCode>)>,
     ) {
-        let now = self.now;
+        let now = self.env.now;
         self.change_shard_of(coordinator, |shard: &mut TxnShard| {
             for (at, result) in decided {
                 shard.marker_written(transactional_id, producer, &at, result, now);

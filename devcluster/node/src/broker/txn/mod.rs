@@ -1,5 +1,9 @@
-//! Transaction coordinators of a broker: requests to them, and the outputs that only they have. The driver of all
-//! coordinators is in `coordinators`.
+//! Transactions on a broker, in the order of their steps:
+//!
+//! 1. [`producer_ids`] provides the id of a producer.
+//! 2. [`writes`] holds records and offsets ([`offset_commit`]) back until their partition belongs to the transaction.
+//! 3. [`requests`] passes EndTxn and other requests to the coordinator. This file performs its outputs.
+//! 4. [`marker_calls`] sends the markers to the leaders of the partitions, where [`marker_writes`] appends them.
 
 use kr_coordinator::{AppendId, Replayed, TxnConfig, TxnOutput, TxnRequest, TxnShard, partition_for};
 use kr_metadata::features::TRANSACTION_VERSION;
@@ -7,29 +11,81 @@ use kr_metadata::{Delta, topic_name};
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::{NodeId, Offset, PartitionId};
 use kr_wire::primitives::DecodeError;
-use kr_wire::time::Now;
+use kr_wire::time::{Mono, Now};
 
-use super::Broker;
-use super::coordinators::{Coordinators, Leadership, Shard, call_own_methods};
+use self::marker_calls::MarkerCalls;
+use self::marker_writes::MarkerWaits;
+use self::producer_ids::ProducerIds;
+use self::responses::TxnWaits;
+use self::writes::TxnWrites;
+use super::auto_create::AutoCreate;
+use super::coordinators::{CoordinatorDriver, Coordinators, Leadership, Shard, call_own_methods};
+use super::group::{GroupDriver, Groups};
 use super::replica::waits::CoordinatorKind;
+use super::replica::{ReplicaDriver, Replicas};
+use super::share::Shares;
+use crate::config::Settings;
+use crate::env::Env;
 use crate::network::conns::Token;
-use crate::node::Node;
+use crate::quorum::Quorum;
+use crate::view::ClusterView;
 
 pub(crate) mod marker_calls;
+pub(crate) mod marker_writes;
+pub(crate) mod offset_commit;
 pub(crate) mod producer_ids;
 pub(crate) mod requests;
 pub(crate) mod responses;
 pub(crate) mod writes;
+
+/// State of transactions on a broker, as their coordinator and as the leader of their partitions.
+pub(crate) struct Transactions {
+    coordinators: Coordinators<TxnShard>,
+    waits: TxnWaits,
+    producer_ids: ProducerIds,
+    writes: TxnWrites,
+    marker_calls: MarkerCalls,
+    marker_waits: MarkerWaits,
+}
+
+impl Transactions {
+    pub(crate) fn new(settings: &Settings) -> Self {
+        Self {
+            coordinators: Coordinators::new(settings.transactions.clone()),
+            waits: TxnWaits::new(),
+            producer_ids: ProducerIds::default(),
+            writes: TxnWrites::default(),
+            marker_calls: MarkerCalls::default(),
+            marker_waits: MarkerWaits::new(),
+        }
+    }
+
+    pub(crate) fn next_deadline(&self) -> Option<Mono> {
+        let deadlines = [
+            self.coordinators.next_deadline(),
+            self.writes.next_deadline(),
+            self.producer_ids.next_deadline(),
+        ];
+        deadlines.into_iter().flatten().min()
+    }
+}
+
+/// Transactions with the parts of the node that they use. Groups take part through their committed offsets.
+pub(crate) struct TxnDriver<'a> {
+    pub(crate) transactions: &'a mut Transactions,
+    pub(crate) groups: &'a mut Groups,
+    pub(crate) shares: &'a mut Shares,
+    pub(crate) replicas: &'a mut Replicas,
+    pub(crate) auto_create: &'a mut AutoCreate,
+    pub(crate) quorum: &'a Quorum,
+    pub(crate) env: &'a mut Env,
+}
 
 impl Shard for TxnShard {
     const KIND: CoordinatorKind = CoordinatorKind::Transactions;
     const TOPIC: &'static str = topic_name::TRANSACTION_STATE;
     type Setup = TxnConfig;
     type Output = TxnOutput;
-
-    fn coordinators(broker: &mut Broker) -> &mut Coordinators<Self> {
-        &mut broker.transactions
-    }
 
     fn create(config: &mut TxnConfig) -> Self {
         Self::new(config.clone())
@@ -39,37 +95,55 @@ impl Shard for TxnShard {
         TxnShard::replay(self, record)
     }
 
-    fn activate(&mut self, node: &mut Node) {
-        self.loaded(node.now);
-    }
-
     call_own_methods!();
 
     fn appended(&mut self, id: AppendId, result: Result<Offset, ErrorCode>, now: Now) {
         TxnShard::appended(self, id, result.map(drop), now);
     }
+}
 
-    fn perform(node: &mut Node, led: Leadership, output: TxnOutput) {
+impl CoordinatorDriver for TxnDriver<'_> {
+    type Shard = TxnShard;
+
+    fn parts(&mut self) -> (&mut Coordinators<TxnShard>, ReplicaDriver<'_>) {
+        let replicas = ReplicaDriver { replicas: self.replicas, quorum: self.quorum, env: self.env };
+        (&mut self.transactions.coordinators, replicas)
+    }
+
+    fn activate(&mut self, shard: &mut TxnShard) {
+        shard.loaded(self.env.now);
+    }
+
+    fn perform(&mut self, led: Leadership, output: TxnOutput) {
         match output {
             TxnOutput::Reply { token, response } => {
-                let request = node.broker.as_mut().and_then(|broker| broker.transactions.answered(token));
+                let request = self.transactions.coordinators.answered(token);
                 if let Some((request, place)) = request {
-                    node.transaction_replied(request, place, response);
+                    self.transaction_replied(request, place, response);
                 }
             }
-            TxnOutput::Append { id, records } => node.append_of_shard::<Self>(led, id, &records, None),
-            TxnOutput::WriteMarkers(markers) => node.send_markers(led, &markers),
+            TxnOutput::Append { id, records } => self.append_of_shard(led, id, &records, None),
+            TxnOutput::WriteMarkers(markers) => self.send_markers(led, &markers),
         }
     }
 }
 
-impl Node {
+impl TxnDriver<'_> {
+    pub(crate) fn view(&self) -> ClusterView<'_> {
+        self.env.view(self.quorum)
+    }
+
+    fn group_driver(&mut self) -> GroupDriver<'_> {
+        let Self { groups, shares, replicas, auto_create, quorum, env, .. } = self;
+        GroupDriver { groups, shares, replicas, auto_create, quorum, env }
+    }
+
     /// Returns the partition of `__transaction_state` for a transactional id. If the topic does not exist yet, uses the
     /// configured partition count.
     pub(crate) fn transactions_partition(&self, transactional_id: &str) -> PartitionId {
         let topic = self.quorum.image().topic_by_name(topic_name::TRANSACTION_STATE);
         let count = topic.and_then(|topic| i32::try_from(topic.partitions.len()).ok());
-        partition_for(transactional_id, count.unwrap_or(self.settings.transactions_topic_partitions))
+        partition_for(transactional_id, count.unwrap_or(self.env.settings.transactions_topic_partitions))
     }
 
     /// Returns the broker that coordinates a transactional id.
@@ -80,42 +154,40 @@ impl Node {
 
     /// Passes a request to its shard. The request concerns one transactional id, or all ids of a partition.
     ///
-    /// The response is passed to [`Node::transaction_replied`] with the same request and position.
+    /// The response is passed to [`Self::transaction_replied`] with the same request and position.
     pub(crate) fn ask_transactions(
         &mut self,
         partition: PartitionId,
         request: TxnRequest,
         to: (Token, usize),
     ) {
-        let now = self.now;
-        let Some(broker) = &mut self.broker else { return };
-        let Some((shard, token)) = broker.transactions.accept(partition, to) else {
-            let code = self.missing_coordinator::<TxnShard>();
+        let now = self.env.now;
+        let Some((shard, token)) = self.transactions.coordinators.accept(partition, to) else {
+            let code = self.transactions.coordinators.missing(self.quorum.image());
             return self.transaction_replied(to.0, to.1, request.refuse(code));
         };
-        let mut spare = broker.producer_ids.peek();
+        let mut spare = self.transactions.producer_ids.peek();
         let had_spare = spare.is_some();
         if !had_spare && matches!(request, TxnRequest::End(_)) {
-            broker.producer_ids.want();
+            self.transactions.producer_ids.want();
         }
         shard.handle(request, token, &mut spare, now);
         if had_spare && spare.is_none() {
-            broker.producer_ids.take();
+            self.transactions.producer_ids.take();
         }
-        self.drain_shard::<TxnShard>(partition);
+        self.drain_shard(partition);
     }
 
     /// Updates the transaction coordinators for committed metadata. They move with the leaders of their partitions, and
     /// use the finalized level of `transaction.version`.
     pub(crate) fn publish_to_transactions(&mut self, delta: &Delta) {
         let level = self.quorum.image().feature_level(TRANSACTION_VERSION);
-        let Some(broker) = &mut self.broker else { return };
-        let transactions = &mut broker.transactions;
+        let transactions = &mut self.transactions.coordinators;
         if transactions.setup.transaction_version != level {
             transactions.setup.transaction_version = level;
             let config = transactions.setup.clone();
             transactions.all_mut().for_each(|shard| shard.set_config(config.clone()));
         }
-        self.move_coordinators::<TxnShard>(delta);
+        self.move_coordinators(delta);
     }
 }

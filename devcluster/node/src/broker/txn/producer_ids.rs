@@ -16,11 +16,11 @@ use kr_wire::messages::{
 };
 use kr_wire::time::Mono;
 
+use super::TxnDriver;
 use super::responses::init_refused;
 use crate::network::conns::Token;
 use crate::network::links::CallTag;
 use crate::network::request::{Answer, Context};
-use crate::node::Node;
 
 /// Percentage of a block after which the next block is requested.
 const PREFETCH_PERCENT: i64 = 90;
@@ -135,13 +135,12 @@ impl ProducerIds {
     }
 }
 
-impl Node {
+impl TxnDriver<'_> {
     /// Answers a request for a producer id. The request waits if there is no id.
     pub(crate) fn producer_id(&mut self, token: Token) -> Answer {
-        let now = self.now.mono;
+        let now = self.env.now.mono;
         let unavailable = Answer::now(init_refused(ErrorCode::COORDINATOR_LOAD_IN_PROGRESS));
-        let Some(broker) = &mut self.broker else { return unavailable };
-        let ids = &mut broker.producer_ids;
+        let ids = &mut self.transactions.producer_ids;
         if let Some(id) = ids.take() {
             return Answer::now(granted(id));
         }
@@ -155,10 +154,9 @@ impl Node {
     /// Passes a request to the transaction coordinator. The request waits until there is an id that the coordinator can
     /// use.
     pub(crate) fn transactional_producer_id(&mut self, ctx: &Context, request: InitProducer) -> Answer {
-        let now = self.now.mono;
+        let now = self.env.now.mono;
         let unavailable = Answer::now(init_refused(ErrorCode::COORDINATOR_LOAD_IN_PROGRESS));
-        let Some(broker) = &mut self.broker else { return unavailable };
-        let ids = &mut broker.producer_ids;
+        let ids = &mut self.transactions.producer_ids;
         if ids.peek().is_some() {
             self.init_transactional_producer(ctx, request);
         } else if ids.waiting.len() >= MAX_WAITING {
@@ -171,47 +169,48 @@ impl Node {
     }
 
     /// Rejects requests that have timed out, and requests a new block if necessary.
-    pub(crate) fn tick_producer_ids(&mut self) {
-        let now = self.now.mono;
-        while let Some(broker) = &mut self.broker
-            && let Some((at, waiting)) = broker.producer_ids.waiting.front()
+    pub(crate) fn tick_producer_ids(&mut self, epoch: Option<BrokerEpoch>) {
+        let now = self.env.now.mono;
+        while let Some((at, waiting)) = self.transactions.producer_ids.waiting.front()
             && *at <= now
         {
             let token = waiting.token();
-            broker.producer_ids.waiting.pop_front();
-            self.respond(token, init_refused(ErrorCode::COORDINATOR_LOAD_IN_PROGRESS));
+            self.transactions.producer_ids.waiting.pop_front();
+            self.env.respond(token, init_refused(ErrorCode::COORDINATOR_LOAD_IN_PROGRESS));
         }
-        let Some(broker) = &mut self.broker else { return };
-        let ids = &mut broker.producer_ids;
+        let ids = &mut self.transactions.producer_ids;
         if !ids.wants_block() || ids.retry_at.is_some_and(|at| at > now) {
             return;
         }
-        let Some(epoch) = broker.lifecycle.epoch() else { return ids.failed(now) };
+        let Some(epoch) = epoch else { return ids.failed(now) };
         ids.asking = true;
         let request = AllocateProducerIdsRequest::default()
-            .with_broker_id(BrokerId(self.config.node_id.0))
+            .with_broker_id(BrokerId(self.env.config.node_id.0))
             .with_broker_epoch(BrokerEpoch::to_wire(Some(epoch)));
-        if !self.call_controller(CallTag::ProducerIds, RequestKind::AllocateProducerIds(request)) {
+        if !self.env.call_controller(
+            self.quorum,
+            CallTag::ProducerIds,
+            RequestKind::AllocateProducerIds(request),
+        ) {
             self.producer_ids_answered(None);
         }
     }
 
     /// Handles the response of the controller, or `None` if there is none.
     pub(crate) fn producer_ids_answered(&mut self, response: Option<ResponseKind>) {
-        let now = self.now.mono;
-        let Some(broker) = &mut self.broker else { return };
+        let now = self.env.now.mono;
         let response = match &response {
             Some(ResponseKind::AllocateProducerIds(response)) => Some(response),
             _ => None,
         };
-        let ids = &mut broker.producer_ids;
+        let ids = &mut self.transactions.producer_ids;
         ids.answered(response, now);
-        while let Some(broker) = &mut self.broker
-            && let Some(token) = broker.producer_ids.waiting.front().map(|(_, waiting)| waiting.token())
+        while let Some(token) =
+            self.transactions.producer_ids.waiting.front().map(|(_, waiting)| waiting.token())
         {
-            let ids = &mut broker.producer_ids;
+            let ids = &mut self.transactions.producer_ids;
             // A client that has disconnected would waste the id.
-            if !self.conns.is_waiting(token) {
+            if !self.env.conns.is_waiting(token) {
                 ids.waiting.pop_front();
                 continue;
             }
@@ -221,7 +220,7 @@ impl Node {
             match ids.waiting.pop_front().map(|(_, waiting)| waiting) {
                 Some(Waiting::Idempotent(token)) => {
                     if let Some(id) = ids.take() {
-                        self.respond(token, granted(id));
+                        self.env.respond(token, granted(id));
                     }
                 }
                 Some(Waiting::Transactional(request)) => {

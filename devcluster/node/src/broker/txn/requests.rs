@@ -4,12 +4,12 @@ use kr_coordinator::{InitProducer, TxnRequest, TxnResponse};
 use kr_wire::ids::PartitionId;
 use kr_wire::messages::ListTransactionsRequest;
 
+use super::TxnDriver;
 use super::responses::{TxnApi, TxnWait};
 use crate::network::conns::Token;
 use crate::network::request::{Answer, Context};
-use crate::node::Node;
 
-impl Node {
+impl TxnDriver<'_> {
     /// Assigns a transactional id to a producer. The coordinator may need a new producer id for it.
     pub(crate) fn init_transactional_producer(&mut self, ctx: &Context, request: InitProducer) {
         self.ask_transaction_coordinators(ctx, TxnApi::Init, vec![Ok(TxnRequest::Init(request))]);
@@ -21,10 +21,11 @@ impl Node {
         ctx: &Context,
         api: TxnApi,
         request: &ListTransactionsRequest,
-    ) {
-        let shards = self.broker.as_ref().map(|b| b.transactions.coordinated()).unwrap_or_default();
+    ) -> Answer {
+        let shards = self.transactions.coordinators.coordinated();
         let parts = shards.iter().map(|_| Ok(TxnRequest::List(request.clone()))).collect();
         self.begin_transactions(ctx, api, shards, parts);
+        Answer::Later
     }
 
     /// Passes the parts of a request to the coordinators of their transactional ids.
@@ -33,13 +34,14 @@ impl Node {
         ctx: &Context,
         api: TxnApi,
         parts: Vec<Result<TxnRequest, TxnResponse>>,
-    ) {
+    ) -> Answer {
         let shard = |part: &Result<TxnRequest, TxnResponse>| {
             let id = part.as_ref().ok().and_then(TxnRequest::transactional_id);
             self.transactions_partition(id.unwrap_or_default())
         };
         let shards = parts.iter().map(shard).collect();
         self.begin_transactions(ctx, api, shards, parts);
+        Answer::Later
     }
 
     /// Passes the parts of a request to their shards. Parts that already have a result are skipped.
@@ -50,10 +52,11 @@ impl Node {
         shards: Vec<PartitionId>,
         parts: Vec<Result<TxnRequest, TxnResponse>>,
     ) {
-        let Some(broker) = &mut self.broker else { return };
         let answered = parts.iter().map(|part| part.as_ref().err().cloned()).collect::<Vec<_>>();
         let missing = answered.iter().filter(|part| part.is_none()).count();
-        broker.txn_waits.insert(ctx.token, TxnWait { version: ctx.version, api, parts: answered, missing });
+        self.transactions
+            .waits
+            .insert(ctx.token, TxnWait { version: ctx.version, api, parts: answered, missing });
         if missing == 0 {
             return self.finish_transactions(ctx.token);
         }
@@ -66,7 +69,7 @@ impl Node {
 
     /// Handles the response of one coordinator.
     pub(crate) fn transaction_replied(&mut self, request: Token, place: usize, response: TxnResponse) {
-        let Some(wait) = self.broker.as_mut().and_then(|b| b.txn_waits.get_mut(&request)) else { return };
+        let Some(wait) = self.transactions.waits.get_mut(&request) else { return };
         wait.missing -= usize::from(wait.parts[place].replace(response).is_none());
         if wait.missing == 0 {
             self.finish_transactions(request);
@@ -74,10 +77,12 @@ impl Node {
     }
 
     fn finish_transactions(&mut self, token: Token) {
-        let Some(wait) = self.broker.as_mut().and_then(|b| b.txn_waits.remove(&token)) else { return };
+        let Some(wait) = self.transactions.waits.remove(&token) else { return };
         match wait.answer() {
-            Some(response) => self.respond(token, response),
-            None => self.answer(token, Answer::HangUp("a coordinator sent the wrong response".to_owned())),
+            Some(response) => self.env.respond(token, response),
+            None => {
+                self.env.answer(token, Answer::HangUp("a coordinator sent the wrong response".to_owned()))
+            }
         }
     }
 }

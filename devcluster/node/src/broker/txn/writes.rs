@@ -18,14 +18,14 @@ use kr_wire::messages::{AddPartitionsToTxnRequest, AddPartitionsToTxnResponse, T
 use kr_wire::produce::ProduceRequest;
 use kr_wire::time::Mono;
 
-use crate::api::handlers::{produce, txn_offset_commit};
+use super::TxnDriver;
+use crate::broker::coordinators::CoordinatorDriver;
 use crate::broker::group::responses::KnownCommit;
-use crate::broker::replica::Replicas;
 use crate::broker::replica::partition::PartitionKey;
-use crate::broker::replica::verified::FirstWrite;
+use crate::broker::replica::verified::{FirstWrite, RefusedPartitions};
+use crate::broker::replica::{Replicas, produce};
 use crate::network::links::{CallTag, Purpose};
-use crate::network::request::Context;
-use crate::node::Node;
+use crate::network::request::{Answer, Context};
 
 /// Type of a client, derived from the version of its request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -56,9 +56,6 @@ pub(crate) struct TxnWrite {
     pub(crate) partitions: BTreeMap<PartitionKey, i32>,
     pub(crate) work: Work,
 }
-
-/// Errors from the transaction coordinator, by partition.
-pub(crate) type Refused = BTreeMap<PartitionKey, ErrorCode>;
 
 /// Waiting writes of each producer, in order.
 #[derive(Debug, Default)]
@@ -121,7 +118,7 @@ fn stale<'a>(
     replicas: &Replicas,
     producer: Producer,
     partitions: impl Iterator<Item = &'a PartitionKey>,
-) -> Refused {
+) -> RefusedPartitions {
     let is_stale = |key: &&PartitionKey| {
         let epoch = replicas.get(**key).and_then(|partition| partition.log.producer_epoch(producer.id));
         epoch.is_some_and(|epoch| producer.epoch < epoch)
@@ -167,45 +164,42 @@ fn codes(response: &AddPartitionsToTxnResponse) -> Result<Codes, ErrorCode> {
     Ok(codes)
 }
 
-impl Node {
+impl TxnDriver<'_> {
     /// Adds a write to the queue of its producer. It is performed when its turn has come and its partitions belong to
     /// the transaction.
-    pub(crate) fn write_in_transaction(&mut self, write: TxnWrite) {
+    pub(crate) fn write_in_transaction(&mut self, write: TxnWrite) -> Answer {
         let id = write.producer.id;
-        let Some(broker) = &mut self.broker else { return };
-        let queue = broker.txn_writes.queues.entry(id).or_default();
+        let queue = self.transactions.writes.queues.entry(id).or_default();
         queue.writes.push_back(write);
         if queue.asked.is_none() {
             self.run_txn_writes(id);
         }
+        Answer::Later
     }
 
     /// Performs the writes of a producer until one has to wait.
     fn run_txn_writes(&mut self, id: ProducerId) {
-        while let Some(broker) = &self.broker
-            && let Some(write) = broker.txn_writes.queues.get(&id).and_then(|queue| queue.writes.front())
+        while let Some(write) =
+            self.transactions.writes.queues.get(&id).and_then(|queue| queue.writes.front())
         {
-            if self.conns.is_waiting(write.ctx.token) {
+            if self.env.conns.is_waiting(write.ctx.token) {
                 let unconfirmed = self.unconfirmed(write);
                 if !unconfirmed.is_empty() {
-                    if self.ask_about_write(id, unconfirmed, self.now.mono) {
+                    if self.ask_about_write(id, unconfirmed, self.env.now.mono) {
                         return;
                     }
                     continue;
                 }
             }
-            self.perform_write(id, &Refused::new());
+            self.perform_write(id, &RefusedPartitions::new());
         }
-        if let Some(broker) = &mut self.broker {
-            broker.txn_writes.queues.remove(&id);
-        }
+        self.transactions.writes.queues.remove(&id);
     }
 
     /// Returns the partitions of a write that this broker leads and in which the producer has no open transaction.
     fn unconfirmed(&self, write: &TxnWrite) -> BTreeMap<TopicPartition, PartitionKey> {
-        let Some(broker) = &self.broker else { return BTreeMap::new() };
         let Producer { id, epoch } = write.producer;
-        let hosted = write.partitions.keys().filter_map(|key| broker.replicas.get(*key));
+        let hosted = write.partitions.keys().filter_map(|key| self.replicas.get(*key));
         hosted
             .filter(|partition| partition.is_leader() && !partition.log.has_open_transaction(id, epoch))
             .map(|partition| {
@@ -225,15 +219,14 @@ impl Node {
         since: Mono,
     ) -> bool {
         let verifies = self.view().configs().broker_bool("transaction.partition.verification.enable");
-        let Some(broker) = &mut self.broker else { return false };
-        let Some(queue) = broker.txn_writes.queues.get_mut(&id) else { return false };
+        let Some(queue) = self.transactions.writes.queues.get_mut(&id) else { return false };
         let Some(write) = queue.writes.front() else { return false };
         for key in partitions.values() {
-            if let Some(partition) = broker.replicas.untouched(*key) {
+            if let Some(partition) = self.replicas.untouched(*key) {
                 partition.verified.begin(write.first_write(*key));
             }
         }
-        let stale = stale(&broker.replicas, write.producer, partitions.values());
+        let stale = stale(self.replicas, write.producer, partitions.values());
         let is_trusted = !verifies && write.client != TxnClient::Implicit;
         if is_trusted || stale.len() == partitions.len() {
             self.perform_write(id, &stale);
@@ -242,16 +235,18 @@ impl Node {
         let current = partitions.iter().filter(|(_, key)| !stale.contains_key(key)).map(|(at, _)| at);
         let request = request(write, current);
         let transactional_id = write.transactional_id.clone();
-        let call = broker.txn_writes.next_call;
-        broker.txn_writes.next_call += 1;
+        let call = self.transactions.writes.next_call;
+        self.transactions.writes.next_call += 1;
         queue.asked = Some(Question { call, since, partitions });
         let tag = CallTag::TxnPartitions { producer: id, call };
         let request = RequestKind::AddPartitionsToTxn(request);
         let coordinator = self.transaction_coordinator(&transactional_id);
-        if coordinator.is_some_and(|node| self.call_broker(Purpose::Transactions(node), tag, request)) {
+        if coordinator
+            .is_some_and(|node| self.env.call_broker(self.quorum, Purpose::Transactions(node), tag, request))
+        {
             return true;
         }
-        let asked = self.broker.as_mut().and_then(|b| b.txn_writes.queues.get_mut(&id)?.asked.take());
+        let asked = self.transactions.writes.queues.get_mut(&id).and_then(|queue| queue.asked.take());
         let keys = asked.into_iter().flat_map(|question| question.partitions.into_values());
         let refused = keys.map(|key| (key, ErrorCode::COORDINATOR_NOT_AVAILABLE)).collect();
         self.perform_write(id, &refused);
@@ -273,13 +268,12 @@ impl Node {
     }
 
     fn write_decided(&mut self, id: ProducerId, call: u64, codes: Result<Codes, ErrorCode>) {
-        let now = self.now.mono;
-        let Some(broker) = &mut self.broker else { return };
-        let Some(queue) = broker.txn_writes.queues.get_mut(&id) else { return };
+        let now = self.env.now.mono;
+        let Some(queue) = self.transactions.writes.queues.get_mut(&id) else { return };
         let Some(question) = queue.asked.take_if(|question| question.call == call) else { return };
         let Some(write) = queue.writes.front() else { return };
         let client = write.client;
-        let mut refused = stale(&broker.replicas, write.producer, question.partitions.values());
+        let mut refused = stale(self.replicas, write.producer, question.partitions.values());
         for (at, key) in &question.partitions {
             if refused.contains_key(key) {
                 continue;
@@ -294,8 +288,8 @@ impl Node {
         }
         // The markers of the previous transaction are still being written. The next transaction can begin soon.
         let is_busy = refused.values().any(|code| *code == ErrorCode::CONCURRENT_TRANSACTIONS);
-        if is_busy && now - question.since < self.settings.txn_retry_limit {
-            broker.txn_writes.retries.insert((now + self.settings.txn_retry_backoff, id));
+        if is_busy && now - question.since < self.env.settings.txn_retry_limit {
+            self.transactions.writes.retries.insert((now + self.env.settings.txn_retry_backoff, id));
             queue.asked = Some(question);
             return;
         }
@@ -305,13 +299,12 @@ impl Node {
 
     /// Repeats requests for writes that came before the previous transaction was complete.
     pub(crate) fn tick_txn_writes(&mut self) {
-        let now = self.now.mono;
-        while let Some(broker) = &mut self.broker
-            && let Some((at, id)) = broker.txn_writes.retries.first().copied()
+        let now = self.env.now.mono;
+        while let Some((at, id)) = self.transactions.writes.retries.first().copied()
             && at <= now
         {
-            broker.txn_writes.retries.pop_first();
-            let queue = broker.txn_writes.queues.get_mut(&id);
+            self.transactions.writes.retries.pop_first();
+            let queue = self.transactions.writes.queues.get_mut(&id);
             if let Some(Question { since, partitions, .. }) = queue.and_then(|queue| queue.asked.take())
                 && !self.ask_about_write(id, partitions, since)
             {
@@ -321,22 +314,21 @@ impl Node {
     }
 
     /// Removes the first write of a producer from its queue and performs it, unless the client has disconnected.
-    fn perform_write(&mut self, id: ProducerId, refused: &Refused) {
-        let Some(broker) = &mut self.broker else { return };
-        let Some(queue) = broker.txn_writes.queues.get_mut(&id) else { return };
+    fn perform_write(&mut self, id: ProducerId, refused: &RefusedPartitions) {
+        let Some(queue) = self.transactions.writes.queues.get_mut(&id) else { return };
         let Some(write) = queue.writes.pop_front() else { return };
-        if !self.conns.is_waiting(write.ctx.token) {
+        if !self.env.conns.is_waiting(write.ctx.token) {
             return;
         }
-        let Some((view, broker)) = self.broker_parts() else { return };
-        let replicas = &mut broker.replicas;
-        let action = match write.work {
-            Work::Produce(request) => produce::perform(&view, replicas, &write.ctx, &request, refused).into(),
+        let answer = match write.work {
+            Work::Produce(request) => {
+                produce::append(&self.env.view(self.quorum), self.replicas, &write.ctx, &request, refused)
+            }
             Work::OffsetCommit(commit) => {
-                txn_offset_commit::perform(&view, replicas, &write.ctx, write.producer, commit, refused)
+                self.commit_offsets(&write.ctx, write.producer, write.client, commit, refused)
             }
         };
-        let answer = self.perform_action(&write.ctx, action);
-        self.answer(write.ctx.token, answer);
+        self.parts().1.handle_storage_errors();
+        self.env.answer(write.ctx.token, answer);
     }
 }

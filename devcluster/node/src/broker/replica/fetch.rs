@@ -1,0 +1,303 @@
+//! Reads partitions for a fetch, and records the progress of followers.
+
+use kr_log::{LogError, Piece, Span};
+use kr_wire::error_code::ErrorCode;
+use kr_wire::fetch::{
+    AbortedTransaction, EpochEndOffset, FetchPartition, FetchPartitionResponse, FetchReplica, FetchResponse,
+    FetchTopicResponse, IsolationLevel,
+};
+use kr_wire::ids::Offset;
+
+use super::Replicas;
+use super::fetch_waits::{FetchWait, Target};
+use super::lookup::check_epoch;
+use super::nearest::nearest_follower;
+use super::partition::Partition;
+use crate::network::advertised::leader_hint;
+use crate::network::conns::Token;
+use crate::network::request::Answer;
+use crate::view::ClusterView;
+
+/// First version in which a consumer may read from a follower (KIP-392).
+const FIRST_FROM_FOLLOWER: i16 = 11;
+/// First version with the diverging epoch (KIP-595).
+const FIRST_WITH_DIVERGING_EPOCH: i16 = 12;
+/// First version whose response contains the current leader (KIP-951).
+const FIRST_WITH_LEADER: i16 = 16;
+
+/// Minimum size from which records on disk are sent to consumers directly from the file, without a copy in memory.
+const SENT_FROM_FILE_BYTES: usize = 64 * 1024;
+
+fn encode(response: &FetchResponse<Piece>, correlation_id: i32, version: i16) -> Answer {
+    Answer::encoded(response.encode(correlation_id, version))
+}
+
+/// Records the progress of a follower, which can advance high watermarks and expand ISRs.
+pub(crate) fn follower_progress(
+    view: &ClusterView<'_>,
+    replicas: &mut Replicas,
+    replica: FetchReplica,
+    targets: &[Target],
+) {
+    let now = view.now;
+    for target in targets {
+        let Ok(key) = target.found else { continue };
+        let Some(partition) = replicas.get(key) else { continue };
+        if check(partition, target, Some(replica), FIRST_WITH_LEADER).is_err()
+            || diverging(partition, &target.asked).is_some()
+            || target.asked.fetch_offset < partition.log.start_offset()
+            || target.asked.fetch_offset > partition.log.end_offset()
+        {
+            continue;
+        }
+        let Some(progress) = partition.leader().and_then(|l| l.followers.get(&replica.id)) else {
+            continue;
+        };
+        let moved = progress.log_end != Some(target.asked.fetch_offset)
+            || progress.log_start != target.asked.log_start_offset
+            || progress.broker_epoch != replica.epoch;
+        let out_of_sync = !partition.assignment.isr.contains(&replica.id);
+        // Without progress, only the time of the fetch is updated, and no waiting request needs to be checked.
+        let partition = if moved { replicas.touch(key) } else { replicas.untouched(key) };
+        let Some(partition) = partition else { continue };
+        let asked = &target.asked;
+        partition.follower_fetched(
+            replica.id,
+            asked.fetch_offset,
+            asked.log_start_offset,
+            replica.epoch,
+            now,
+        );
+        if moved {
+            replicas.advance_high_watermark(view, key);
+        }
+        if out_of_sync {
+            replicas.try_expand_isr(view, key, replica.id);
+        }
+    }
+}
+
+/// Answers a fetch if it has enough data or has timed out. Otherwise it waits.
+pub(crate) fn complete_fetch(
+    view: &ClusterView<'_>,
+    replicas: &mut Replicas,
+    token: Token,
+    wait: FetchWait,
+    give_up: bool,
+) -> Answer {
+    let mut left = wait.max_bytes;
+    let mut bytes = 0;
+    let mut urgent = give_up;
+    let mut answers = Vec::with_capacity(wait.targets.len());
+    for target in &wait.targets {
+        let answer = fetch_partition(view, replicas, &wait, target, left, bytes == 0);
+        let size = answer.records.as_ref().map_or(0, Piece::len);
+        bytes += size;
+        left = left.saturating_sub(size);
+        urgent |= !answer.error.is_ok()
+            || answer.diverging_epoch.is_some()
+            || answer.preferred_read_replica.is_some();
+        answers.push(answer);
+    }
+    if !urgent && bytes < wait.min_bytes {
+        replicas.fetches.add(token, wait);
+        return Answer::Later;
+    }
+    let response = fetch_response(view, replicas, &wait, answers);
+    encode(&response, wait.correlation_id, wait.version)
+}
+
+fn fetch_partition(
+    view: &ClusterView<'_>,
+    replicas: &Replicas,
+    wait: &FetchWait,
+    target: &Target,
+    left: usize,
+    first: bool,
+) -> FetchPartitionResponse<Piece> {
+    let failed = |error| FetchPartitionResponse {
+        index: target.asked.index,
+        error,
+        records: Some(Piece::default()),
+        ..FetchPartitionResponse::default()
+    };
+    let key = match target.found {
+        Ok(key) => key,
+        Err(error) => return failed(error),
+    };
+    let Some(partition) = replicas.get(key) else {
+        return failed(ErrorCode::UNKNOWN_TOPIC_OR_PARTITION);
+    };
+    if let Err(error) = check(partition, target, wait.replica, wait.version) {
+        return failed(error);
+    }
+    let mut answer = FetchPartitionResponse {
+        index: target.asked.index,
+        high_watermark: Some(partition.high_watermark()),
+        last_stable_offset: Some(partition.last_stable_offset()),
+        log_start_offset: Some(partition.log.start_offset()),
+        records: Some(Piece::default()),
+        ..FetchPartitionResponse::default()
+    };
+    if wait.version >= FIRST_WITH_DIVERGING_EPOCH
+        && let Some(diverging) = diverging(partition, &target.asked)
+    {
+        answer.diverging_epoch = Some(diverging);
+        return answer;
+    }
+    let from = target.asked.fetch_offset;
+    if from < partition.log.start_offset() || from > partition.log.end_offset() {
+        answer.error = ErrorCode::OFFSET_OUT_OF_RANGE;
+        return answer;
+    }
+    if wait.replica.is_none()
+        && let Some(follower) = nearest_follower(view, partition, &wait.rack, from)
+    {
+        answer.preferred_read_replica = Some(follower);
+        return answer;
+    }
+    let bound = wait.bound(partition);
+    if from < bound {
+        let max_bytes = usize::try_from(target.asked.max_bytes).unwrap_or(0).min(left);
+        let span = Span { from, below: bound, max_bytes, at_least_one: first };
+        // Records requested by a follower may be truncated while they are being sent, so they are not sent from the
+        // file.
+        let in_file_from = if wait.replica.is_none() { SENT_FROM_FILE_BYTES } else { usize::MAX };
+        match partition.log.slice(span, in_file_from) {
+            Ok(records) => answer.records = Some(records),
+            Err(_) => return failed(ErrorCode::KAFKA_STORAGE_ERROR),
+        }
+    }
+    if wait.replica.is_none() && wait.isolation == IsolationLevel::ReadCommitted {
+        match aborted(partition, from, answer.records.as_ref(), bound) {
+            Ok(aborted) => answer.aborted_transactions = Some(aborted),
+            Err(_) => return failed(ErrorCode::KAFKA_STORAGE_ERROR),
+        }
+    }
+    answer
+}
+
+/// Returns true if a partition has no more news for a follower until the partition changes.
+fn is_settled(
+    replicas: &Replicas,
+    follower: FetchReplica,
+    target: &Target,
+    answer: &FetchPartitionResponse<Piece>,
+) -> bool {
+    let partition = target.found.ok().and_then(|key| replicas.get(key));
+    let Some(partition) = partition else { return false };
+    answer.error.is_ok()
+        && answer.diverging_epoch.is_none()
+        && partition.is_caught_up_at(target.asked.fetch_offset)
+        // Otherwise the next fetch is another attempt to join the ISR.
+        && partition.maximal_isr_contains(follower.id)
+}
+
+fn fetch_response(
+    view: &ClusterView<'_>,
+    replicas: &mut Replicas,
+    wait: &FetchWait,
+    answers: Vec<FetchPartitionResponse<Piece>>,
+) -> FetchResponse<Piece> {
+    let mut response = FetchResponse { session_id: wait.session_id, ..FetchResponse::default() };
+    for (target, mut answer) in wait.targets.iter().zip(answers) {
+        if wait.version >= FIRST_WITH_LEADER && needs_leader_hint(answer.error) {
+            let (hint, endpoint) = leader_hint(view.image, &target.topic, target.asked.index, wait.local);
+            answer.current_leader = hint;
+            if let Some(endpoint) = endpoint
+                && !response.node_endpoints.iter().any(|e| e.node == endpoint.node)
+            {
+                response.node_endpoints.push(endpoint);
+            }
+        }
+        let is_settled = wait.replica.is_some_and(|follower| is_settled(replicas, follower, target, &answer));
+        if wait.session_id != 0 {
+            if is_settled {
+                replicas.fetch_sessions.settled(wait.session_id, &target.topic, target.asked.index);
+            }
+            if !replicas.fetch_sessions.remember(wait.session_id, wait.incremental, &target.topic, &answer) {
+                continue;
+            }
+        }
+        match response.topics.last_mut() {
+            Some(topic) if topic.topic == target.topic => topic.partitions.push(answer),
+            _ => {
+                let topic = target.topic.clone();
+                response.topics.push(FetchTopicResponse { topic, partitions: vec![answer] });
+            }
+        }
+    }
+    response
+}
+
+/// Returns true if the client should send its request to another broker.
+fn needs_leader_hint(error: ErrorCode) -> bool {
+    error == ErrorCode::NOT_LEADER_OR_FOLLOWER || error == ErrorCode::FENCED_LEADER_EPOCH
+}
+
+/// Checks that this replica may answer the request.
+fn check(
+    partition: &Partition,
+    target: &Target,
+    replica: Option<FetchReplica>,
+    version: i16,
+) -> Result<(), ErrorCode> {
+    let assignment = &partition.assignment;
+    check_epoch(target.asked.current_leader_epoch, assignment.leader_epoch)?;
+    if (replica.is_some() || version < FIRST_FROM_FOLLOWER) && !partition.is_leader() {
+        return Err(ErrorCode::NOT_LEADER_OR_FOLLOWER);
+    }
+    match replica {
+        Some(FetchReplica { id, .. }) if !assignment.replicas.contains(&id) => {
+            Err(ErrorCode::UNKNOWN_LEADER_EPOCH)
+        }
+        _ => Ok(()),
+    }
+}
+
+/// Returns the point at which the client's log diverges from this one, if it does.
+fn diverging(partition: &Partition, asked: &FetchPartition) -> Option<EpochEndOffset> {
+    let epoch = asked.last_fetched_epoch?;
+    let found = partition.log.epochs().end_offset_for(epoch, partition.log.end_offset());
+    match found {
+        Some(end) if end.epoch < epoch || end.end < asked.fetch_offset => {
+            Some(EpochEndOffset { epoch: end.epoch, end_offset: end.end })
+        }
+        _ => None,
+    }
+}
+
+fn aborted(
+    partition: &Partition,
+    from: Offset,
+    records: Option<&Piece>,
+    bound: Offset,
+) -> Result<Vec<AbortedTransaction>, LogError> {
+    let end = match records {
+        Some(Piece::Memory(bytes)) => {
+            let last = kr_wire::batch::Batches::new(bytes).filter_map(Result::ok).last();
+            last.map_or(from, |batch| batch.header.next_offset()).min(bound)
+        }
+        // The end of these records is unknown. The result may include transactions that end later, which consumers
+        // ignore.
+        Some(Piece::File(_)) => bound,
+        None => from,
+    };
+    let aborted = partition.log.aborted_transactions(from, end)?.into_iter();
+    Ok(aborted
+        .map(|t| AbortedTransaction { producer_id: t.producer, first_offset: t.first_offset })
+        .collect())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_errors_of_leadership_send_a_client_elsewhere() {
+        assert!(needs_leader_hint(ErrorCode::NOT_LEADER_OR_FOLLOWER));
+        assert!(needs_leader_hint(ErrorCode::FENCED_LEADER_EPOCH));
+        assert!(!needs_leader_hint(ErrorCode::OFFSET_OUT_OF_RANGE));
+        assert!(!needs_leader_hint(ErrorCode::NONE));
+    }
+}

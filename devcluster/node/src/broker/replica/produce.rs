@@ -1,0 +1,350 @@
+//! Appends the batches of a Produce request, and answers it when they are replicated.
+
+use std::net::IpAddr;
+use std::time::Duration;
+
+use bytes::Bytes;
+use kr_log::{AppendError, Origin};
+use kr_metadata::image::Image;
+use kr_metadata::topic_name;
+use kr_wire::batch::BatchHeader;
+use kr_wire::compression::Codec;
+use kr_wire::error_code::ErrorCode;
+use kr_wire::ids::{LeaderEpoch, Offset};
+use kr_wire::message::StrBytes;
+use kr_wire::produce::{
+    ProducePartition, ProducePartitionResponse, ProduceRequest, ProduceResponse, ProduceTopicResponse,
+    RecordError,
+};
+use kr_wire::time::Mono;
+use kr_wire::topic_ref::TopicRef;
+
+use super::Replicas;
+use super::partition::{NotWritable, PartitionKey};
+use super::verified::{FirstWrite, RefusedPartitions};
+use super::waits::{Owner, ProduceWait};
+use crate::network::advertised::leader_hint;
+use crate::network::conns::Token;
+use crate::network::request::{Answer, Context};
+use crate::view::ClusterView;
+
+/// First version that allows zstd compression (KIP-110).
+const FIRST_WITH_ZSTD: i16 = 7;
+/// First version whose response contains the current leader (KIP-951).
+const FIRST_WITH_LEADER: i16 = 10;
+/// First version in which the broker adds partitions to the transaction (KIP-890).
+pub(crate) const FIRST_IMPLICIT: i16 = 12;
+
+/// Append that must be replicated before it is acknowledged.
+struct Replicating {
+    key: PartitionKey,
+    end: Offset,
+    epoch: LeaderEpoch,
+    place: (usize, usize),
+}
+
+/// Appends the batches of a request, except those for partitions that the transaction coordinator rejected.
+pub(crate) fn append(
+    view: &ClusterView<'_>,
+    replicas: &mut Replicas,
+    ctx: &Context,
+    request: &ProduceRequest,
+    refused_writes: &RefusedPartitions,
+) -> Answer {
+    let refused = match request.acks {
+        _ if request.transactional_id.is_none() && has_transactional_batch(request) => {
+            Some(ErrorCode::TRANSACTIONAL_ID_AUTHORIZATION_FAILED)
+        }
+        -1..=1 => None,
+        _ => Some(ErrorCode::INVALID_REQUIRED_ACKS),
+    };
+    let writing = Writing { ctx, acks: request.acks, refused_writes };
+    let mut response = ProduceResponse::default();
+    let mut replicating = Vec::new();
+    for topic in &request.topics {
+        let mut answers = Vec::with_capacity(topic.partitions.len());
+        for partition in &topic.partitions {
+            let place = (response.topics.len(), answers.len());
+            let appended = match refused {
+                Some(code) => Err(Failure::code(code)),
+                None => produce(view, replicas, &writing, &topic.topic, partition),
+            };
+            answers.push(match appended {
+                Ok((answer, key, epoch, end)) => {
+                    replicating.push(Replicating { key, end, epoch, place });
+                    answer
+                }
+                Err(failure) => failure.answer(partition),
+            });
+        }
+        response.topics.push(ProduceTopicResponse { topic: topic.topic.clone(), partitions: answers });
+    }
+    add_leader_hints(view.image, ctx.version, ctx.local.ip(), &mut response);
+    if request.acks == 0 {
+        return unanswered(&response);
+    }
+    if request.acks == 1 || replicating.is_empty() {
+        return encode(&response, ctx.correlation_id, ctx.version);
+    }
+    let timeout = Duration::from_millis(u64::try_from(request.timeout_ms).unwrap_or(0));
+    await_replication(replicas, ctx, view.now.mono + timeout, response, &replicating);
+    Answer::Later
+}
+
+fn encode(response: &ProduceResponse, correlation_id: i32, version: i16) -> Answer {
+    Answer::encoded(response.encode(correlation_id, version))
+}
+
+/// Request data that applies to all batches.
+struct Writing<'a> {
+    ctx: &'a Context,
+    acks: i16,
+    refused_writes: &'a RefusedPartitions,
+}
+
+fn produce(
+    view: &ClusterView<'_>,
+    replicas: &mut Replicas,
+    writing: &Writing<'_>,
+    topic: &TopicRef,
+    partition: &ProducePartition,
+) -> Result<(ProducePartitionResponse, PartitionKey, LeaderEpoch, Offset), Failure> {
+    let (ctx, acks) = (writing.ctx, writing.acks);
+    let key = replicas.find_partition(view.image, topic, partition.index)?;
+    if let Some(code) = writing.refused_writes.get(&key) {
+        return Err(Failure::unconfirmed(*code, ctx.version));
+    }
+    let records = partition.records.as_ref().filter(|r| !r.is_empty());
+    let records = records
+        .ok_or_else(|| Failure::with_message(ErrorCode::INVALID_RECORD, "the request has no batch"))?;
+    let header = check_batch(records, ctx.version)?;
+    let now = view.now;
+    let Some(partition_state) = replicas.touch(key) else {
+        return Err(ErrorCode::NOT_LEADER_OR_FOLLOWER.into());
+    };
+    if topic_name::is_internal(&partition_state.topic) && ctx.client_id != "__admin_client" {
+        return Err(ErrorCode::INVALID_TOPIC_EXCEPTION.into());
+    }
+    partition_state.writable(acks == -1).map_err(|why| match why {
+        NotWritable::NotLeader => ErrorCode::NOT_LEADER_OR_FOLLOWER,
+        NotWritable::NotEnoughReplicas => ErrorCode::NOT_ENOUGH_REPLICAS,
+    })?;
+    let first_write = first_write(&header, ctx.version);
+    let log_start = partition_state.log.start_offset();
+    if let Some(write) = first_write {
+        let checked = partition_state.check_first_write(write);
+        checked.map_err(|code| Failure { log_start: Some(log_start), ..Failure::code(code) })?;
+    }
+    let epoch = partition_state.assignment.leader_epoch;
+    let appended = match partition_state.log.append_as_leader(records, epoch, Origin::Client, now) {
+        Ok(appended) => {
+            if let Some(write) = first_write {
+                partition_state.verified.transaction_began(write.producer);
+            }
+            appended
+        }
+        Err(AppendError::Storage(error)) => {
+            let what = format!("write the log of {}-{}", partition_state.topic, key.partition);
+            replicas.storage_errors.push((error, what));
+            return Err(ErrorCode::KAFKA_STORAGE_ERROR.into());
+        }
+        Err(error) => return Err(Failure::append(&error, log_start)),
+    };
+    replicas.advance_high_watermark(view, key);
+    let answer = ProducePartitionResponse {
+        index: partition.index,
+        base_offset: Some(appended.base_offset),
+        log_append_time_ms: appended.log_append_time_ms,
+        log_start_offset: Some(appended.log_start),
+        ..ProducePartitionResponse::default()
+    };
+    Ok((answer, key, epoch, appended.last_offset + 1))
+}
+
+fn await_replication(
+    replicas: &mut Replicas,
+    ctx: &Context,
+    deadline: Mono,
+    response: ProduceResponse,
+    replicating: &[Replicating],
+) {
+    let wait = ProduceWait {
+        version: ctx.version,
+        correlation_id: ctx.correlation_id,
+        local: ctx.local.ip(),
+        response,
+        missing: replicating.len(),
+    };
+    replicas.produces.insert(ctx.token, wait);
+    for Replicating { key, end, epoch, place: (topic, partition) } in replicating {
+        let owner = Owner::Produce { token: ctx.token, topic: *topic, partition: *partition };
+        replicas.appends.add(*key, *end, *epoch, owner, deadline);
+    }
+}
+
+/// Stores the result of replicating one batch. Returns the response once all batches of the request have a result.
+pub(crate) fn produce_decided(
+    image: &Image,
+    replicas: &mut Replicas,
+    token: Token,
+    (topic, partition): (usize, usize),
+    code: ErrorCode,
+) -> Answer {
+    let Some(wait) = replicas.produces.get_mut(&token) else { return Answer::Later };
+    if !code.is_ok() {
+        let answer = &mut wait.response.topics[topic].partitions[partition];
+        answer.error = code;
+        answer.base_offset = None;
+        answer.log_append_time_ms = None;
+        answer.log_start_offset = None;
+    }
+    wait.missing -= 1;
+    if wait.missing > 0 {
+        return Answer::Later;
+    }
+    let Some(mut wait) = replicas.produces.remove(&token) else { return Answer::Later };
+    add_leader_hints(image, wait.version, wait.local, &mut wait.response);
+    encode(&wait.response, wait.correlation_id, wait.version)
+}
+
+fn add_leader_hints(image: &Image, version: i16, local: IpAddr, response: &mut ProduceResponse) {
+    if version < FIRST_WITH_LEADER {
+        return;
+    }
+    let mut endpoints = Vec::new();
+    for topic in &mut response.topics {
+        for partition in &mut topic.partitions {
+            if partition.error != ErrorCode::NOT_LEADER_OR_FOLLOWER {
+                continue;
+            }
+            let (hint, endpoint) = leader_hint(image, &topic.topic, partition.index, local);
+            partition.current_leader = hint;
+            endpoints.extend(endpoint);
+        }
+    }
+    endpoints.sort_by_key(|e| e.node);
+    endpoints.dedup_by_key(|e| e.node);
+    response.node_endpoints = endpoints;
+}
+
+/// Ends a request with acks=0. Errors can only be reported by closing the connection.
+fn unanswered(response: &ProduceResponse) -> Answer {
+    let failed = response.topics.iter().flat_map(|t| &t.partitions).find(|p| !p.error.is_ok());
+    match failed {
+        Some(partition) => Answer::HangUp(format!("a write with acks=0 failed with {}", partition.error)),
+        None => Answer::Nothing,
+    }
+}
+
+/// Reason why a batch was not appended.
+struct Failure {
+    code: ErrorCode,
+    message: Option<String>,
+    records: Vec<RecordError>,
+    /// Log start offset, for errors of the log (Kafka: `ReplicaManager.appendRecordsToLeader`).
+    log_start: Option<Offset>,
+}
+
+impl From<ErrorCode> for Failure {
+    fn from(code: ErrorCode) -> Self {
+        Self::code(code)
+    }
+}
+
+impl Failure {
+    fn code(code: ErrorCode) -> Self {
+        Self { code, message: None, records: Vec::new(), log_start: None }
+    }
+
+    fn with_message(code: ErrorCode, message: &str) -> Self {
+        Self { message: Some(message.to_owned()), ..Self::code(code) }
+    }
+
+    /// Builds the error for a partition that the transaction coordinator did not confirm.
+    fn unconfirmed(code: ErrorCode, version: i16) -> Self {
+        match code {
+            ErrorCode::INVALID_TXN_STATE => {
+                Self::with_message(code, "the partition was not added to the transaction")
+            }
+            // Older clients retry only errors that a partition leader usually returns.
+            ErrorCode::CONCURRENT_TRANSACTIONS if version >= FIRST_IMPLICIT => code.into(),
+            ErrorCode::CONCURRENT_TRANSACTIONS
+            | ErrorCode::NETWORK_EXCEPTION
+            | ErrorCode::COORDINATOR_LOAD_IN_PROGRESS
+            | ErrorCode::COORDINATOR_NOT_AVAILABLE
+            | ErrorCode::NOT_COORDINATOR => {
+                let message = format!("the transaction coordinator could not confirm the partition: {code}");
+                Self::with_message(ErrorCode::NOT_ENOUGH_REPLICAS, &message)
+            }
+            code => code.into(),
+        }
+    }
+
+    fn append(error: &AppendError, log_start: Offset) -> Self {
+        let (code, records) = match error {
+            AppendError::Corrupt { .. } => (ErrorCode::CORRUPT_MESSAGE, None),
+            AppendError::InvalidRecord { records, .. } => (ErrorCode::INVALID_RECORD, Some(records)),
+            AppendError::InvalidTimestamp { records, .. } => (ErrorCode::INVALID_TIMESTAMP, Some(records)),
+            AppendError::TooLarge { .. } => (ErrorCode::MESSAGE_TOO_LARGE, None),
+            AppendError::LargerThanSegment { .. } => (ErrorCode::RECORD_LIST_TOO_LARGE, None),
+            AppendError::OutOfOrderSequence { .. } => (ErrorCode::OUT_OF_ORDER_SEQUENCE_NUMBER, None),
+            AppendError::InvalidProducerEpoch { .. } => (ErrorCode::INVALID_PRODUCER_EPOCH, None),
+            AppendError::InvalidTxnState { .. } => (ErrorCode::INVALID_TXN_STATE, None),
+            AppendError::CoordinatorFenced { .. } => (ErrorCode::TRANSACTION_COORDINATOR_FENCED, None),
+            AppendError::UnexpectedOffset { .. } => (ErrorCode::UNKNOWN_SERVER_ERROR, None),
+            AppendError::Storage(_) => (ErrorCode::KAFKA_STORAGE_ERROR, None),
+        };
+        let records = records.into_iter().flatten().map(|r| RecordError {
+            batch_index: i32::try_from(r.index).unwrap_or(i32::MAX),
+            message: Some(StrBytes::from_string(r.message.clone())),
+        });
+        let is_about_batch = matches!(
+            error,
+            AppendError::Corrupt { .. }
+                | AppendError::TooLarge { .. }
+                | AppendError::LargerThanSegment { .. }
+                | AppendError::Storage(_)
+        );
+        let log_start = (!is_about_batch).then_some(log_start);
+        Self { code, message: Some(error.to_string()), records: records.collect(), log_start }
+    }
+
+    fn answer(self, partition: &ProducePartition) -> ProducePartitionResponse {
+        ProducePartitionResponse {
+            index: partition.index,
+            error: self.code,
+            record_errors: self.records,
+            log_start_offset: self.log_start,
+            error_message: self.message.map(StrBytes::from_string),
+            ..ProducePartitionResponse::default()
+        }
+    }
+}
+
+/// Returns true if a request contains a transactional batch.
+fn has_transactional_batch(request: &ProduceRequest) -> bool {
+    let batches =
+        request.topics.iter().flat_map(|topic| &topic.partitions).filter_map(|p| p.records.as_ref());
+    batches.filter_map(|records| BatchHeader::parse(records).ok()).any(|h| h.attributes.is_transactional())
+}
+
+/// Returns the properties of a transactional batch that may start a transaction, or `None` for other batches.
+fn first_write(header: &BatchHeader, version: i16) -> Option<FirstWrite> {
+    let producer = header.producer_id.filter(|_| header.attributes.is_transactional())?;
+    Some(FirstWrite {
+        producer,
+        epoch: header.producer_epoch,
+        sequence: header.base_sequence.unwrap_or_default(),
+        begins_at_zero: version >= FIRST_IMPLICIT,
+    })
+}
+
+/// Checks the requirements of the request version. The log checks the rest.
+fn check_batch(records: &Bytes, version: i16) -> Result<BatchHeader, Failure> {
+    let header = BatchHeader::parse(records)
+        .map_err(|error| Failure::with_message(ErrorCode::CORRUPT_MESSAGE, &error.to_string()))?;
+    if version < FIRST_WITH_ZSTD && matches!(header.attributes.codec(), Ok(Codec::Zstd)) {
+        return Err(ErrorCode::UNSUPPORTED_COMPRESSION_TYPE.into());
+    }
+    Ok(header)
+}

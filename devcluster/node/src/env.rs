@@ -1,0 +1,162 @@
+//! Services that all parts of a node share: configuration, time, disk, connections and the queue of outputs.
+//!
+//! [`crate::network`] adds the methods that answer requests and call other nodes. No method of [`Env`] calls a part.
+//! Anything that concerns another part is queued as a [`LocalEvent`], which the node handles in the same turn.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::fmt::Display;
+use std::sync::Arc;
+
+use kr_log::{Disk, DiskFile, FlushMark};
+use kr_raft::FlushId;
+use kr_wire::ids::Uuid;
+use kr_wire::message::RequestKind;
+use kr_wire::time::Now;
+use rand_chacha::ChaCha8Rng;
+use rand_chacha::rand_core::Rng;
+
+use crate::broker::replica::partition::PartitionKey;
+use crate::config::{NodeConfig, Settings};
+use crate::event::FlushToken;
+use crate::log_dirs::LogDirs;
+use crate::log_limit::LogLimit;
+use crate::network::conns::{ClosedConn, Conns};
+use crate::network::links::{Ended, Links};
+use crate::network::request::Context;
+use crate::output::{Level, Output};
+use crate::quorum::Quorum;
+use crate::view::ClusterView;
+
+/// Purpose of a flush.
+#[derive(Debug)]
+pub(crate) enum FlushPurpose {
+    /// Flush of the metadata log, requested by the raft state machine.
+    Metadata { id: FlushId, mark: FlushMark },
+    /// Flush of a partition's log, which shortens the recovery at the next start.
+    Partition { key: PartitionKey, mark: FlushMark },
+}
+
+/// Event that a node causes itself.
+pub(crate) enum LocalEvent {
+    /// Request of this node to its own broker or controller.
+    Request(Box<(Context, RequestKind)>),
+    /// Result of a request that did not go over a link.
+    CallEnded(Ended),
+    /// Connection that this node has closed.
+    Closed(ClosedConn),
+}
+
+/// Environment of the parts of a node.
+pub(crate) struct Env {
+    pub(crate) config: NodeConfig,
+    pub(crate) settings: Settings,
+    /// Effective Kafka properties from the profile and the user.
+    pub(crate) properties: BTreeMap<String, String>,
+    pub(crate) disk: Arc<dyn Disk>,
+    pub(crate) log_dirs: LogDirs,
+    pub(crate) now: Now,
+    pub(crate) rng: ChaCha8Rng,
+    pub(crate) conns: Conns,
+    pub(crate) links: Links,
+    pub(crate) out: VecDeque<Output>,
+    pub(crate) local_events: VecDeque<LocalEvent>,
+    /// True if the node has stopped or failed. Further events are ignored.
+    pub(crate) has_stopped: bool,
+    pub(crate) log_limit: LogLimit,
+    flushes: BTreeMap<FlushToken, FlushPurpose>,
+    next_flush: u64,
+}
+
+impl Env {
+    pub(crate) fn new(
+        config: NodeConfig,
+        settings: Settings,
+        disk: Arc<dyn Disk>,
+        log_dirs: LogDirs,
+        rng: ChaCha8Rng,
+        now: Now,
+    ) -> Self {
+        Self {
+            properties: config.effective_properties(),
+            links: Links::new(config.node_id),
+            config,
+            settings,
+            disk,
+            log_dirs,
+            now,
+            rng,
+            conns: Conns::default(),
+            out: VecDeque::new(),
+            local_events: VecDeque::new(),
+            has_stopped: false,
+            log_limit: LogLimit::default(),
+            flushes: BTreeMap::new(),
+            next_flush: 0,
+        }
+    }
+
+    /// Returns the cluster as this node sees it.
+    pub(crate) fn view<'a>(&'a self, quorum: &'a Quorum) -> ClusterView<'a> {
+        let Self { config, settings, properties, now, .. } = self;
+        let (image, controller) = (quorum.image(), quorum.leader());
+        ClusterView { image, controller, config, settings, properties, now: *now }
+    }
+
+    /// Requests a flush from the driver.
+    pub(crate) fn flush(&mut self, files: Vec<Arc<dyn DiskFile>>, purpose: FlushPurpose) {
+        let token = FlushToken(self.next_flush);
+        self.next_flush += 1;
+        let urgent = matches!(purpose, FlushPurpose::Metadata { .. });
+        self.flushes.insert(token, purpose);
+        self.out.push_back(Output::Flush { token, files, urgent });
+    }
+
+    /// Removes a flush that has ended, and returns its purpose.
+    pub(crate) fn flush_ended(&mut self, token: FlushToken) -> Option<FlushPurpose> {
+        self.flushes.remove(&token)
+    }
+
+    /// Stops the node after an unrecoverable error.
+    #[track_caller]
+    pub(crate) fn fatal(&mut self, reason: String) {
+        if self.has_stopped {
+            return;
+        }
+        self.has_stopped = true;
+        self.log(Level::Error, reason.clone());
+        self.out.push_back(Output::Fatal { reason });
+    }
+
+    /// Returns the value of a result. An error stops the node.
+    pub(crate) fn must<T, E: Display>(&mut self, result: Result<T, E>, what: &str) -> Option<T> {
+        match result {
+            Ok(value) => Some(value),
+            Err(error) => {
+                self.fatal(format!("cannot write {what}: {error}"));
+                None
+            }
+        }
+    }
+
+    /// Writes a line to the node's log, unless the caller has exceeded its rate limit.
+    #[track_caller]
+    pub(crate) fn log(&mut self, level: Level, message: String) {
+        let from = std::panic::Location::caller();
+        if let Some(message) = self.log_limit.admit(from, level, message, self.now.mono) {
+            self.out.push_back(Output::Log { level, message });
+        }
+    }
+
+    /// Reports log lines that the rate limit has suppressed.
+    pub(crate) fn tick_log(&mut self) {
+        for (level, message) in self.log_limit.tick(self.now.mono) {
+            self.out.push_back(Output::Log { level, message });
+        }
+    }
+
+    pub(crate) fn random_uuid(&mut self) -> Uuid {
+        let mut bytes = [0; 16];
+        self.rng.fill_bytes(&mut bytes);
+        uuid::Builder::from_random_bytes(bytes).into_uuid()
+    }
+}

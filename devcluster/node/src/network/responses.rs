@@ -1,0 +1,135 @@
+//! Delivery of responses: to a connection, into an Envelope, or to the part of this node that sent the request.
+
+use bytes::Bytes;
+use kr_log::Piece;
+use kr_wire::error_code::ErrorCode;
+use kr_wire::frame::{Frame, LENGTH_BYTES};
+use kr_wire::header;
+use kr_wire::message::{self, ResponseKind};
+use kr_wire::messages::EnvelopeResponse;
+
+use super::conns::{Origin, Pending, Token};
+use super::links::{CallReply, CallTag, Ended};
+use super::refusals;
+use super::rejected_items::with_rejected;
+use super::request::Answer;
+use crate::env::{Env, LocalEvent};
+use crate::event::ConnId;
+use crate::output::{Level, Output};
+
+impl Env {
+    /// Sends an answer to the client of a request.
+    pub(crate) fn answer(&mut self, token: Token, answer: Answer) {
+        match answer {
+            Answer::Now(response) => self.respond(token, *response),
+            Answer::Frame(frame) => self.respond_frame(token, frame),
+            Answer::Nothing => self.respond_frame(token, Vec::new()),
+            Answer::Later => {}
+            Answer::HangUp(reason) => match self.conns.take(token).map(|p| p.origin) {
+                Some(Origin::Conn { conn, .. }) => self.hang_up(conn, &reason),
+                Some(Origin::Envelope { outer }) => {
+                    let response = failed_envelope(ErrorCode::INVALID_REQUEST);
+                    self.respond(outer, response);
+                }
+                Some(Origin::Rest { outer, .. }) => self.answer(outer, Answer::HangUp(reason)),
+                Some(Origin::Local { .. }) | None => self.log(Level::Error, reason),
+            },
+        }
+    }
+
+    /// Sends the response to a request.
+    pub(crate) fn respond(&mut self, token: Token, response: ResponseKind) {
+        let Some(pending) = self.conns.take(token) else { return };
+        let Pending { origin, api_key, api_version, correlation_id } = pending;
+        let origin = match origin {
+            Origin::Local { call } => return self.local_reply(call, response),
+            Origin::Rest { outer, rejected } => {
+                return self.respond(outer, with_rejected(response, rejected));
+            }
+            origin => origin,
+        };
+        let frame = match message::encode_response(correlation_id, api_key, api_version, &response) {
+            Ok(frame) => frame,
+            Err(error) => {
+                // This is a bug in this program, but it only affects the client that sent the request.
+                let reason = format!("an answer cannot be encoded: {error}");
+                self.log(Level::Error, reason.clone());
+                return match origin {
+                    Origin::Conn { conn, .. } => self.hang_up(conn, &reason),
+                    Origin::Envelope { outer } => {
+                        self.respond(outer, failed_envelope(ErrorCode::UNKNOWN_SERVER_ERROR));
+                    }
+                    Origin::Local { .. } | Origin::Rest { .. } => {}
+                };
+            }
+        };
+        match origin {
+            Origin::Conn { conn, place } => {
+                let frame = frame.into_iter().map(Piece::from).collect();
+                self.conns.answer(conn, place, frame, &mut self.out);
+            }
+            Origin::Envelope { outer } => {
+                let wrapped = wrapped(&response, &frame);
+                self.respond(outer, wrapped);
+            }
+            Origin::Local { .. } | Origin::Rest { .. } => unreachable!("these were answered above"),
+        }
+    }
+
+    /// Sends an encoded response to a request.
+    pub(crate) fn respond_frame(&mut self, token: Token, frame: Frame<Piece>) {
+        let Some(pending) = self.conns.take(token) else { return };
+        match pending.origin {
+            Origin::Conn { conn, place } => self.conns.answer(conn, place, frame, &mut self.out),
+            Origin::Local { call } => match decoded(&pending, frame) {
+                Some(response) => self.local_reply(call, response),
+                None => unreachable!("this node has encoded the response itself"),
+            },
+            Origin::Envelope { .. } | Origin::Rest { .. } => {
+                unreachable!("Produce and Fetch are never forwarded")
+            }
+        }
+    }
+
+    #[track_caller]
+    pub(crate) fn hang_up(&mut self, conn: ConnId, reason: &str) {
+        self.log(Level::Warn, format!("closing a connection: {reason}"));
+        self.close(conn);
+    }
+
+    /// Closes the connection of a client.
+    pub(crate) fn close(&mut self, conn: ConnId) {
+        let closed = self.conns.closed(conn);
+        self.local_events.push_back(LocalEvent::Closed(closed));
+        self.out.push_back(Output::Close { conn });
+    }
+
+    fn local_reply(&mut self, tag: CallTag, response: ResponseKind) {
+        let result = Ok(CallReply::Message { response: Box::new(response) });
+        self.local_events.push_back(LocalEvent::CallEnded(Ended { tag, result }));
+    }
+}
+
+/// Decodes the response to a request of this node to itself.
+fn decoded(pending: &Pending, frame: Frame<Piece>) -> Option<ResponseKind> {
+    let parts = frame.into_iter().map(Piece::into_bytes).collect::<Result<Vec<_>, _>>().ok()?;
+    let frame = Bytes::from(parts.concat()).slice(LENGTH_BYTES..);
+    let Pending { api_key, api_version, .. } = *pending;
+    let (_, length) = header::decode_response_header(api_key, api_version, &frame).ok()?;
+    message::decode_response(api_key, api_version, frame.slice(length..)).ok()
+}
+
+/// Builds the response to an Envelope without an inner response.
+pub(crate) fn failed_envelope(code: ErrorCode) -> ResponseKind {
+    ResponseKind::Envelope(EnvelopeResponse::default().with_error_code(code.0))
+}
+
+/// Wraps an inner response. `frame` contains four length bytes, then its header and body.
+fn wrapped(response: &ResponseKind, frame: &Frame) -> ResponseKind {
+    if refusals::code(response) == Some(ErrorCode::NOT_CONTROLLER) {
+        return failed_envelope(ErrorCode::NOT_CONTROLLER);
+    }
+    let whole: Vec<u8> = frame.iter().flat_map(|piece| piece.iter().copied()).collect();
+    let data = Bytes::from(whole).slice(LENGTH_BYTES..);
+    ResponseKind::Envelope(EnvelopeResponse::default().with_response_data(Some(data)))
+}
