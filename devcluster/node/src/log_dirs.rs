@@ -46,7 +46,7 @@ impl LogDir {
 }
 
 /// Location of a partition's log.
-pub(crate) struct Place {
+pub(crate) struct LogLocation {
     pub(crate) dir: PathBuf,
     /// True if the directory does not exist yet.
     pub(crate) is_new: bool,

@@ -21,11 +21,11 @@ const REFILL: Duration = Duration::from_secs(10);
 /// Code locations that have logged recently.
 #[derive(Debug, Default)]
 pub(crate) struct LogLimit {
-    places: BTreeMap<(&'static str, u32), Place>,
+    locations: BTreeMap<(&'static str, u32), LocationLimit>,
 }
 
 #[derive(Debug)]
-struct Place {
+struct LocationLimit {
     /// Number of lines that the location may log now.
     left: u32,
     /// Time at which it may log one more line.
@@ -44,41 +44,48 @@ impl LogLimit {
         message: String,
         now: Mono,
     ) -> Option<String> {
-        let place = self.places.entry((from.file(), from.line())).or_insert(Place {
+        let location = self.locations.entry((from.file(), from.line())).or_insert(LocationLimit {
             left: BURST,
             refill_at: now + REFILL,
             left_out: 0,
             last: None,
         });
-        if place.left > 0 && place.left_out == 0 {
-            place.left -= 1;
+        if location.left > 0 && location.left_out == 0 {
+            location.left -= 1;
             return Some(message);
         }
-        place.left_out += 1;
-        place.last = Some((level, message));
+        location.left_out += 1;
+        location.last = Some((level, message));
         None
     }
 
     /// Returns the time at which suppressed lines must be reported.
     pub(crate) fn next_deadline(&self) -> Option<Mono> {
-        self.places.values().filter(|place| place.left_out > 0).map(|place| place.refill_at).min()
+        self.locations
+            .values()
+            .filter(|location| location.left_out > 0)
+            .map(|location| location.refill_at)
+            .min()
     }
 
     /// Renews the quotas of all locations. Returns lines that report the suppressed ones.
     pub(crate) fn tick(&mut self, now: Mono) -> Vec<(Level, String)> {
         let mut lines = Vec::new();
-        for place in self.places.values_mut().filter(|place| place.refill_at <= now) {
-            place.refill_at = now + REFILL;
-            match place.last.take() {
-                Some((level, message)) if place.left_out == 1 => lines.push((level, message)),
+        for location in self.locations.values_mut().filter(|location| location.refill_at <= now) {
+            location.refill_at = now + REFILL;
+            match location.last.take() {
+                Some((level, message)) if location.left_out == 1 => lines.push((level, message)),
                 Some((level, message)) => {
-                    lines.push((level, format!("{message} ({} similar lines left out)", place.left_out - 1)));
+                    lines.push((
+                        level,
+                        format!("{message} ({} similar lines left out)", location.left_out - 1),
+                    ));
                 }
-                None => place.left = (place.left + 1).min(BURST),
+                None => location.left = (location.left + 1).min(BURST),
             }
-            place.left_out = 0;
+            location.left_out = 0;
         }
-        self.places.retain(|_, place| place.left < BURST);
+        self.locations.retain(|_, location| location.left < BURST);
         lines
     }
 }
@@ -120,6 +127,6 @@ mod tests {
         for period in 1..=u64::from(BURST) + 1 {
             limit.tick(Mono(0) + REFILL * u32::try_from(period).expect("small"));
         }
-        assert!(limit.places.is_empty());
+        assert!(limit.locations.is_empty());
     }
 }

@@ -118,7 +118,7 @@ impl Node {
         } else if let Some(response) = empty_response(&request) {
             return Answer::now(with_rejected(response, rejected));
         } else {
-            let origin = Origin::Rest { outer: ctx.token, rejected };
+            let origin = Origin::Remainder { outer: ctx.token, rejected };
             let remainder = self.env.conns.register(origin, ctx.header(), ctx.sender());
             self.forward(&remainder, request, None);
         }

@@ -120,8 +120,8 @@ impl BrokerDriver<'_> {
                 let answer = produce_decided(self.quorum.image(), replicas, token, (topic, partition), code);
                 self.env.answer(token, answer);
             }
-            Owner::Marker { token, place, marker } => {
-                self.txn_driver().marker_decided(token, place, marker, code)
+            Owner::Marker { token, position, marker } => {
+                self.txn_driver().marker_decided(token, position, marker, code)
             }
             Owner::Coordinator(append) => match append.kind {
                 CoordinatorKind::Groups => self.group_driver().shard_append_decided(append, code),

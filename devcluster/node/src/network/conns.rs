@@ -23,13 +23,13 @@ pub(crate) struct Token(pub(crate) u64);
 /// Source of a request, which determines the recipient of the response.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Origin {
-    /// Connection. `place` is the index of the request on this connection, starting at 0.
-    Conn { conn: ConnId, place: u64 },
+    /// Connection. `position` is the index of the request on this connection, starting at 0.
+    Conn { conn: ConnId, position: u64 },
     /// Request inside an Envelope. The response is wrapped in the response to the outer request.
     Envelope { outer: Token },
     /// Remainder of a request after this broker rejected some of its resources. Their results are added to the
     /// response.
-    Rest { outer: Token, rejected: Vec<RejectedItem> },
+    Remainder { outer: Token, rejected: Vec<RejectedItem> },
     /// This node itself, because it is both broker and active controller.
     Local { call: crate::network::links::CallTag },
 }
@@ -56,7 +56,7 @@ pub(crate) struct Conn {
     /// Unsent responses, oldest first. `None` if a response is not ready.
     answers: VecDeque<Option<Frame<Piece>>>,
     /// Index of the first request in `answers`.
-    first_place: u64,
+    first_position: u64,
 }
 
 /// Connection that was closed.
@@ -85,7 +85,7 @@ impl Conns {
         remote: SocketAddr,
     ) {
         let (software, peer, answers) = (None, None, VecDeque::new());
-        self.conns.insert(conn, Conn { listener, local, remote, software, peer, answers, first_place: 0 });
+        self.conns.insert(conn, Conn { listener, local, remote, software, peer, answers, first_position: 0 });
     }
 
     /// Removes a connection. Later responses to its requests are dropped.
@@ -133,10 +133,10 @@ impl Conns {
     /// Registers a request of a connection, and reserves a position for its response.
     pub(crate) fn request(&mut self, conn: ConnId, header: RequestHeader) -> Option<Context> {
         let state = self.conns.get_mut(&conn)?;
-        let place = state.first_place + state.answers.len() as u64;
+        let position = state.first_position + state.answers.len() as u64;
         state.answers.push_back(None);
         let sender = Sender { listener: state.listener, client: state.remote.ip(), local: state.local };
-        Some(self.register(Origin::Conn { conn, place }, header, sender))
+        Some(self.register(Origin::Conn { conn, position }, header, sender))
     }
 
     /// Registers a request of any origin until it is answered. The context of every request is built here.
@@ -180,16 +180,17 @@ impl Conns {
     pub(crate) fn answer(
         &mut self,
         conn: ConnId,
-        place: u64,
+        position: u64,
         frame: Frame<Piece>,
         out: &mut VecDeque<Output>,
     ) {
         let Some(state) = self.conns.get_mut(&conn) else { return };
-        let index = usize::try_from(place - state.first_place).expect("a place is not behind the front");
+        let index =
+            usize::try_from(position - state.first_position).expect("a position is not behind the front");
         state.answers[index] = Some(frame);
         while let Some(Some(_)) = state.answers.front() {
             let frame = state.answers.pop_front().flatten().expect("the front was just seen to be ready");
-            state.first_place += 1;
+            state.first_position += 1;
             out.push_back(Output::Send { conn, frame });
         }
     }
@@ -224,9 +225,9 @@ mod tests {
         (conns, ConnId(1))
     }
 
-    fn place(conns: &mut Conns, token: Token) -> u64 {
+    fn position(conns: &mut Conns, token: Token) -> u64 {
         match conns.take(token).expect("pending").origin {
-            Origin::Conn { place, .. } => place,
+            Origin::Conn { position, .. } => position,
             other => panic!("unexpected {other:?}"),
         }
     }
@@ -239,12 +240,12 @@ mod tests {
         let third = conns.request(conn, header(3)).expect("open").token;
         let mut out = VecDeque::new();
         for (token, byte) in [(second, b"2"), (third, b"3")] {
-            let place = place(&mut conns, token);
-            conns.answer(conn, place, vec![Bytes::from_static(byte).into()], &mut out);
+            let position = position(&mut conns, token);
+            conns.answer(conn, position, vec![Bytes::from_static(byte).into()], &mut out);
         }
         assert!(sent(&mut out).is_empty());
-        let place = place(&mut conns, first);
-        conns.answer(conn, place, vec![Bytes::from_static(b"1").into()], &mut out);
+        let position = position(&mut conns, first);
+        conns.answer(conn, position, vec![Bytes::from_static(b"1").into()], &mut out);
         assert_eq!(sent(&mut out), b"123");
     }
 

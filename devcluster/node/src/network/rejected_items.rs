@@ -11,7 +11,7 @@ use kr_wire::messages::{AlterConfigsResponse, IncrementalAlterConfigsResponse};
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct RejectedItem {
     /// Index of the resource in the request.
-    pub(crate) place: usize,
+    pub(crate) position: usize,
     pub(crate) resource_type: i8,
     pub(crate) name: StrBytes,
     pub(crate) message: StrBytes,
@@ -33,7 +33,7 @@ pub(crate) fn empty_response(request: &RequestKind) -> Option<ResponseKind> {
 /// Inserts the results for rejected resources into the response of the controller, at their original positions.
 pub(crate) fn with_rejected(mut response: ResponseKind, rejected: Vec<RejectedItem>) -> ResponseKind {
     let code = ErrorCode::INVALID_REQUEST.0;
-    for RejectedItem { place, resource_type, name, message } in rejected {
+    for RejectedItem { position, resource_type, name, message } in rejected {
         match &mut response {
             ResponseKind::AlterConfigs(response) => {
                 let result = AlterResult::default()
@@ -41,7 +41,7 @@ pub(crate) fn with_rejected(mut response: ResponseKind, rejected: Vec<RejectedIt
                     .with_error_message(Some(message))
                     .with_resource_type(resource_type)
                     .with_resource_name(name);
-                response.responses.insert(place.min(response.responses.len()), result);
+                response.responses.insert(position.min(response.responses.len()), result);
             }
             ResponseKind::IncrementalAlterConfigs(response) => {
                 let result = IncrementalResult::default()
@@ -49,7 +49,7 @@ pub(crate) fn with_rejected(mut response: ResponseKind, rejected: Vec<RejectedIt
                     .with_error_message(Some(message))
                     .with_resource_type(resource_type)
                     .with_resource_name(name);
-                response.responses.insert(place.min(response.responses.len()), result);
+                response.responses.insert(position.min(response.responses.len()), result);
             }
             _ => {}
         }

@@ -31,7 +31,7 @@ impl Env {
                     let response = failed_envelope(ErrorCode::INVALID_REQUEST);
                     self.respond(outer, response);
                 }
-                Some(Origin::Rest { outer, .. }) => self.answer(outer, Answer::HangUp(reason)),
+                Some(Origin::Remainder { outer, .. }) => self.answer(outer, Answer::HangUp(reason)),
                 Some(Origin::Local { .. }) | None => self.log(Level::Error, reason),
             },
         }
@@ -43,7 +43,7 @@ impl Env {
         let Pending { origin, api_key, api_version, correlation_id } = pending;
         let origin = match origin {
             Origin::Local { call } => return self.local_reply(call, response),
-            Origin::Rest { outer, rejected } => {
+            Origin::Remainder { outer, rejected } => {
                 return self.respond(outer, with_rejected(response, rejected));
             }
             origin => origin,
@@ -59,20 +59,20 @@ impl Env {
                     Origin::Envelope { outer } => {
                         self.respond(outer, failed_envelope(ErrorCode::UNKNOWN_SERVER_ERROR));
                     }
-                    Origin::Local { .. } | Origin::Rest { .. } => {}
+                    Origin::Local { .. } | Origin::Remainder { .. } => {}
                 };
             }
         };
         match origin {
-            Origin::Conn { conn, place } => {
+            Origin::Conn { conn, position } => {
                 let frame = frame.into_iter().map(Piece::from).collect();
-                self.conns.answer(conn, place, frame, &mut self.out);
+                self.conns.answer(conn, position, frame, &mut self.out);
             }
             Origin::Envelope { outer } => {
                 let wrapped = wrapped(&response, &frame);
                 self.respond(outer, wrapped);
             }
-            Origin::Local { .. } | Origin::Rest { .. } => unreachable!("these were answered above"),
+            Origin::Local { .. } | Origin::Remainder { .. } => unreachable!("these were answered above"),
         }
     }
 
@@ -80,12 +80,12 @@ impl Env {
     pub(crate) fn respond_frame(&mut self, token: Token, frame: Frame<Piece>) {
         let Some(pending) = self.conns.take(token) else { return };
         match pending.origin {
-            Origin::Conn { conn, place } => self.conns.answer(conn, place, frame, &mut self.out),
+            Origin::Conn { conn, position } => self.conns.answer(conn, position, frame, &mut self.out),
             Origin::Local { call } => match decoded(&pending, frame) {
                 Some(response) => self.local_reply(call, response),
                 None => unreachable!("this node has encoded the response itself"),
             },
-            Origin::Envelope { .. } | Origin::Rest { .. } => {
+            Origin::Envelope { .. } | Origin::Remainder { .. } => {
                 unreachable!("Produce and Fetch are never forwarded")
             }
         }

@@ -19,13 +19,13 @@ const SET: i8 = 0;
 /// Removes and returns the resources that must not be forwarded. `scope` contains the configs as seen by this broker.
 pub(crate) fn take_refused(scope: &Scope<'_>, request: &mut RequestKind) -> Vec<RejectedItem> {
     let mut refused = Vec::new();
-    let mut place = 0;
+    let mut position = 0;
     let mut keeps = |resource_type, name: &StrBytes, verdict: Result<(), String>| {
         if let Err(message) = &verdict {
             let (name, message) = (name.clone(), StrBytes::from_string(message.clone()));
-            refused.push(RejectedItem { place, resource_type, name, message });
+            refused.push(RejectedItem { position, resource_type, name, message });
         }
-        place += 1;
+        position += 1;
         verdict.is_ok()
     };
     match request {

@@ -36,13 +36,13 @@ pub(crate) fn handle(
     for topic in &request.topics {
         let mut partitions = Vec::with_capacity(topic.partitions.len());
         for asked in &topic.partitions {
-            let place = (topics.len(), partitions.len());
+            let position = (topics.len(), partitions.len());
             let answer = DeleteRecordsPartitionResult::default()
                 .with_partition_index(asked.partition_index)
                 .with_low_watermark(-1);
             partitions.push(match delete_records(view.image, replicas, &topic.name, asked) {
                 Ok((key, offset)) => {
-                    pending.push(PendingDeletion { key, offset, place });
+                    pending.push(PendingDeletion { key, offset, position });
                     answer
                 }
                 Err(code) => answer.with_error_code(code.0),

@@ -181,9 +181,9 @@ pub(crate) fn broker_ids(ids: &[NodeId]) -> Vec<BrokerId> {
 
 /// Returns the offline replicas: their broker is fenced or unknown, or their log directory has failed.
 pub(crate) fn offline_replicas(image: &Image, partition: &Partition) -> Vec<BrokerId> {
-    let offline = partition.replicas.iter().enumerate().filter(|(place, id)| {
+    let offline = partition.replicas.iter().enumerate().filter(|(position, id)| {
         let Some(broker) = image.broker(**id) else { return true };
-        let directory = partition.directories.get(*place);
+        let directory = partition.directories.get(*position);
         broker.fenced
             || broker.endpoint(BROKER_LISTENER).is_none()
             || directory.is_some_and(|d| !broker.has_online_directory(*d))

@@ -96,8 +96,8 @@ impl CoordinatorDriver for GroupDriver<'_> {
         match output {
             Output::Reply { token, response } => {
                 let request = self.groups.coordinators.answered(token);
-                if let Some((request, place)) = request {
-                    self.group_replied(request, place, response);
+                if let Some((request, position)) = request {
+                    self.group_replied(request, position, response);
                 }
             }
             Output::Append { id, records, transaction } => {

@@ -58,16 +58,16 @@ impl GroupDriver<'_> {
             client_host: format!("/{}", ctx.client),
             api_version: ctx.version,
         };
-        for (place, (partition, request)) in partitions.into_iter().zip(requests).enumerate() {
-            self.ask_group(partition, request, caller.clone(), (ctx.token, place));
+        for (position, (partition, request)) in partitions.into_iter().zip(requests).enumerate() {
+            self.ask_group(partition, request, caller.clone(), (ctx.token, position));
         }
     }
 
     /// Handles the response of one coordinator.
-    pub(crate) fn group_replied(&mut self, request: Token, place: usize, response: GroupResponse) {
+    pub(crate) fn group_replied(&mut self, request: Token, position: usize, response: GroupResponse) {
         let response = create_internal_topics(self.auto_create, self.env.now.mono, response);
         let Some(wait) = self.groups.waits.get_mut(&request) else { return };
-        wait.missing -= usize::from(wait.parts[place].replace(response).is_none());
+        wait.missing -= usize::from(wait.parts[position].replace(response).is_none());
         if wait.missing == 0 {
             self.finish_groups(request);
         }

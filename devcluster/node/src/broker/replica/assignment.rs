@@ -12,7 +12,7 @@ use super::ReplicaDriver;
 use super::log_config::PartitionSettings;
 use super::partition::{Assignment, Partition, PartitionKey, Turn};
 use super::preload::OpenedLog;
-use crate::log_dirs::Place;
+use crate::log_dirs::LogLocation;
 use crate::output::Level;
 
 /// Maximum number of logs opened per turn.
@@ -112,7 +112,7 @@ impl ReplicaDriver<'_> {
     fn open_log(&mut self, key: PartitionKey, topic: &str) -> Option<OpenedLog> {
         let name = (topic.to_owned(), key.partition);
         let config = self.partition_settings(topic).log;
-        let Place { dir, is_new, is_stray } = self.place_log(key, topic)?;
+        let LogLocation { dir, is_new, is_stray } = self.locate_log(key, topic)?;
 
         // The checkpoints identify logs by topic name and describe the logs at startup. They must not be used for a
         // later log of a new topic with the same name.

@@ -36,7 +36,7 @@ pub(crate) struct PendingDeletion {
     /// Offset that the low watermark must reach.
     pub(crate) offset: Offset,
     /// Indexes of topic and partition in the response.
-    pub(crate) place: (usize, usize),
+    pub(crate) position: (usize, usize),
 }
 
 impl DeleteRecordsWaits {
@@ -103,7 +103,7 @@ pub(crate) fn complete_delete_records(
 ) -> Answer {
     let pending = std::mem::take(&mut wait.pending);
     for partition in pending {
-        let (topic, index) = partition.place;
+        let (topic, index) = partition.position;
         let answer = &mut wait.response.topics[topic].partitions[index];
         match low_watermark(image, replicas, partition.key) {
             Err(code) => answer.error_code = code.0,
@@ -140,7 +140,7 @@ mod tests {
 
     fn wait(deadline: u64, partitions: &[i32]) -> DeleteRecordsWait {
         let pending =
-            partitions.iter().map(|p| PendingDeletion { key: key(*p), offset: Offset(5), place: (0, 0) });
+            partitions.iter().map(|p| PendingDeletion { key: key(*p), offset: Offset(5), position: (0, 0) });
         DeleteRecordsWait {
             deadline: Mono(deadline),
             response: DeleteRecordsResponse::default(),

@@ -47,7 +47,7 @@ pub(crate) struct Target {
 impl FetchWait {
     /// Returns the partitions that the fetch waits for, with their indexes in the request.
     pub(crate) fn keys(&self) -> impl Iterator<Item = (PartitionKey, usize)> + '_ {
-        self.targets.iter().enumerate().filter_map(|(place, target)| Some((target.found.ok()?, place)))
+        self.targets.iter().enumerate().filter_map(|(position, target)| Some((target.found.ok()?, position)))
     }
 
     /// Returns the id of the fetch session, or 0 if there is none.
@@ -61,9 +61,9 @@ impl FetchWait {
         self.targets.len() - 1
     }
 
-    /// Returns true if a change of this partition may complete the fetch. `place` is its index in the request.
-    pub(crate) fn concerns(&self, place: usize, partition: Option<&Partition>) -> bool {
-        let (Some(partition), Some(Target { asked, .. })) = (partition, self.targets.get(place)) else {
+    /// Returns true if a change of this partition may complete the fetch. `position` is its index in the request.
+    pub(crate) fn concerns(&self, position: usize, partition: Option<&Partition>) -> bool {
+        let (Some(partition), Some(Target { asked, .. })) = (partition, self.targets.get(position)) else {
             return true;
         };
         asked.current_leader_epoch.is_some_and(|e| e != partition.assignment.leader_epoch)
@@ -94,8 +94,8 @@ pub(crate) struct FetchWaits {
 
 impl FetchWaits {
     pub(crate) fn add(&mut self, token: Token, wait: FetchWait) {
-        for (key, place) in wait.keys() {
-            self.watchers.entry(key).or_default().insert((token, place));
+        for (key, position) in wait.keys() {
+            self.watchers.entry(key).or_default().insert((token, position));
         }
         self.deadlines.insert((wait.deadline, token));
         if wait.session_id() != 0 {
@@ -110,9 +110,9 @@ impl FetchWaits {
         let token = *self.of_session.get(&session_id)?;
         let wait = self.waits.get_mut(&token)?;
         let found = target.found;
-        let place = wait.add(target);
+        let position = wait.add(target);
         match found {
-            Ok(key) => self.watchers.entry(key).or_default().insert((token, place)),
+            Ok(key) => self.watchers.entry(key).or_default().insert((token, position)),
             Err(_) => return Some(token),
         };
         None
@@ -120,9 +120,9 @@ impl FetchWaits {
 
     pub(crate) fn remove(&mut self, token: Token) -> Option<FetchWait> {
         let wait = self.waits.remove(&token)?;
-        for (key, place) in wait.keys() {
+        for (key, position) in wait.keys() {
             if let Some(watchers) = self.watchers.get_mut(&key) {
-                watchers.remove(&(token, place));
+                watchers.remove(&(token, position));
                 if watchers.is_empty() {
                     self.watchers.remove(&key);
                 }
@@ -163,8 +163,8 @@ impl ReplicaDriver<'_> {
         let partition = self.replicas.get(key);
         let woken: Vec<Token> = watchers
             .iter()
-            .filter(|(token, place)| {
-                fetches.waits.get(token).is_some_and(|wait| wait.concerns(*place, partition))
+            .filter(|(token, position)| {
+                fetches.waits.get(token).is_some_and(|wait| wait.concerns(*position, partition))
             })
             .map(|(token, _)| *token)
             .collect();

@@ -40,7 +40,7 @@ struct Replicating {
     key: PartitionKey,
     end: Offset,
     epoch: LeaderEpoch,
-    place: (usize, usize),
+    position: (usize, usize),
 }
 
 /// Appends the batches of a request, except those for partitions that the transaction coordinator rejected.
@@ -64,14 +64,14 @@ pub(crate) fn append(
     for topic in &request.topics {
         let mut answers = Vec::with_capacity(topic.partitions.len());
         for partition in &topic.partitions {
-            let place = (response.topics.len(), answers.len());
+            let position = (response.topics.len(), answers.len());
             let appended = match refused {
                 Some(code) => Err(Failure::code(code)),
                 None => produce(view, replicas, &writing, &topic.topic, partition),
             };
             answers.push(match appended {
                 Ok((answer, key, epoch, end)) => {
-                    replicating.push(Replicating { key, end, epoch, place });
+                    replicating.push(Replicating { key, end, epoch, position });
                     answer
                 }
                 Err(failure) => failure.answer(partition),
@@ -176,7 +176,7 @@ fn await_replication(
         missing: replicating.len(),
     };
     replicas.produces.insert(ctx.token, wait);
-    for Replicating { key, end, epoch, place: (topic, partition) } in replicating {
+    for Replicating { key, end, epoch, position: (topic, partition) } in replicating {
         let owner = Owner::Produce { token: ctx.token, topic: *topic, partition: *partition };
         replicas.appends.add(*key, *end, *epoch, owner, deadline);
     }

@@ -8,17 +8,17 @@ use kr_wire::message::{RequestKind, ResponseKind};
 
 use super::ReplicaDriver;
 use super::partition::{Partition, PartitionKey};
-use crate::log_dirs::Place;
+use crate::log_dirs::LogLocation;
 use crate::network::links::CallTag;
 use crate::output::Level;
 
 impl ReplicaDriver<'_> {
     /// Returns the location of a partition's log, or selects a directory for a new one. Returns `None` if the log is in
     /// a failed directory.
-    pub(super) fn place_log(&mut self, key: PartitionKey, topic: &str) -> Option<Place> {
+    pub(super) fn locate_log(&mut self, key: PartitionKey, topic: &str) -> Option<LogLocation> {
         loop {
             let error = match self.find_log(key, topic) {
-                Ok(place) => return place,
+                Ok(position) => return position,
                 Err(error) => error,
             };
             let online = self.env.log_dirs.online().len();
@@ -30,7 +30,7 @@ impl ReplicaDriver<'_> {
         }
     }
 
-    fn find_log(&mut self, key: PartitionKey, topic: &str) -> Result<Option<Place>, LogError> {
+    fn find_log(&mut self, key: PartitionKey, topic: &str) -> Result<Option<LogLocation>, LogError> {
         let name = layout::partition_dir(topic, key.partition);
         let (mut found, mut is_stray) = (None, false);
         let candidates = self.env.log_dirs.candidates(&name);
@@ -55,7 +55,7 @@ impl ReplicaDriver<'_> {
         }
         Ok(found.map(|dir| {
             self.env.log_dirs.count(&dir);
-            Place { dir, is_new, is_stray }
+            LogLocation { dir, is_new, is_stray }
         }))
     }
 

@@ -20,7 +20,7 @@ pub(crate) enum Owner {
     /// Group, transaction or share coordinator.
     Coordinator(ShardAppend),
     /// WriteTxnMarkers request, with one of its markers and its position in the response.
-    Marker { token: Token, place: MarkerPlace, marker: WrittenMarker },
+    Marker { token: Token, position: MarkerPosition, marker: WrittenMarker },
 }
 
 /// Append of a coordinator to the partition with its data.
@@ -42,7 +42,7 @@ pub(crate) enum CoordinatorKind {
 
 /// Position of a marker in a request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct MarkerPlace {
+pub(crate) struct MarkerPosition {
     pub(crate) marker: usize,
     pub(crate) topic: usize,
     pub(crate) partition: usize,

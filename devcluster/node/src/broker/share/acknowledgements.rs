@@ -99,7 +99,7 @@ impl ShareDriver<'_> {
     pub(super) fn acknowledgements_lost(&mut self, key: &ShareKey, code: ErrorCode) {
         let unsaved = &mut self.shares.requests.unsaved;
         let lost = unsaved.keys().filter(|(of, _)| of == key).cloned().collect::<Vec<_>>();
-        let lost: Vec<Token> = lost.iter().filter_map(|place| unsaved.remove(place)).collect();
+        let lost: Vec<Token> = lost.iter().filter_map(|update| unsaved.remove(update)).collect();
         for token in lost {
             self.acknowledgement_decided(token, key.partition, code);
         }

@@ -64,8 +64,8 @@ impl CoordinatorDriver for ShareDriver<'_> {
         match output {
             ShareStateOutput::Reply { token, result } => {
                 let request = self.shares.coordinators.answered(token);
-                if let Some((request, place)) = request {
-                    self.share_state_replied(request, place, result);
+                if let Some((request, position)) = request {
+                    self.share_state_replied(request, position, result);
                 }
             }
             ShareStateOutput::Append { id, records } => self.append_of_shard(led, id, &records, None),
@@ -87,8 +87,8 @@ impl ShareDriver<'_> {
         }
         let parts = requests.iter().map(|request| (request.key.clone(), None)).collect();
         self.shares.state_waits.insert(token, ShareStateWait { api, parts, missing: requests.len() });
-        for (place, request) in requests.into_iter().enumerate() {
-            self.ask_share_state(request, (token, place));
+        for (position, request) in requests.into_iter().enumerate() {
+            self.ask_share_state(request, (token, position));
         }
         Answer::Later
     }
@@ -97,11 +97,11 @@ impl ShareDriver<'_> {
     fn share_state_replied(
         &mut self,
         request: Token,
-        place: usize,
+        position: usize,
         result: kr_coordinator::ShareStateResult,
     ) {
         let Some(wait) = self.shares.state_waits.get_mut(&request) else { return };
-        wait.missing -= usize::from(wait.parts[place].1.replace(result).is_none());
+        wait.missing -= usize::from(wait.parts[position].1.replace(result).is_none());
         if wait.missing > 0 {
             return;
         }

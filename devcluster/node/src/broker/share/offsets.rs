@@ -101,9 +101,10 @@ impl ShareDriver<'_> {
         if requests.is_empty() {
             return self.describe_share_offsets(token);
         }
-        for (place, requests) in requests.into_iter().enumerate() {
-            let read =
-                move |shares: &mut ShareDriver<'_>, results| shares.share_offsets_read(token, place, results);
+        for (position, requests) in requests.into_iter().enumerate() {
+            let read = move |shares: &mut ShareDriver<'_>, results| {
+                shares.share_offsets_read(token, position, results)
+            };
             self.ask_share_coordinators(requests, Box::new(read));
         }
     }
@@ -114,11 +115,11 @@ impl ShareDriver<'_> {
     }
 
     /// Handles the start offsets of a group. After the last group, requests the end offsets.
-    fn share_offsets_read(&mut self, token: Token, place: usize, results: ShareStateResults) {
+    fn share_offsets_read(&mut self, token: Token, position: usize, results: ShareStateResults) {
         let Some(wait) = self.shares.offsets_waits.get_mut(&token) else {
             return;
         };
-        wait.groups[place].results = results;
+        wait.groups[position].results = results;
         wait.open -= 1;
         if wait.open > 0 {
             return;

@@ -22,7 +22,7 @@ use super::TxnDriver;
 use crate::broker::coordinators::{Coordinators, Leadership};
 use crate::broker::replica::Replicas;
 use crate::broker::replica::partition::PartitionKey;
-use crate::broker::replica::waits::{MarkerPlace, Owner, WrittenMarker};
+use crate::broker::replica::waits::{MarkerPosition, Owner, WrittenMarker};
 use crate::network::conns::Token;
 use crate::network::request::Answer;
 use crate::view::ClusterView;
@@ -49,7 +49,8 @@ impl TxnDriver<'_> {
             for (topic_at, topic) in marker.topics.iter().enumerate() {
                 let mut partitions = Vec::with_capacity(topic.partition_indexes.len());
                 for (partition_at, index) in topic.partition_indexes.iter().enumerate() {
-                    let place = MarkerPlace { marker: marker_at, topic: topic_at, partition: partition_at };
+                    let position =
+                        MarkerPosition { marker: marker_at, topic: topic_at, partition: partition_at };
                     let key = replicas.find_partition(
                         view.image,
                         &TopicRef::Name(topic.name.0.clone()),
@@ -57,7 +58,7 @@ impl TxnDriver<'_> {
                     );
                     let code = match key.and_then(|key| write_marker(view, replicas, groups, key, marker)) {
                         Ok(appended) => {
-                            written.push((place, appended));
+                            written.push((position, appended));
                             ErrorCode::NONE
                         }
                         Err(code) => code,
@@ -75,8 +76,8 @@ impl TxnDriver<'_> {
             return Answer::now(ResponseKind::WriteTxnMarkers(response));
         }
         self.transactions.marker_waits.insert(token, MarkerWait { response, missing: written.len() });
-        for (place, Appended { marker, epoch, end }) in written {
-            let owner = Owner::Marker { token, place, marker };
+        for (position, Appended { marker, epoch, end }) in written {
+            let owner = Owner::Marker { token, position, marker };
             // There is no timeout, because the group coordinator must be notified in any case.
             replicas.appends.add(marker.key, end, epoch, owner, Mono(u64::MAX));
         }
@@ -87,7 +88,7 @@ impl TxnDriver<'_> {
     pub(crate) fn marker_decided(
         &mut self,
         token: Token,
-        place: MarkerPlace,
+        position: MarkerPosition,
         marker: WrittenMarker,
         code: ErrorCode,
     ) {
@@ -97,8 +98,8 @@ impl TxnDriver<'_> {
         }
         let Some(wait) = self.transactions.marker_waits.get_mut(&token) else { return };
         if !is_written {
-            let topic = &mut wait.response.markers[place.marker].topics[place.topic];
-            topic.partitions[place.partition].error_code = code.0;
+            let topic = &mut wait.response.markers[position.marker].topics[position.topic];
+            topic.partitions[position.partition].error_code = code.0;
         }
         wait.missing -= 1;
         if wait.missing > 0 {

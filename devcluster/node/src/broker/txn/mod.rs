@@ -118,8 +118,8 @@ impl CoordinatorDriver for TxnDriver<'_> {
         match output {
             TxnOutput::Reply { token, response } => {
                 let request = self.transactions.coordinators.answered(token);
-                if let Some((request, place)) = request {
-                    self.transaction_replied(request, place, response);
+                if let Some((request, position)) = request {
+                    self.transaction_replied(request, position, response);
                 }
             }
             TxnOutput::Append { id, records } => self.append_of_shard(led, id, &records, None),

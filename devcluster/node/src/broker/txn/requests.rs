@@ -60,17 +60,17 @@ impl TxnDriver<'_> {
         if missing == 0 {
             return self.finish_transactions(ctx.token);
         }
-        for (place, (shard, part)) in shards.into_iter().zip(parts).enumerate() {
+        for (position, (shard, part)) in shards.into_iter().zip(parts).enumerate() {
             if let Ok(request) = part {
-                self.ask_transactions(shard, request, (ctx.token, place));
+                self.ask_transactions(shard, request, (ctx.token, position));
             }
         }
     }
 
     /// Handles the response of one coordinator.
-    pub(crate) fn transaction_replied(&mut self, request: Token, place: usize, response: TxnResponse) {
+    pub(crate) fn transaction_replied(&mut self, request: Token, position: usize, response: TxnResponse) {
         let Some(wait) = self.transactions.waits.get_mut(&request) else { return };
-        wait.missing -= usize::from(wait.parts[place].replace(response).is_none());
+        wait.missing -= usize::from(wait.parts[position].replace(response).is_none());
         if wait.missing == 0 {
             self.finish_transactions(request);
         }
