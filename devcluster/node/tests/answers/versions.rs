@@ -512,13 +512,33 @@ fn every_advertised_version_is_answered() {
 #[test]
 fn groups_are_found_in_every_version() {
     let mut solo = prepared();
-    for version in 0..=5 {
-        let request = m::JoinGroupRequest::default()
-            .with_group_id(GroupId(name("billing")))
+    let (min, max) = kr_node::versions(kr_wire::api::row(m::ApiKey::JoinGroup as i16).expect("an API"));
+    for version in min..=max {
+        let protocol = m::join_group_request::JoinGroupRequestProtocol::default().with_name(name("range"));
+        let mut request = m::JoinGroupRequest::default()
+            .with_group_id(GroupId(StrBytes::from_string(format!("billing-{version}"))))
             .with_session_timeout_ms(10_000)
             .with_rebalance_timeout_ms(if version >= 1 { 10_000 } else { -1 })
-            .with_protocol_type(name("consumer"));
-        solo.call(Listener::Broker, version, &RequestKind::JoinGroup(request));
+            .with_protocol_type(name("consumer"))
+            .with_protocols(vec![protocol]);
+        let mut join = |request: &m::JoinGroupRequest| match solo.call(
+            Listener::Broker,
+            version,
+            &RequestKind::JoinGroup(request.clone()),
+        ) {
+            ResponseKind::JoinGroup(response) => response,
+            other => panic!("unexpected answer {other:?}"),
+        };
+        let mut response = join(&request);
+        // Since version 4, a new member first gets its id (KIP-394).
+        if version >= 4 {
+            assert_eq!(ErrorCode(response.error_code), ErrorCode::MEMBER_ID_REQUIRED, "version {version}");
+            request.member_id = response.member_id;
+            response = join(&request);
+        }
+        assert_eq!(ErrorCode(response.error_code), ErrorCode::NONE, "version {version}");
+        assert_eq!((response.generation_id, response.members.len()), (1, 1), "version {version}");
+        assert_eq!(response.leader, response.member_id, "version {version}");
     }
 }
 
