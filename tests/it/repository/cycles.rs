@@ -15,7 +15,7 @@ const LARGEST_CYCLES: [(&str, usize); 13] = [
     ("devcluster/coordinator", 13),
     ("devcluster/log", 10),
     ("devcluster/metadata", 5),
-    ("devcluster/node", 18),
+    ("devcluster/node", 10),
     ("devcluster/raft", 6),
     ("devcluster/server", 2),
     ("migrate", 25),
@@ -81,7 +81,7 @@ fn reachable<'a>(from: &'a Module, uses: &'a BTreeMap<Module, BTreeSet<Module>>)
     found
 }
 
-fn modules_used_by_each(sources: &str) -> BTreeMap<Module, BTreeSet<Module>> {
+pub(crate) fn modules_used_by_each(sources: &str) -> BTreeMap<Module, BTreeSet<Module>> {
     let files = tree::files(sources, &[".rs"]);
     let module = |path: &str| -> Module {
         let path = path.trim_start_matches(sources).trim_end_matches(".rs").trim_end_matches("/mod");

@@ -46,19 +46,6 @@ struct Manifest {
 }
 
 #[test]
-fn api_handlers_do_not_use_the_whole_node() {
-    let handlers = tree::files("devcluster/node/src/api/handlers", &[".rs"]);
-    assert!(!handlers.is_empty());
-    for file in handlers {
-        assert!(
-            !file.text.contains("node::Node"),
-            "{}: pass only the parts that the handler uses",
-            file.path
-        );
-    }
-}
-
-#[test]
 fn crates_use_exactly_the_documented_crates() {
     let rows = documented();
     let manifests: BTreeMap<String, Manifest> =

@@ -5,6 +5,7 @@
 mod cycles;
 mod generated;
 mod layers;
+mod node;
 mod settings;
 mod text;
 mod tidy;
