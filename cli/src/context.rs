@@ -50,6 +50,8 @@ pub struct Context {
     pub(crate) unknown: Vec<kr_client::ResourceName>,
     /// Listener that warns when brokers throttle the client.
     quota_warning: kr_client::tap::Tap,
+    /// Gaps in the data of the command that has ended, for the document of its failure.
+    pub(crate) last_incomplete: Vec<Incomplete>,
     /// Messages of the previous poll, which are not printed again.
     previous_messages: BTreeSet<String>,
     /// Messages of the current poll; `None` if the command does not poll.
@@ -77,6 +79,7 @@ impl Context {
             deadline: Deadline::default(),
             open_change: None,
             unknown: Vec::new(),
+            last_incomplete: Vec::new(),
             previous_messages: BTreeSet::new(),
             current_messages: None,
             client: None,
@@ -264,14 +267,14 @@ impl Context {
         self.incomplete = incomplete;
     }
 
-    /// Prints the gaps that neither a report nor the error of the command has named, and forgets all of them.
+    /// Prints the gaps that neither a report nor the error of the command has named, and starts a new list.
     pub(crate) fn end_command(&mut self, error: Option<&CliError>) {
         self.collect_incomplete();
         let is_silent = |error: &CliError| matches!(error.kind, Kind::ClosedPipe | Kind::Interrupted);
         self.incomplete
             .retain(|(gap, _)| error.is_none_or(|e| !is_silent(e) && !gap.is_explained_by(&e.message)));
         self.print_incomplete();
-        self.incomplete.clear();
+        self.last_incomplete = self.incomplete.drain(..).map(|(gap, _)| gap).collect();
         self.other_clients.clear();
     }
 

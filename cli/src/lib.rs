@@ -112,8 +112,12 @@ fn show_failure(error: &CliError, matches: &ArgMatches, context: &mut Context) {
     let is_json = context.view.format == output::Format::Json;
     let is_silent = matches!(error.kind, error::Kind::ClosedPipe | error::Kind::Interrupted);
     if let Some(kind) = schemas::kind_of(&command).filter(|_| is_json && !is_silent)
-        && let Ok(document) =
-            output::json::failed(kind, context.config.context_name(), &Failure::of_command(error))
+        && let Ok(document) = output::json::failed(
+            kind,
+            context.config.context_name(),
+            &Failure::of_command(error),
+            &context.last_incomplete,
+        )
     {
         // There is nowhere left to report a failure of this stream.
         let _ = context.io.print(document).and_then(|()| context.io.flush());

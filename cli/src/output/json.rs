@@ -53,9 +53,14 @@ fn envelope<'a, T: Serialize>(report: &AnyReport<'a>, items: T, context: Option<
 }
 
 /// Writes the document of a command that failed completely.
-pub fn failed(kind: &'static str, context: Option<&str>, failure: &Failure) -> serde_json::Result<Vec<u8>> {
+pub fn failed(
+    kind: &'static str,
+    context: Option<&str>,
+    failure: &Failure,
+    incomplete: &[Incomplete],
+) -> serde_json::Result<Vec<u8>> {
     let errors = std::slice::from_ref(failure);
-    pretty(&Envelope::<[(); 0]> { kind, context, applied: None, items: [], errors, incomplete: &[] })
+    pretty(&Envelope::<[(); 0]> { kind, context, applied: None, items: [], errors, incomplete })
 }
 
 /// Returns a value as one line of JSON without a newline.

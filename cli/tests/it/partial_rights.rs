@@ -216,6 +216,22 @@ fn transaction_is_not_aborted_while_a_coordinator_is_offline() {
 }
 
 #[test]
+fn hidden_partition_is_not_reported_as_offline() {
+    let cluster = cluster(Rights { describes_topic: |name| name != "secret", ..ALL });
+    let ran = kr_on(&cluster, &["txn", "producers", "secret-0"]);
+    assert!(ran.code == 5 && ran.stderr.contains("needs Describe on the topic"), "{}", ran.page());
+}
+
+#[test]
+fn document_of_a_failed_command_names_the_missing_right() {
+    let cluster = cluster(Rights { describes_topic: |name| name != "secret", ..ALL });
+    cluster.world().groups.get_mut("billing").unwrap().committed.clear();
+    let ran = kr_on(&cluster, &["group", "peek", "billing", "-o", "json"]);
+    let document: Value = serde_json::from_str(&ran.stdout).unwrap();
+    assert_eq!((ran.code, &document["incomplete"][0]["needs"]), (1, &json!("Describe on all topics")));
+}
+
+#[test]
 fn denial_names_the_right_instead_of_the_request() {
     let cluster = cluster(Rights { describes_cluster: false, ..ALL });
     insta::assert_snapshot!(kr_on(&cluster, &["acl", "list"]).page(), @"

@@ -17,7 +17,7 @@ use kr_wire::error_code::ErrorCode;
 use kr_wire::messages::{DescribeTransactionsRequest, TransactionalId};
 use tokio::time::Instant;
 
-use super::acls::{Acl, AclFilter, PatternType, Permission, ResourceType};
+use super::acls::{Acl, AclFilter, AclOperation, PatternType, Permission, ResourceType};
 use super::wire_text;
 use crate::error::Error;
 use crate::routing::{Route, Topics, metadata_request};
@@ -50,6 +50,8 @@ pub enum Listing {
     TransactionalIds,
     /// Partitions of a transaction. They are filtered by topic.
     TransactionPartitions,
+    /// Delegation tokens of other owners.
+    Tokens,
 }
 
 impl Listing {
@@ -61,6 +63,7 @@ impl Listing {
             Self::CommittedOffsets => "committed offsets and lag",
             Self::TransactionalIds => "transactional ids",
             Self::TransactionPartitions => "partitions of transactions",
+            Self::Tokens => "tokens",
         }
     }
 
@@ -69,6 +72,7 @@ impl Listing {
             Self::Topics | Self::CommittedOffsets | Self::TransactionPartitions => ResourceType::Topic,
             Self::Groups => ResourceType::Group,
             Self::TransactionalIds => ResourceType::TransactionalId,
+            Self::Tokens => ResourceType::User,
         }
     }
 }
@@ -226,6 +230,14 @@ impl Client {
         };
         if kind == ResourceType::Group {
             return Ok(acls.is_none().then(|| Gap::missing(DESCRIBE_CLUSTER, "")));
+        }
+        if kind == ResourceType::User {
+            // No request reveals this right. Only brokers and administrators have ClusterAction, so it stands in.
+            let allowed = self.cluster_operations().await;
+            let is_admin =
+                acls.is_some() && allowed.is_none_or(|all| all.allows(AclOperation::ClusterAction));
+            let detail = " to see those of other owners";
+            return Ok((!is_admin).then(|| Gap::missing("DescribeTokens on all users", detail)));
         }
         let mut probes = probes(kind, acls.as_deref().unwrap_or_default());
         if kind == ResourceType::Topic {

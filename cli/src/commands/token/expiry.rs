@@ -8,7 +8,7 @@ use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use bytes::Bytes;
 use jiff::Timestamp;
-use kr_client::admin::DelegationToken;
+use kr_client::admin::{DelegationToken, Listing};
 use kr_client::{Error, ErrorCode};
 
 use super::{lifetime_ms, milliseconds};
@@ -222,6 +222,9 @@ async fn find_tokens(
         if is_dry_run {
             let known = context.client().await?.list_tokens(None).await?;
             let token = known.iter().find(|token| token.hmac == hmac);
+            if token.is_none() {
+                context.client().await?.hidden(Listing::Tokens).await;
+            }
             times_ms = times(token.ok_or_else(|| missing("find the token with this secret".to_owned()))?);
         }
         return Ok(vec![SelectedToken { id: None, hmac, times_ms }]);
@@ -238,6 +241,9 @@ async fn find_tokens(
             }),
             None => failures.push(Failure::of(id.as_str(), &missing(format!("find token \"{id}\"")))),
         }
+    }
+    if found.len() < tokens.ids.len() {
+        context.client().await?.hidden(Listing::Tokens).await;
     }
     Ok(found)
 }

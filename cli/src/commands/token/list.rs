@@ -1,6 +1,6 @@
 //! `kr token list`: lists the tokens that the user owns, may renew or may describe. Secrets are never shown.
 
-use kr_client::admin::Principal;
+use kr_client::admin::{Listing, Principal};
 
 use super::{TokenRow, principal};
 use crate::commands::prelude::*;
@@ -32,7 +32,9 @@ published!(TokenRow, "token list");
 /// Runs `kr token list`.
 pub async fn run(args: &ListArgs, context: &mut Context) -> Result<Exit, CliError> {
     let owners = (!args.owners.is_empty()).then_some(args.owners.as_slice());
-    let tokens = context.client().await?.list_tokens(owners).await?;
+    let client = context.client().await?;
+    let tokens = client.list_tokens(owners).await?;
+    client.hidden(Listing::Tokens).await;
     let rows = tokens.iter().map(TokenRow::of).collect();
     context.show(&Report::of(rows))
 }
