@@ -1,13 +1,18 @@
 //! APIs that this client uses, with the types of their requests and responses.
 //!
-//! Produce and Fetch are missing, because `kr-wire` has separate code for them.
+//! Requests are types of `kafka-protocol`, except for the APIs and versions that the crate lacks. Responses are types of
+//! `kr-wire`, which decodes them with bounded memory. Produce and Fetch are missing, because `kr-wire` has separate code
+//! for them.
 
-use bytes::Bytes;
+use bytes::{Bytes, BytesMut};
+use kafka_protocol::protocol::{Encodable, Message};
 use kr_wire::api::{self, ApiRow};
 use kr_wire::error_code::ErrorCode;
-use kr_wire::message::{self, RequestKind, ResponseKind, StrBytes};
-use kr_wire::messages::*;
+use kr_wire::message::{self, EncodeError, RequestKind, ResponseKind, StrBytes};
 use kr_wire::primitives::Decoded;
+
+/// Body of a request, or the reason why it cannot be encoded.
+pub type EncodedBody = Result<Bytes, EncodeError>;
 
 /// Request with a response.
 pub trait Call: Send + Sized {
@@ -18,8 +23,8 @@ pub trait Call: Send + Sized {
     /// Response type.
     type Response: Send;
 
-    /// Converts the request to the enum of all requests.
-    fn into_request(self) -> RequestKind;
+    /// Encodes the body of the request. Fails if the version lacks a field that is set.
+    fn encode_body(self, version: i16) -> EncodedBody;
 
     /// Decodes the body of a response. Returns `None` if it belongs to another API.
     fn read(version: i16, body: Bytes) -> Decoded<Option<Self::Response>>;
@@ -40,120 +45,176 @@ fn last_for_clients(key: i16) -> i16 {
     match key {
         // OffsetCommit and OffsetFetch: later versions identify topics by id.
         8 | 9 => 9,
+        // ApiVersions: later versions check the identity of a node that the client already knows (KIP-1242).
+        18 => 4,
+        // InitProducerId: later versions are for two-phase commit (KIP-939).
+        22 => 5,
         // AddPartitionsToTxn: later versions are only for brokers.
         24 => 3,
         // EndTxn: later versions are for producers that do not add partitions themselves (KIP-890).
         26 => 4,
+        // WriteTxnMarkers: later versions add the transaction version, which only coordinators set.
+        27 => 1,
+        // AddRaftVoter: later versions can respond before the change is committed.
+        80 => 0,
         _ => i16::MAX,
     }
 }
 
+/// Encodes a request with `kafka-protocol`.
+///
+/// The client uses a version above the last one of the crate only if it has changed nothing but the response, as
+/// DescribeLogDirs 5 has. A test checks this.
+fn encode_with_crate<R: Call + Encodable + Message>(request: &R, version: i16) -> EncodedBody {
+    let mut body = BytesMut::new();
+    match request.encode(&mut body, version.min(R::VERSIONS.max)) {
+        Ok(()) => Ok(body.freeze()),
+        Err(error) => Err(EncodeError { key: R::KEY, version, reason: error.to_string() }),
+    }
+}
+
+/// Encodes a request with the codec of the crate that defines its type.
+macro_rules! encode {
+    (kafka_protocol, $kind:ident, $request:expr, $version:expr) => {
+        encode_with_crate(&$request, $version)
+    };
+    (kr_wire, $kind:ident, $request:expr, $version:expr) => {
+        message::encode_request_body(&RequestKind::$kind($request), $version)
+    };
+}
+
 macro_rules! calls {
-    ($($kind:ident($key:literal): $request:ident -> $response:ident $(, $code:ident $($message:ident)?)?;)*) => {$(
-        impl Call for $request {
+    ($($codec:ident {
+        $($kind:ident($key:literal): $request:ident -> $response:ident $(, $code:ident $($message:ident)?)?;)*
+    })*) => {$($(
+        impl Call for $codec::messages::$request {
             const KEY: i16 = $key;
             const NAME: &'static str = stringify!($kind);
-            type Response = $response;
+            type Response = kr_wire::messages::$response;
 
-            fn into_request(self) -> RequestKind {
-                RequestKind::$kind(self)
+            fn encode_body(self, version: i16) -> EncodedBody {
+                encode!($codec, $kind, self, version)
             }
 
-            fn read(version: i16, body: Bytes) -> Decoded<Option<$response>> {
+            fn read(version: i16, body: Bytes) -> Decoded<Option<Self::Response>> {
                 Ok(match message::decode_response($key, version, body)? {
                     ResponseKind::$kind(response) => Some(response),
                     _ => None,
                 })
             }
 
-            $(fn error(response: &$response) -> (ErrorCode, Option<&str>) {
+            $(fn error(response: &Self::Response) -> (ErrorCode, Option<&str>) {
                 let message = None$(.or(response.$message.as_ref()))?;
                 (ErrorCode(response.$code), message.map(StrBytes::as_str))
             })?
         }
-    )*
+    )*)*
 
         #[cfg(test)]
-        const ALL: &[(i16, &str)] = &[$(($key, stringify!($kind)),)*];
+        const ALL: &[(i16, &str, tests::DefaultRequests)] = &[$($(
+            ($key, stringify!($kind), |version| [
+                $codec::messages::$request::default().encode_body(version),
+                message::encode_request_body(&RequestKind::$kind(Default::default()), version),
+            ]),
+        )*)*];
     };
 }
 
 calls! {
-    ListOffsets(2): ListOffsetsRequest -> ListOffsetsResponse;
-    Metadata(3): MetadataRequest -> MetadataResponse;
-    OffsetCommit(8): OffsetCommitRequest -> OffsetCommitResponse;
-    OffsetFetch(9): OffsetFetchRequest -> OffsetFetchResponse;
-    FindCoordinator(10): FindCoordinatorRequest -> FindCoordinatorResponse;
-    JoinGroup(11): JoinGroupRequest -> JoinGroupResponse;
-    Heartbeat(12): HeartbeatRequest -> HeartbeatResponse;
-    LeaveGroup(13): LeaveGroupRequest -> LeaveGroupResponse, error_code;
-    SyncGroup(14): SyncGroupRequest -> SyncGroupResponse;
-    DescribeGroups(15): DescribeGroupsRequest -> DescribeGroupsResponse;
-    ListGroups(16): ListGroupsRequest -> ListGroupsResponse, error_code;
-    SaslHandshake(17): SaslHandshakeRequest -> SaslHandshakeResponse;
-    ApiVersions(18): ApiVersionsRequest -> ApiVersionsResponse;
-    CreateTopics(19): CreateTopicsRequest -> CreateTopicsResponse;
-    DeleteTopics(20): DeleteTopicsRequest -> DeleteTopicsResponse;
-    DeleteRecords(21): DeleteRecordsRequest -> DeleteRecordsResponse;
-    InitProducerId(22): InitProducerIdRequest -> InitProducerIdResponse, error_code;
-    OffsetForLeaderEpoch(23): OffsetForLeaderEpochRequest -> OffsetForLeaderEpochResponse;
-    AddPartitionsToTxn(24): AddPartitionsToTxnRequest -> AddPartitionsToTxnResponse;
-    EndTxn(26): EndTxnRequest -> EndTxnResponse, error_code;
-    WriteTxnMarkers(27): WriteTxnMarkersRequest -> WriteTxnMarkersResponse;
-    DescribeAcls(29): DescribeAclsRequest -> DescribeAclsResponse, error_code error_message;
-    CreateAcls(30): CreateAclsRequest -> CreateAclsResponse;
-    DeleteAcls(31): DeleteAclsRequest -> DeleteAclsResponse;
-    DescribeConfigs(32): DescribeConfigsRequest -> DescribeConfigsResponse;
-    AlterReplicaLogDirs(34): AlterReplicaLogDirsRequest -> AlterReplicaLogDirsResponse;
-    DescribeLogDirs(35): DescribeLogDirsRequest -> DescribeLogDirsResponse;
-    SaslAuthenticate(36): SaslAuthenticateRequest -> SaslAuthenticateResponse;
-    CreatePartitions(37): CreatePartitionsRequest -> CreatePartitionsResponse;
-    CreateDelegationToken(38): CreateDelegationTokenRequest -> CreateDelegationTokenResponse, error_code;
-    RenewDelegationToken(39): RenewDelegationTokenRequest -> RenewDelegationTokenResponse, error_code;
-    ExpireDelegationToken(40): ExpireDelegationTokenRequest -> ExpireDelegationTokenResponse, error_code;
-    DescribeDelegationToken(41): DescribeDelegationTokenRequest -> DescribeDelegationTokenResponse, error_code;
-    DeleteGroups(42): DeleteGroupsRequest -> DeleteGroupsResponse;
-    ElectLeaders(43): ElectLeadersRequest -> ElectLeadersResponse, error_code;
-    IncrementalAlterConfigs(44): IncrementalAlterConfigsRequest -> IncrementalAlterConfigsResponse;
-    OffsetDelete(47): OffsetDeleteRequest -> OffsetDeleteResponse, error_code;
-    DescribeClientQuotas(48): DescribeClientQuotasRequest -> DescribeClientQuotasResponse, error_code error_message;
-    AlterClientQuotas(49): AlterClientQuotasRequest -> AlterClientQuotasResponse;
-    DescribeUserScramCredentials(50): DescribeUserScramCredentialsRequest -> DescribeUserScramCredentialsResponse, error_code error_message;
-    AlterUserScramCredentials(51): AlterUserScramCredentialsRequest -> AlterUserScramCredentialsResponse;
-    AlterPartitionReassignments(45): AlterPartitionReassignmentsRequest -> AlterPartitionReassignmentsResponse, error_code error_message;
-    ListPartitionReassignments(46): ListPartitionReassignmentsRequest -> ListPartitionReassignmentsResponse, error_code error_message;
-    DescribeQuorum(55): DescribeQuorumRequest -> DescribeQuorumResponse;
-    UpdateFeatures(57): UpdateFeaturesRequest -> UpdateFeaturesResponse, error_code error_message;
-    FetchSnapshot(59): FetchSnapshotRequest -> FetchSnapshotResponse;
-    DescribeCluster(60): DescribeClusterRequest -> DescribeClusterResponse, error_code error_message;
-    DescribeProducers(61): DescribeProducersRequest -> DescribeProducersResponse;
-    UnregisterBroker(64): UnregisterBrokerRequest -> UnregisterBrokerResponse, error_code error_message;
-    DescribeTransactions(65): DescribeTransactionsRequest -> DescribeTransactionsResponse;
-    ListTransactions(66): ListTransactionsRequest -> ListTransactionsResponse;
-    ConsumerGroupHeartbeat(68): ConsumerGroupHeartbeatRequest -> ConsumerGroupHeartbeatResponse;
-    ConsumerGroupDescribe(69): ConsumerGroupDescribeRequest -> ConsumerGroupDescribeResponse;
-    ListConfigResources(74): ListConfigResourcesRequest -> ListConfigResourcesResponse, error_code;
-    DescribeTopicPartitions(75): DescribeTopicPartitionsRequest -> DescribeTopicPartitionsResponse;
-    ShareGroupHeartbeat(76): ShareGroupHeartbeatRequest -> ShareGroupHeartbeatResponse;
-    ShareGroupDescribe(77): ShareGroupDescribeRequest -> ShareGroupDescribeResponse;
-    ShareFetch(78): ShareFetchRequest -> ShareFetchResponse;
-    ShareAcknowledge(79): ShareAcknowledgeRequest -> ShareAcknowledgeResponse;
-    AddRaftVoter(80): AddRaftVoterRequest -> AddRaftVoterResponse, error_code error_message;
-    RemoveRaftVoter(81): RemoveRaftVoterRequest -> RemoveRaftVoterResponse, error_code error_message;
-    StreamsGroupDescribe(89): StreamsGroupDescribeRequest -> StreamsGroupDescribeResponse;
-    DescribeShareGroupOffsets(90): DescribeShareGroupOffsetsRequest -> DescribeShareGroupOffsetsResponse;
-    AlterShareGroupOffsets(91): AlterShareGroupOffsetsRequest -> AlterShareGroupOffsetsResponse, error_code error_message;
-    DeleteShareGroupOffsets(92): DeleteShareGroupOffsetsRequest -> DeleteShareGroupOffsetsResponse, error_code error_message;
-    UnregisterController(94): UnregisterControllerRequest -> UnregisterControllerResponse, error_code error_message;
+    kafka_protocol {
+        ListOffsets(2): ListOffsetsRequest -> ListOffsetsResponse;
+        Metadata(3): MetadataRequest -> MetadataResponse;
+        OffsetCommit(8): OffsetCommitRequest -> OffsetCommitResponse;
+        OffsetFetch(9): OffsetFetchRequest -> OffsetFetchResponse;
+        FindCoordinator(10): FindCoordinatorRequest -> FindCoordinatorResponse;
+        JoinGroup(11): JoinGroupRequest -> JoinGroupResponse;
+        Heartbeat(12): HeartbeatRequest -> HeartbeatResponse;
+        LeaveGroup(13): LeaveGroupRequest -> LeaveGroupResponse, error_code;
+        SyncGroup(14): SyncGroupRequest -> SyncGroupResponse;
+        DescribeGroups(15): DescribeGroupsRequest -> DescribeGroupsResponse;
+        ListGroups(16): ListGroupsRequest -> ListGroupsResponse, error_code;
+        SaslHandshake(17): SaslHandshakeRequest -> SaslHandshakeResponse;
+        ApiVersions(18): ApiVersionsRequest -> ApiVersionsResponse;
+        CreateTopics(19): CreateTopicsRequest -> CreateTopicsResponse;
+        DeleteTopics(20): DeleteTopicsRequest -> DeleteTopicsResponse;
+        DeleteRecords(21): DeleteRecordsRequest -> DeleteRecordsResponse;
+        InitProducerId(22): InitProducerIdRequest -> InitProducerIdResponse, error_code;
+        OffsetForLeaderEpoch(23): OffsetForLeaderEpochRequest -> OffsetForLeaderEpochResponse;
+        AddPartitionsToTxn(24): AddPartitionsToTxnRequest -> AddPartitionsToTxnResponse;
+        EndTxn(26): EndTxnRequest -> EndTxnResponse, error_code;
+        WriteTxnMarkers(27): WriteTxnMarkersRequest -> WriteTxnMarkersResponse;
+        DescribeAcls(29): DescribeAclsRequest -> DescribeAclsResponse, error_code error_message;
+        CreateAcls(30): CreateAclsRequest -> CreateAclsResponse;
+        DeleteAcls(31): DeleteAclsRequest -> DeleteAclsResponse;
+        DescribeConfigs(32): DescribeConfigsRequest -> DescribeConfigsResponse;
+        AlterReplicaLogDirs(34): AlterReplicaLogDirsRequest -> AlterReplicaLogDirsResponse;
+        DescribeLogDirs(35): DescribeLogDirsRequest -> DescribeLogDirsResponse;
+        SaslAuthenticate(36): SaslAuthenticateRequest -> SaslAuthenticateResponse;
+        CreatePartitions(37): CreatePartitionsRequest -> CreatePartitionsResponse;
+        CreateDelegationToken(38): CreateDelegationTokenRequest -> CreateDelegationTokenResponse, error_code;
+        RenewDelegationToken(39): RenewDelegationTokenRequest -> RenewDelegationTokenResponse, error_code;
+        ExpireDelegationToken(40): ExpireDelegationTokenRequest -> ExpireDelegationTokenResponse, error_code;
+        DescribeDelegationToken(41): DescribeDelegationTokenRequest -> DescribeDelegationTokenResponse, error_code;
+        DeleteGroups(42): DeleteGroupsRequest -> DeleteGroupsResponse;
+        ElectLeaders(43): ElectLeadersRequest -> ElectLeadersResponse, error_code;
+        IncrementalAlterConfigs(44): IncrementalAlterConfigsRequest -> IncrementalAlterConfigsResponse;
+        OffsetDelete(47): OffsetDeleteRequest -> OffsetDeleteResponse, error_code;
+        DescribeClientQuotas(48): DescribeClientQuotasRequest -> DescribeClientQuotasResponse, error_code error_message;
+        AlterClientQuotas(49): AlterClientQuotasRequest -> AlterClientQuotasResponse;
+        DescribeUserScramCredentials(50): DescribeUserScramCredentialsRequest -> DescribeUserScramCredentialsResponse, error_code error_message;
+        AlterUserScramCredentials(51): AlterUserScramCredentialsRequest -> AlterUserScramCredentialsResponse;
+        AlterPartitionReassignments(45): AlterPartitionReassignmentsRequest -> AlterPartitionReassignmentsResponse, error_code error_message;
+        ListPartitionReassignments(46): ListPartitionReassignmentsRequest -> ListPartitionReassignmentsResponse, error_code error_message;
+        DescribeQuorum(55): DescribeQuorumRequest -> DescribeQuorumResponse;
+        UpdateFeatures(57): UpdateFeaturesRequest -> UpdateFeaturesResponse, error_code error_message;
+        FetchSnapshot(59): FetchSnapshotRequest -> FetchSnapshotResponse;
+        DescribeCluster(60): DescribeClusterRequest -> DescribeClusterResponse, error_code error_message;
+        DescribeProducers(61): DescribeProducersRequest -> DescribeProducersResponse;
+        UnregisterBroker(64): UnregisterBrokerRequest -> UnregisterBrokerResponse, error_code error_message;
+        DescribeTransactions(65): DescribeTransactionsRequest -> DescribeTransactionsResponse;
+        ListTransactions(66): ListTransactionsRequest -> ListTransactionsResponse;
+        ConsumerGroupHeartbeat(68): ConsumerGroupHeartbeatRequest -> ConsumerGroupHeartbeatResponse;
+        ConsumerGroupDescribe(69): ConsumerGroupDescribeRequest -> ConsumerGroupDescribeResponse;
+        ListConfigResources(74): ListConfigResourcesRequest -> ListConfigResourcesResponse, error_code;
+        DescribeTopicPartitions(75): DescribeTopicPartitionsRequest -> DescribeTopicPartitionsResponse;
+        ShareGroupHeartbeat(76): ShareGroupHeartbeatRequest -> ShareGroupHeartbeatResponse;
+        ShareGroupDescribe(77): ShareGroupDescribeRequest -> ShareGroupDescribeResponse;
+        AddRaftVoter(80): AddRaftVoterRequest -> AddRaftVoterResponse, error_code error_message;
+        RemoveRaftVoter(81): RemoveRaftVoterRequest -> RemoveRaftVoterResponse, error_code error_message;
+        DescribeShareGroupOffsets(90): DescribeShareGroupOffsetsRequest -> DescribeShareGroupOffsetsResponse;
+        AlterShareGroupOffsets(91): AlterShareGroupOffsetsRequest -> AlterShareGroupOffsetsResponse, error_code error_message;
+        DeleteShareGroupOffsets(92): DeleteShareGroupOffsetsRequest -> DeleteShareGroupOffsetsResponse, error_code error_message;
+    }
+    // APIs and request fields that are newer than Kafka 4.1, the release of `kafka-protocol`.
+    kr_wire {
+        ShareFetch(78): ShareFetchRequest -> ShareFetchResponse;
+        ShareAcknowledge(79): ShareAcknowledgeRequest -> ShareAcknowledgeResponse;
+        StreamsGroupDescribe(89): StreamsGroupDescribeRequest -> StreamsGroupDescribeResponse;
+        UnregisterController(94): UnregisterControllerRequest -> UnregisterControllerResponse, error_code error_message;
+    }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
+    /// Encodes the default request of a version as the client does, and with the types of `kr-wire`.
+    pub(super) type DefaultRequests = fn(i16) -> [EncodedBody; 2];
+
+    #[test]
+    fn both_codecs_have_the_same_defaults_in_every_version_that_the_client_sends() {
+        for (key, name, encode) in ALL {
+            let (min, max) = our_versions(*key);
+            for version in min..=max {
+                let [sent, expected] = encode(version).map(Result::ok);
+                assert_eq!(sent, expected, "{name} v{version}");
+            }
+        }
+    }
+
     #[test]
     fn every_call_has_the_key_of_its_api() {
-        for (key, name) in ALL {
+        for (key, name, _) in ALL {
             assert_eq!(api::row(*key).map(|row| row.name), Some(*name));
         }
     }

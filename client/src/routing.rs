@@ -8,22 +8,20 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
+use kafka_protocol::messages::metadata_request::MetadataRequestTopic;
+use kafka_protocol::messages::{DescribeClusterRequest, FindCoordinatorRequest, MetadataRequest, TopicName};
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::{NodeId, PartitionId};
-use kr_wire::message::{RequestKind, StrBytes};
+use kr_wire::message::StrBytes;
 use kr_wire::messages::describe_cluster_response::DescribeClusterBroker;
-use kr_wire::messages::metadata_request::MetadataRequestTopic;
 use kr_wire::messages::metadata_response::MetadataResponseBroker;
-use kr_wire::messages::{
-    DescribeClusterRequest, DescribeClusterResponse, FindCoordinatorRequest, FindCoordinatorResponse,
-    MetadataRequest, MetadataResponse, TopicName,
-};
+use kr_wire::messages::{DescribeClusterResponse, FindCoordinatorResponse, MetadataResponse};
 use tokio::task::JoinSet;
 use tokio::time::Instant;
 
 use crate::admin::CONTROLLERS;
 use crate::attempt::Attempt;
-use crate::calls::Call;
+use crate::calls::{Call, EncodedBody};
 use crate::cluster_view::{Broker, Partition, Topic};
 use crate::connection::{Connection, SecurityError, decode};
 use crate::error::Error;
@@ -102,12 +100,12 @@ struct RawResponse {
 struct AnyRequest<'a> {
     key: i16,
     name: &'static str,
-    /// Creates the request for a version.
-    build: &'a (dyn Fn(i16) -> RequestKind + Sync),
+    /// Encodes the request for a version.
+    build: &'a (dyn Fn(i16) -> EncodedBody + Sync),
 }
 
 impl<'a> AnyRequest<'a> {
-    fn of<R: Call>(build: &'a (dyn Fn(i16) -> RequestKind + Sync)) -> Self {
+    fn of<R: Call>(build: &'a (dyn Fn(i16) -> EncodedBody + Sync)) -> Self {
         Self { key: R::KEY, name: R::NAME, build }
     }
 }
@@ -263,7 +261,7 @@ impl Client {
         wait: Duration,
         build: impl Fn(i16) -> R + Sync,
     ) -> Result<ResponseWithOrigin<R::Response>, Error> {
-        let build = |version| build(version).into_request();
+        let build = |version| build(version).encode_body(version);
         let answer = self.ask_route(route, lane, wait, AnyRequest::of::<R>(&build)).await?;
         self.read::<R>(answer)
     }
@@ -356,7 +354,7 @@ impl Client {
         wait: Duration,
         build: impl Fn(i16) -> R + Sync,
     ) -> Result<ResponseWithOrigin<R::Response>, Error> {
-        let build = |version| build(version).into_request();
+        let build = |version| build(version).encode_body(version);
         let answer = self.ask_any_broker(last, wait, AnyRequest::of::<R>(&build)).await?;
         self.read::<R>(answer)
     }

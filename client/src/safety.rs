@@ -10,7 +10,9 @@ use std::collections::BTreeSet;
 use std::fmt;
 use std::sync::{Mutex, PoisonError};
 
-use kr_wire::message::RequestKind;
+use bytes::Bytes;
+use kr_wire::api::ApiKey;
+use kr_wire::message::{self, RequestKind};
 
 /// Operation on a cluster, written as `noun.verb`, such as `topic.delete`. The safety rules of contexts use these
 /// names.
@@ -200,75 +202,105 @@ fn config_operation(resource_type: i8) -> Operation {
     }
 }
 
-/// Returns the operations that a request performs; empty if it only reads or validates.
-pub fn operations_of(request: &RequestKind) -> Vec<Operation> {
+/// Returns the operations that an encoded request performs; empty if it only reads or validates.
+pub fn operations_of(key: i16, version: i16, body: &Bytes) -> Vec<Operation> {
+    let Ok(api) = ApiKey::try_from(key) else { return Vec::new() };
     let one = |operation| vec![operation];
-    match request {
-        RequestKind::CreateTopics(request) if !request.validate_only => one(Operation::TOPIC_CREATE),
-        RequestKind::CreatePartitions(request) if !request.validate_only => {
-            one(Operation::TOPIC_ADD_PARTITIONS)
+    let unless_validating = |operation| match message::decode_request(key, version, body.clone()) {
+        Ok(request) => operations_by_content(&request, operation),
+        // A request that cannot be read counts as a change.
+        Err(_) => vec![operation],
+    };
+    match api {
+        ApiKey::CreateTopics => unless_validating(Operation::TOPIC_CREATE),
+        ApiKey::CreatePartitions => unless_validating(Operation::TOPIC_ADD_PARTITIONS),
+        ApiKey::AlterConfigs | ApiKey::IncrementalAlterConfigs => unless_validating(Operation::BROKER_CONFIG),
+        ApiKey::UpdateFeatures => unless_validating(Operation::FEATURE_UPDATE),
+        ApiKey::AlterClientQuotas => unless_validating(Operation::QUOTA_SET),
+        ApiKey::Produce
+        | ApiKey::InitProducerId
+        | ApiKey::AddPartitionsToTxn
+        | ApiKey::AddOffsetsToTxn
+        | ApiKey::EndTxn
+        | ApiKey::TxnOffsetCommit => one(Operation::PRODUCE),
+        ApiKey::WriteTxnMarkers => one(Operation::TXN_ABORT),
+        ApiKey::JoinGroup
+        | ApiKey::SyncGroup
+        | ApiKey::Heartbeat
+        | ApiKey::ConsumerGroupHeartbeat
+        | ApiKey::ShareGroupHeartbeat
+        | ApiKey::StreamsGroupHeartbeat
+        | ApiKey::ShareFetch
+        | ApiKey::ShareAcknowledge => one(Operation::GROUP_JOIN),
+        ApiKey::LeaveGroup => one(Operation::GROUP_MEMBER_REMOVE),
+        ApiKey::OffsetCommit | ApiKey::AlterShareGroupOffsets => one(Operation::GROUP_OFFSETS_SET),
+        ApiKey::OffsetDelete | ApiKey::DeleteShareGroupOffsets => one(Operation::GROUP_OFFSETS_DELETE),
+        ApiKey::DeleteGroups => one(Operation::GROUP_DELETE),
+        ApiKey::DeleteTopics => one(Operation::TOPIC_DELETE),
+        ApiKey::DeleteRecords => one(Operation::TOPIC_TRIM),
+        ApiKey::ElectLeaders => one(Operation::PARTITION_ELECT),
+        ApiKey::AlterPartitionReassignments => one(Operation::REASSIGN),
+        ApiKey::AlterReplicaLogDirs => one(Operation::LOGDIR_MOVE),
+        ApiKey::UnregisterBroker => one(Operation::BROKER_UNREGISTER),
+        ApiKey::UnregisterController => one(Operation::CONTROLLER_UNREGISTER),
+        ApiKey::AddRaftVoter => one(Operation::QUORUM_ADD),
+        ApiKey::RemoveRaftVoter => one(Operation::QUORUM_REMOVE),
+        ApiKey::CreateAcls => one(Operation::ACL_ADD),
+        ApiKey::DeleteAcls => one(Operation::ACL_REMOVE),
+        ApiKey::AlterUserScramCredentials => one(Operation::USER_SET),
+        ApiKey::CreateDelegationToken | ApiKey::RenewDelegationToken | ApiKey::ExpireDelegationToken => {
+            one(Operation::TOKEN)
         }
-        RequestKind::AlterConfigs(request) if !request.validate_only => {
-            request.resources.iter().map(|resource| config_operation(resource.resource_type)).collect()
-        }
-        RequestKind::IncrementalAlterConfigs(request) if !request.validate_only => {
-            request.resources.iter().map(|resource| config_operation(resource.resource_type)).collect()
-        }
-        RequestKind::UpdateFeatures(request) if !request.validate_only => one(Operation::FEATURE_UPDATE),
-        RequestKind::AlterClientQuotas(request) if !request.validate_only => one(Operation::QUOTA_SET),
-        RequestKind::Produce(_)
-        | RequestKind::InitProducerId(_)
-        | RequestKind::AddPartitionsToTxn(_)
-        | RequestKind::AddOffsetsToTxn(_)
-        | RequestKind::EndTxn(_)
-        | RequestKind::TxnOffsetCommit(_) => one(Operation::PRODUCE),
-        RequestKind::WriteTxnMarkers(_) => one(Operation::TXN_ABORT),
-        RequestKind::JoinGroup(_)
-        | RequestKind::SyncGroup(_)
-        | RequestKind::Heartbeat(_)
-        | RequestKind::ConsumerGroupHeartbeat(_)
-        | RequestKind::ShareGroupHeartbeat(_)
-        | RequestKind::StreamsGroupHeartbeat(_)
-        | RequestKind::ShareFetch(_)
-        | RequestKind::ShareAcknowledge(_) => one(Operation::GROUP_JOIN),
-        RequestKind::LeaveGroup(_) => one(Operation::GROUP_MEMBER_REMOVE),
-        RequestKind::OffsetCommit(_) | RequestKind::AlterShareGroupOffsets(_) => {
-            one(Operation::GROUP_OFFSETS_SET)
-        }
-        RequestKind::OffsetDelete(_) | RequestKind::DeleteShareGroupOffsets(_) => {
-            one(Operation::GROUP_OFFSETS_DELETE)
-        }
-        RequestKind::DeleteGroups(_) => one(Operation::GROUP_DELETE),
-        RequestKind::DeleteTopics(_) => one(Operation::TOPIC_DELETE),
-        RequestKind::DeleteRecords(_) => one(Operation::TOPIC_TRIM),
-        RequestKind::ElectLeaders(_) => one(Operation::PARTITION_ELECT),
-        RequestKind::AlterPartitionReassignments(_) => one(Operation::REASSIGN),
-        RequestKind::AlterReplicaLogDirs(_) => one(Operation::LOGDIR_MOVE),
-        RequestKind::UnregisterBroker(_) => one(Operation::BROKER_UNREGISTER),
-        RequestKind::UnregisterController(_) => one(Operation::CONTROLLER_UNREGISTER),
-        RequestKind::AddRaftVoter(_) => one(Operation::QUORUM_ADD),
-        RequestKind::RemoveRaftVoter(_) => one(Operation::QUORUM_REMOVE),
-        RequestKind::CreateAcls(_) => one(Operation::ACL_ADD),
-        RequestKind::DeleteAcls(_) => one(Operation::ACL_REMOVE),
-        RequestKind::AlterUserScramCredentials(_) => one(Operation::USER_SET),
-        RequestKind::CreateDelegationToken(_)
-        | RequestKind::RenewDelegationToken(_)
-        | RequestKind::ExpireDelegationToken(_) => one(Operation::TOKEN),
         _ => Vec::new(),
     }
 }
 
+/// Returns the operations of a request that has `validate_only`. A change of configs is one operation per resource.
+fn operations_by_content(request: &RequestKind, operation: Operation) -> Vec<Operation> {
+    let (validate_only, operations) = match request {
+        RequestKind::CreateTopics(request) => (request.validate_only, vec![operation]),
+        RequestKind::CreatePartitions(request) => (request.validate_only, vec![operation]),
+        RequestKind::UpdateFeatures(request) => (request.validate_only, vec![operation]),
+        RequestKind::AlterClientQuotas(request) => (request.validate_only, vec![operation]),
+        RequestKind::IncrementalAlterConfigs(request) => {
+            let resources = request.resources.iter();
+            (
+                request.validate_only,
+                resources.map(|resource| config_operation(resource.resource_type)).collect(),
+            )
+        }
+        _ => (false, vec![operation]),
+    };
+    if validate_only { Vec::new() } else { operations }
+}
+
 #[cfg(test)]
 mod tests {
-    use kr_wire::messages::{
+    use kafka_protocol::messages::{
         CreateTopicsRequest, DeleteTopicsRequest, IncrementalAlterConfigsRequest, MetadataRequest,
         incremental_alter_configs_request::AlterConfigsResource,
     };
 
     use super::*;
+    use crate::calls::{Call, our_versions};
+
+    fn operations<R: Call>(request: R) -> Vec<Operation> {
+        let (_, version) = our_versions(R::KEY);
+        operations_of(
+            R::KEY,
+            version,
+            &request.encode_body(version).expect("the last version has every field"),
+        )
+    }
+
+    #[test]
+    fn an_unreadable_request_counts_as_a_change() {
+        let operations = operations_of(CreateTopicsRequest::KEY, 7, &Bytes::from_static(&[0xff]));
+        assert_eq!(operations, [Operation::TOPIC_CREATE]);
+    }
 
     fn deletion() -> Vec<Operation> {
-        operations_of(&RequestKind::DeleteTopics(DeleteTopicsRequest::default()))
+        operations(DeleteTopicsRequest::default())
     }
 
     #[test]
@@ -301,8 +333,8 @@ mod tests {
         let guard = Guard::strict(true);
         guard.begin_dry_run();
         let validation = CreateTopicsRequest::default().with_validate_only(true);
-        assert_eq!(guard.admit(&operations_of(&RequestKind::CreateTopics(validation))), Ok(()));
-        assert_eq!(guard.admit(&operations_of(&RequestKind::Metadata(MetadataRequest::default()))), Ok(()));
+        assert_eq!(guard.admit(&operations(validation)), Ok(()));
+        assert_eq!(guard.admit(&operations(MetadataRequest::default())), Ok(()));
     }
 
     #[test]
@@ -310,10 +342,7 @@ mod tests {
         let resources =
             [2, 4, 8, 32, 16].map(|kind| AlterConfigsResource::default().with_resource_type(kind));
         let request = IncrementalAlterConfigsRequest::default().with_resources(resources.to_vec());
-        let names: Vec<&str> = operations_of(&RequestKind::IncrementalAlterConfigs(request))
-            .into_iter()
-            .map(Operation::name)
-            .collect();
+        let names: Vec<&str> = operations(request).into_iter().map(Operation::name).collect();
         assert_eq!(
             names,
             ["topic.config", "broker.config", "broker.logger", "group.config", "client-metrics.set"]

@@ -2,10 +2,10 @@
 
 use std::time::{Duration, Instant};
 
+use kafka_protocol::messages::MetadataRequest;
 use kr_client::admin::NewTopic;
 use kr_client::{Client, Route};
 use kr_wire::ids::NodeId;
-use kr_wire::messages::MetadataRequest;
 
 use crate::TIMEOUT;
 use crate::options::Options;

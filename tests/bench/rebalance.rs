@@ -7,12 +7,13 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 
+use kafka_protocol::messages::consumer_group_heartbeat_request::TopicPartitions;
+use kafka_protocol::messages::{ConsumerGroupHeartbeatRequest, GroupId, TopicName};
 use kr_client::admin::NewTopic;
 use kr_client::{Client, Route};
 use kr_wire::error_code::ErrorCode;
 use kr_wire::message::StrBytes;
-use kr_wire::messages::consumer_group_heartbeat_request::TopicPartitions;
-use kr_wire::messages::{ConsumerGroupHeartbeatRequest, ConsumerGroupHeartbeatResponse, GroupId, TopicName};
+use kr_wire::messages::ConsumerGroupHeartbeatResponse;
 use tokio::task::JoinSet;
 
 use crate::TIMEOUT;

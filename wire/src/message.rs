@@ -64,6 +64,26 @@ pub fn encode_request(header: &RequestHeader, request: &RequestKind) -> Result<F
     framed(key, version, written)
 }
 
+/// Encodes the body of a request, for [`frame_request`].
+pub fn encode_request_body(request: &RequestKind, version: i16) -> Result<Bytes, EncodeError> {
+    let key = request_key(request);
+    let writer = Writer::with_capacity(SMALL_FRAME_BYTES, header::is_flexible(key, version));
+    match messages::write_message(request.message(), version, writer) {
+        Ok(writer) => Ok(writer.into_vec().into()),
+        Err(reason) => Err(EncodeError { key, version, reason }),
+    }
+}
+
+/// Puts the length field and the header in front of the encoded body of a request.
+pub fn frame_request(header: &RequestHeader, body: Bytes) -> Frame {
+    let mut writer = Writer::new(false);
+    writer.i32(0);
+    header.encode(&mut writer);
+    let mut head = writer.into_vec();
+    frame::seal(&mut head, body.len());
+    vec![head.into(), body]
+}
+
 /// Encodes a response with length field, header and body as a single piece.
 pub fn encode_response(
     correlation_id: i32,

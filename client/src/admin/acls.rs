@@ -2,10 +2,10 @@
 //!
 //! ACLs are deleted individually, never with a filter, so that no ACL is deleted that was not listed before.
 
+use kafka_protocol::messages::create_acls_request::AclCreation;
+use kafka_protocol::messages::delete_acls_request::DeleteAclsFilter;
+use kafka_protocol::messages::{CreateAclsRequest, DeleteAclsRequest, DescribeAclsRequest};
 use kr_wire::message::StrBytes;
-use kr_wire::messages::create_acls_request::AclCreation;
-use kr_wire::messages::delete_acls_request::DeleteAclsFilter;
-use kr_wire::messages::{CreateAclsRequest, DeleteAclsRequest, DescribeAclsRequest};
 
 use super::wire_enum::wire_enum;
 use super::{check_code, fail_if_temporary, missing_in_response, wire_text};

@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
+use kafka_protocol::messages::IncrementalAlterConfigsRequest;
+use kafka_protocol::messages::incremental_alter_configs_request::{AlterConfigsResource, AlterableConfig};
 use kr_wire::ids::NodeId;
-use kr_wire::messages::IncrementalAlterConfigsRequest;
-use kr_wire::messages::incremental_alter_configs_request::{AlterConfigsResource, AlterableConfig};
 
 use super::configs::ConfigTarget;
 use super::{all_results, check_code, missing_in_response, wire_text};

@@ -5,14 +5,15 @@
 
 use std::collections::BTreeMap;
 
-use kr_wire::error_code::ErrorCode;
-use kr_wire::messages::{
+use kafka_protocol::messages::{
     AddRaftVoterRequest, AlterPartitionReassignmentsRequest, AlterReplicaLogDirsRequest,
     AlterShareGroupOffsetsRequest, AlterUserScramCredentialsRequest, CreateAclsRequest, DeleteAclsRequest,
     DeleteRecordsRequest, DeleteTopicsRequest, DescribeClusterRequest, DescribeGroupsRequest,
     ElectLeadersRequest, GroupId, OffsetDeleteRequest, RemoveRaftVoterRequest, UnregisterBrokerRequest,
-    UnregisterControllerRequest, WriteTxnMarkersRequest,
+    WriteTxnMarkersRequest,
 };
+use kr_wire::error_code::ErrorCode;
+use kr_wire::messages::UnregisterControllerRequest;
 
 use super::{AclOperation, wire_text};
 use crate::Client;

@@ -1,6 +1,6 @@
 //! Subscriptions to client metrics (KIP-714), listed with ListConfigResources (KIP-1142).
 
-use kr_wire::messages::ListConfigResourcesRequest;
+use kafka_protocol::messages::ListConfigResourcesRequest;
 
 use crate::Client;
 use crate::error::Error;

@@ -1,7 +1,7 @@
 //! Id, brokers and features of a cluster.
 
+use kafka_protocol::messages::DescribeClusterRequest;
 use kr_wire::ids::NodeId;
-use kr_wire::messages::DescribeClusterRequest;
 use kr_wire::messages::describe_cluster_response::DescribeClusterBroker;
 
 use super::nodes::CONTROLLERS;

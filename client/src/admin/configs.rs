@@ -3,13 +3,14 @@
 use std::collections::BTreeMap;
 use std::fmt;
 
+use kafka_protocol::messages::DescribeConfigsRequest;
+use kafka_protocol::messages::describe_configs_request::DescribeConfigsResource;
 use kr_wire::ids::NodeId;
 use kr_wire::message::StrBytes;
-use kr_wire::messages::describe_configs_request::DescribeConfigsResource;
+use kr_wire::messages::DescribeConfigsResponse;
 use kr_wire::messages::describe_configs_response::{
     DescribeConfigsResourceResult, DescribeConfigsResult, DescribeConfigsSynonym,
 };
-use kr_wire::messages::{DescribeConfigsRequest, DescribeConfigsResponse};
 
 use super::wire_enum::wire_enum;
 use super::{check_code, wire_text};

@@ -4,10 +4,12 @@
 //! The log stores where each epoch begins, but not which broker was the leader. Epochs without records are missing,
 //! except the latest one.
 
+use kafka_protocol::messages::offset_for_leader_epoch_request::{
+    OffsetForLeaderPartition, OffsetForLeaderTopic,
+};
+use kafka_protocol::messages::{BrokerId, OffsetForLeaderEpochRequest, TopicName};
 use kr_wire::ids::{LeaderEpoch, Offset};
-use kr_wire::messages::offset_for_leader_epoch_request::{OffsetForLeaderPartition, OffsetForLeaderTopic};
 use kr_wire::messages::offset_for_leader_epoch_response::EpochEndOffset;
-use kr_wire::messages::{BrokerId, OffsetForLeaderEpochRequest, TopicName};
 
 use super::groups::TopicPartition;
 use super::{check_code, wire_text};

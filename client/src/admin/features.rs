@@ -1,7 +1,7 @@
 //! Changes of feature levels (KIP-584, KIP-778; Kafka 2.7 and newer).
 
-use kr_wire::messages::UpdateFeaturesRequest;
-use kr_wire::messages::update_features_request::FeatureUpdateKey;
+use kafka_protocol::messages::UpdateFeaturesRequest;
+use kafka_protocol::messages::update_features_request::FeatureUpdateKey;
 
 use super::{check_code, wire_text};
 use crate::Client;

@@ -2,12 +2,12 @@
 
 use std::collections::BTreeMap;
 
+use kafka_protocol::messages::alter_replica_log_dirs_request::{AlterReplicaLogDir, AlterReplicaLogDirTopic};
+use kafka_protocol::messages::describe_log_dirs_request::DescribableLogDirTopic;
+use kafka_protocol::messages::{AlterReplicaLogDirsRequest, DescribeLogDirsRequest, TopicName};
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::NodeId;
-use kr_wire::messages::alter_replica_log_dirs_request::{AlterReplicaLogDir, AlterReplicaLogDirTopic};
 use kr_wire::messages::alter_replica_log_dirs_response::AlterReplicaLogDirPartitionResult;
-use kr_wire::messages::describe_log_dirs_request::DescribableLogDirTopic;
-use kr_wire::messages::{AlterReplicaLogDirsRequest, DescribeLogDirsRequest, TopicName};
 
 use super::groups::TopicPartition;
 use super::{all_results, by_partition, check_code, wire_text};

@@ -2,9 +2,9 @@
 //! another thread. The client does not store these topics, only the brokers after [`Client::learn_brokers`].
 
 use bytes::Bytes;
+use kafka_protocol::messages::MetadataRequest;
 use kr_wire::error_code::ErrorCode;
-use kr_wire::message;
-use kr_wire::messages::{MetadataRequest, MetadataResponse};
+use kr_wire::messages::MetadataResponse;
 
 use crate::Client;
 use crate::calls::Call;
@@ -63,9 +63,8 @@ impl Client {
         let connection = self.reach(route, ConnectionUse::Control).await?;
         let version = connection.choose(MetadataRequest::KEY, MetadataRequest::NAME)?;
         let wait = self.options().request_timeout.min(self.options().timeout);
-        let request = metadata_request(topics).into_request();
-        let encode = |header: &_| message::encode_request(header, &request);
-        let answered = connection.exchange(MetadataRequest::KEY, version, wait, encode).await;
+        let request = metadata_request(topics).encode_body(version);
+        let answered = connection.ask(MetadataRequest::KEY, version, request, wait).await;
         let address = connection.address().clone();
         match answered {
             Ok(body) => Ok(MetadataBytes { body, version, address }),

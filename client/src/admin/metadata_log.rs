@@ -7,6 +7,8 @@
 use std::time::Duration;
 
 use bytes::Bytes;
+use kafka_protocol::messages::fetch_snapshot_request::{self, PartitionSnapshot, TopicSnapshot};
+use kafka_protocol::messages::{BrokerId, FetchSnapshotRequest, TopicName};
 use kr_wire::error_code::ErrorCode;
 use kr_wire::fetch::{
     EpochEndOffset, FetchPartition, FetchPartitionResponse, FetchRequest, FetchResponse, FetchTopic,
@@ -15,8 +17,6 @@ use kr_wire::fetch::{
 use kr_wire::ids::{LeaderEpoch, NodeId, Offset, PartitionId, TopicId};
 use kr_wire::leader_hint::NodeEndpoint;
 use kr_wire::message::StrBytes;
-use kr_wire::messages::fetch_snapshot_request::{self, PartitionSnapshot, TopicSnapshot};
-use kr_wire::messages::{BrokerId, FetchSnapshotRequest, TopicName};
 use kr_wire::topic_ref::TopicRef;
 
 use super::{check_code, empty, wire_text};

@@ -7,8 +7,8 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use kafka_protocol::messages::DescribeClusterRequest;
 use kr_wire::ids::{DirectoryId, NodeId};
-use kr_wire::messages::DescribeClusterRequest;
 use tokio::task::JoinSet;
 
 use super::cluster::{ClusterNode, cluster_node};

@@ -3,12 +3,12 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use kafka_protocol::messages::list_offsets_request::{ListOffsetsPartition, ListOffsetsTopic};
+use kafka_protocol::messages::{BrokerId, ListOffsetsRequest};
 use kr_wire::error_code::ErrorCode;
 use kr_wire::fetch::IsolationLevel;
 use kr_wire::ids::{LeaderEpoch, NodeId, Offset};
-use kr_wire::messages::list_offsets_request::{ListOffsetsPartition, ListOffsetsTopic};
 use kr_wire::messages::list_offsets_response::ListOffsetsPartitionResponse;
-use kr_wire::messages::{BrokerId, ListOffsetsRequest};
 
 use super::groups::TopicPartition;
 use super::{by_partition, topics_of};

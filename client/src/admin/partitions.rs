@@ -2,12 +2,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use kafka_protocol::messages::delete_records_request::{DeleteRecordsPartition, DeleteRecordsTopic};
+use kafka_protocol::messages::elect_leaders_request::TopicPartitions;
+use kafka_protocol::messages::{DeleteRecordsRequest, ElectLeadersRequest};
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::{NodeId, Offset};
-use kr_wire::messages::delete_records_request::{DeleteRecordsPartition, DeleteRecordsTopic};
-use kr_wire::messages::elect_leaders_request::TopicPartitions;
 use kr_wire::messages::elect_leaders_response::PartitionResult as PartitionElectionResult;
-use kr_wire::messages::{DeleteRecordsRequest, ElectLeadersRequest};
 
 use super::groups::TopicPartition;
 use super::offsets::{RetryLimit, is_retriable};

@@ -2,10 +2,10 @@
 
 use std::collections::BTreeSet;
 
+use kafka_protocol::messages::DescribeProducersRequest;
+use kafka_protocol::messages::describe_producers_request::TopicRequest;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::{NodeId, Offset};
-use kr_wire::messages::DescribeProducersRequest;
-use kr_wire::messages::describe_producers_request::TopicRequest;
 use kr_wire::messages::describe_producers_response::ProducerState;
 
 use super::groups::{TopicPartition, repeat};

@@ -2,10 +2,11 @@
 
 use std::time::Duration;
 
+use kafka_protocol::messages::describe_quorum_request::{PartitionData, TopicData};
+use kafka_protocol::messages::{DescribeQuorumRequest, TopicName};
 use kr_wire::ids::{DirectoryId, LeaderEpoch, NodeId, Offset};
-use kr_wire::messages::describe_quorum_request::{PartitionData, TopicData};
+use kr_wire::messages::DescribeQuorumResponse;
 use kr_wire::messages::describe_quorum_response::{self, ReplicaState};
-use kr_wire::messages::{DescribeQuorumRequest, DescribeQuorumResponse, TopicName};
 
 use super::metadata_log::METADATA_TOPIC;
 use super::{check_code, empty, wire_text};

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use kr_wire::messages::alter_client_quotas_request::{EntityData, EntryData, OpData};
-use kr_wire::messages::{AlterClientQuotasRequest, DescribeClientQuotasRequest};
+use kafka_protocol::messages::alter_client_quotas_request::{EntityData, EntryData, OpData};
+use kafka_protocol::messages::{AlterClientQuotasRequest, DescribeClientQuotasRequest};
 
 use super::{check_code, fail_if_temporary, wire_text};
 use crate::Client;

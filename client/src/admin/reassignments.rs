@@ -2,14 +2,16 @@
 
 use std::collections::BTreeMap;
 
-use kr_wire::ids::NodeId;
-use kr_wire::messages::alter_partition_reassignments_request::{ReassignablePartition, ReassignableTopic};
-use kr_wire::messages::alter_partition_reassignments_response::ReassignablePartitionResponse;
-use kr_wire::messages::list_partition_reassignments_request::ListPartitionReassignmentsTopics;
-use kr_wire::messages::{
-    AlterPartitionReassignmentsRequest, BrokerId, ListPartitionReassignmentsRequest,
-    ListPartitionReassignmentsResponse,
+use kafka_protocol::messages::alter_partition_reassignments_request::{
+    ReassignablePartition, ReassignableTopic,
 };
+use kafka_protocol::messages::list_partition_reassignments_request::ListPartitionReassignmentsTopics;
+use kafka_protocol::messages::{
+    AlterPartitionReassignmentsRequest, BrokerId, ListPartitionReassignmentsRequest,
+};
+use kr_wire::ids::NodeId;
+use kr_wire::messages::ListPartitionReassignmentsResponse;
+use kr_wire::messages::alter_partition_reassignments_response::ReassignablePartitionResponse;
 
 use super::groups::TopicPartition;
 use super::{by_partition, check_code, topics_of};

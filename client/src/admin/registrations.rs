@@ -1,7 +1,8 @@
 //! Removal of broker and controller registrations (KRaft).
 
+use kafka_protocol::messages::{BrokerId, UnregisterBrokerRequest};
 use kr_wire::ids::NodeId;
-use kr_wire::messages::{BrokerId, UnregisterBrokerRequest, UnregisterControllerRequest};
+use kr_wire::messages::UnregisterControllerRequest;
 
 use crate::Client;
 use crate::error::Error;

@@ -1,9 +1,9 @@
 //! Delegation tokens (KIP-48, KIP-373): create, list, renew, expire.
 
 use bytes::Bytes;
-use kr_wire::messages::create_delegation_token_request::CreatableRenewers;
-use kr_wire::messages::describe_delegation_token_request::DescribeDelegationTokenOwner;
-use kr_wire::messages::{
+use kafka_protocol::messages::create_delegation_token_request::CreatableRenewers;
+use kafka_protocol::messages::describe_delegation_token_request::DescribeDelegationTokenOwner;
+use kafka_protocol::messages::{
     CreateDelegationTokenRequest, DescribeDelegationTokenRequest, ExpireDelegationTokenRequest,
     RenewDelegationTokenRequest,
 };

@@ -4,10 +4,10 @@
 
 use std::collections::BTreeMap;
 
+use kafka_protocol::messages::describe_topic_partitions_request::{Cursor, TopicRequest};
+use kafka_protocol::messages::{BrokerId, DescribeTopicPartitionsRequest, TopicName};
 use kr_wire::ids::{NodeId, PartitionId};
-use kr_wire::messages::describe_topic_partitions_request::{Cursor, TopicRequest};
 use kr_wire::messages::describe_topic_partitions_response::DescribeTopicPartitionsResponsePartition;
-use kr_wire::messages::{BrokerId, DescribeTopicPartitionsRequest, TopicName};
 
 use super::groups::TopicPartition;
 use super::wire_text;

@@ -2,18 +2,20 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use kr_wire::error_code::ErrorCode;
-use kr_wire::ids::{NodeId, PartitionId, TopicId};
-use kr_wire::messages::create_partitions_request::{CreatePartitionsAssignment, CreatePartitionsTopic};
-use kr_wire::messages::create_topics_request::{
+use kafka_protocol::messages::create_partitions_request::{
+    CreatePartitionsAssignment, CreatePartitionsTopic,
+};
+use kafka_protocol::messages::create_topics_request::{
     CreatableReplicaAssignment, CreatableTopic, CreatableTopicConfig,
 };
-use kr_wire::messages::create_topics_response::CreatableTopicResult;
-use kr_wire::messages::delete_topics_request::DeleteTopicState;
-use kr_wire::messages::metadata_request::MetadataRequestTopic;
-use kr_wire::messages::{
+use kafka_protocol::messages::delete_topics_request::DeleteTopicState;
+use kafka_protocol::messages::metadata_request::MetadataRequestTopic;
+use kafka_protocol::messages::{
     BrokerId, CreatePartitionsRequest, CreateTopicsRequest, DeleteTopicsRequest, MetadataRequest, TopicName,
 };
+use kr_wire::error_code::ErrorCode;
+use kr_wire::ids::{NodeId, PartitionId, TopicId};
+use kr_wire::messages::create_topics_response::CreatableTopicResult;
 
 use super::{Listing, check_code, wire_text};
 use crate::Client;

@@ -2,13 +2,13 @@
 
 use std::collections::BTreeSet;
 
-use kr_wire::error_code::ErrorCode;
-use kr_wire::ids::{NodeId, PartitionId};
-use kr_wire::messages::write_txn_markers_request::{WritableTxnMarker, WritableTxnMarkerTopic};
-use kr_wire::messages::{
+use kafka_protocol::messages::write_txn_markers_request::{WritableTxnMarker, WritableTxnMarkerTopic};
+use kafka_protocol::messages::{
     DescribeTransactionsRequest, InitProducerIdRequest, ListTransactionsRequest, ProducerId, TopicName,
     TransactionalId, WriteTxnMarkersRequest,
 };
+use kr_wire::error_code::ErrorCode;
+use kr_wire::ids::{NodeId, PartitionId};
 
 use super::groups::TopicPartition;
 use super::producers::ActiveProducer;

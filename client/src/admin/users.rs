@@ -5,12 +5,12 @@ use std::collections::BTreeMap;
 use std::num::NonZeroU32;
 
 use bytes::Bytes;
-use kr_wire::error_code::ErrorCode;
-use kr_wire::messages::alter_user_scram_credentials_request::{
+use kafka_protocol::messages::alter_user_scram_credentials_request::{
     ScramCredentialDeletion, ScramCredentialUpsertion,
 };
-use kr_wire::messages::describe_user_scram_credentials_request::UserName;
-use kr_wire::messages::{AlterUserScramCredentialsRequest, DescribeUserScramCredentialsRequest};
+use kafka_protocol::messages::describe_user_scram_credentials_request::UserName;
+use kafka_protocol::messages::{AlterUserScramCredentialsRequest, DescribeUserScramCredentialsRequest};
+use kr_wire::error_code::ErrorCode;
 use ring::pbkdf2;
 
 use super::wire_enum::wire_enum;

@@ -13,8 +13,8 @@ use std::fmt;
 use std::sync::{MutexGuard, PoisonError};
 use std::time::Duration;
 
+use kafka_protocol::messages::{DescribeTransactionsRequest, TransactionalId};
 use kr_wire::error_code::ErrorCode;
-use kr_wire::messages::{DescribeTransactionsRequest, TransactionalId};
 use tokio::time::Instant;
 
 use super::acls::{Acl, AclFilter, AclOperation, PatternType, Permission, ResourceType};

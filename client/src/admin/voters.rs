@@ -1,8 +1,8 @@
 //! Changes of the voter set (KIP-853; Kafka 3.9 and newer with kraft.version 1).
 
+use kafka_protocol::messages::add_raft_voter_request::Listener;
+use kafka_protocol::messages::{AddRaftVoterRequest, RemoveRaftVoterRequest};
 use kr_wire::ids::{DirectoryId, NodeId};
-use kr_wire::messages::add_raft_voter_request::Listener;
-use kr_wire::messages::{AddRaftVoterRequest, RemoveRaftVoterRequest};
 
 use super::wire_text;
 use crate::Client;

@@ -29,20 +29,21 @@ use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 use std::time::Duration;
 
 use bytes::Bytes;
+use kafka_protocol::messages::ApiVersionsRequest;
 use kr_text::duration::show_duration;
 use kr_wire::api::{self, ApiKey};
 use kr_wire::error_code::ErrorCode;
 use kr_wire::frame::{Frame, FrameReader};
 use kr_wire::header::{RequestHeader, decode_response_header};
-use kr_wire::message::{self, EncodeError, RequestKind};
-use kr_wire::messages::{ApiVersionsRequest, ApiVersionsResponse};
+use kr_wire::message::{self, EncodeError};
+use kr_wire::messages::ApiVersionsResponse;
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 use tokio::sync::{mpsc, oneshot};
 use tokio::task::JoinHandle;
 use tokio::time::Instant;
 
 use crate::BoxFuture;
-use crate::calls::{Call, our_versions};
+use crate::calls::{Call, EncodedBody, our_versions};
 use crate::error::Error;
 use crate::options::{Address, Deadline, Options};
 use crate::safety::{self, Guard, Operation};
@@ -244,12 +245,8 @@ impl Connection {
     }
 
     async fn ask_versions(&self, version: i16, wait: Duration) -> Result<ApiVersionsResponse, Error> {
-        let request = versions_request(version).into_request();
-        let body = self
-            .exchange(ApiVersionsRequest::KEY, version, wait, |header| {
-                message::encode_request(header, &request)
-            })
-            .await?;
+        let request = versions_request(version).encode_body(version);
+        let body = self.ask(ApiVersionsRequest::KEY, version, request, wait).await?;
         decode_versions(self.address(), version, body)
     }
 
@@ -281,7 +278,7 @@ impl Connection {
         request: R,
         wait: Duration,
     ) -> Result<R::Response, Error> {
-        let answer = self.ask(R::KEY, version, request.into_request(), wait).await?;
+        let answer = self.ask(R::KEY, version, request.encode_body(version), wait).await?;
         decode::<R>(self.address(), version, answer)
     }
 
@@ -290,12 +287,13 @@ impl Connection {
         &self,
         key: i16,
         version: i16,
-        request: RequestKind,
+        request: EncodedBody,
         wait: Duration,
     ) -> BoxFuture<'_, Result<Bytes, Error>> {
         Box::pin(async move {
-            self.guard.admit(&safety::operations_of(&request))?;
-            self.exchange(key, version, wait, |header| message::encode_request(header, &request)).await
+            let body = request.map_err(|source| Error::Encode { api: name_of(key), version, source })?;
+            self.guard.admit(&safety::operations_of(key, version, &body))?;
+            self.exchange(key, version, wait, |header| Ok(message::frame_request(header, body))).await
         })
     }
 

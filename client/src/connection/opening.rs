@@ -9,14 +9,12 @@ use std::io;
 use std::time::Duration;
 
 use bytes::Bytes;
+use kafka_protocol::messages::{ApiVersionsRequest, SaslAuthenticateRequest, SaslHandshakeRequest};
 use kr_wire::error_code::ErrorCode;
 use kr_wire::frame::FrameReader;
 use kr_wire::header::{RequestHeader, decode_response_header};
 use kr_wire::message::{self, StrBytes};
-use kr_wire::messages::{
-    ApiVersionsRequest, ApiVersionsResponse, SaslAuthenticateRequest, SaslAuthenticateResponse,
-    SaslHandshakeRequest,
-};
+use kr_wire::messages::{ApiVersionsResponse, SaslAuthenticateResponse};
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 use tokio::net::TcpStream;
 use tokio::time::{Instant, timeout};
@@ -257,10 +255,10 @@ impl Handshake<'_> {
             correlation_id: self.correlation_id,
             client_id: Some(self.client_id.to_owned()),
         };
-        let frame = message::encode_request(&header, &request.into_request())
-            .map_err(|source| Error::Encode { api: R::NAME, version, source })?;
+        let body =
+            request.encode_body(version).map_err(|source| Error::Encode { api: R::NAME, version, source })?;
         tracing::debug!(broker = %self.address, api = R::NAME, version, "send");
-        let frame: Vec<u8> = frame.iter().flat_map(|piece| piece.iter().copied()).collect();
+        let frame = message::frame_request(&header, body).concat();
         self.stream.bytes().write_all(&frame).await.map_err(|error| self.lost(&error))?;
         self.stream.bytes().flush().await.map_err(|error| self.lost(&error))?;
         let answer = loop {

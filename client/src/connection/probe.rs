@@ -6,8 +6,9 @@
 use std::net::SocketAddr;
 use std::time::Duration;
 
+use kafka_protocol::messages::MetadataRequest;
 use kr_text::count::counted;
-use kr_wire::messages::{MetadataRequest, MetadataResponse};
+use kr_wire::messages::MetadataResponse;
 use tokio::time::{Instant, timeout};
 
 use super::tls::{TlsView, view};

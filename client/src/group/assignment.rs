@@ -4,9 +4,9 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use kafka_protocol::messages::sync_group_request::SyncGroupRequestAssignment;
 use kr_wire::ids::Offset;
 use kr_wire::messages::JoinGroupResponse;
-use kr_wire::messages::sync_group_request::SyncGroupRequestAssignment;
 use tokio::time::Instant;
 
 use super::{GroupConsumer, protocol};

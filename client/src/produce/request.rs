@@ -5,9 +5,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
+use kafka_protocol::messages::{InitProducerIdRequest, TransactionalId};
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::{NodeId, ProducerId};
-use kr_wire::messages::{InitProducerIdRequest, TransactionalId};
 use kr_wire::produce::{
     ProducePartition, ProducePartitionResponse, ProduceRequest, ProduceResponse, ProduceTopic,
 };

@@ -11,11 +11,10 @@ use std::sync::atomic::{AtomicU32, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
+use kafka_protocol::messages::add_partitions_to_txn_request::AddPartitionsToTxnTopic;
+use kafka_protocol::messages::{AddPartitionsToTxnRequest, EndTxnRequest, TransactionalId};
 use kr_wire::error_code::ErrorCode;
-use kr_wire::messages::add_partitions_to_txn_request::AddPartitionsToTxnTopic;
-use kr_wire::messages::{
-    AddPartitionsToTxnRequest, EndTxnRequest, ProducerId as WireProducerId, TransactionalId,
-};
+use kr_wire::messages::ProducerId as WireProducerId;
 
 use super::partition::Identity;
 use super::request::identify;

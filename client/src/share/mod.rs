@@ -16,11 +16,12 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
 
+use kafka_protocol::messages::{GroupId, ShareGroupHeartbeatRequest, TopicName};
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::{NodeId, Offset, PartitionId, TopicId, Uuid, uuid_text};
 use kr_wire::message::StrBytes;
+use kr_wire::messages::ShareGroupHeartbeatResponse;
 use kr_wire::messages::share_group_heartbeat_response::Assignment;
-use kr_wire::messages::{GroupId, ShareGroupHeartbeatRequest, ShareGroupHeartbeatResponse, TopicName};
 use tokio::task::JoinSet;
 use tokio::time::Instant;
 

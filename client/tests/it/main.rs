@@ -1,6 +1,7 @@
 //! Tests of the client against scripted fake brokers.
 
 mod admin;
+mod codecs;
 mod connecting;
 mod consuming;
 mod fake;

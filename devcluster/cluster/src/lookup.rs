@@ -3,11 +3,12 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use kafka_protocol::messages::create_topics_request::CreatableTopic;
+use kafka_protocol::messages::metadata_request::MetadataRequestTopic;
+use kafka_protocol::messages::{CreateTopicsRequest, MetadataRequest, TopicName};
 use kr_client::{Client, Error, ErrorCode, Options, Route};
 use kr_wire::message::StrBytes;
-use kr_wire::messages::create_topics_request::CreatableTopic;
-use kr_wire::messages::metadata_request::MetadataRequestTopic;
-use kr_wire::messages::{CreateTopicsRequest, MetadataRequest, MetadataResponse, TopicName};
+use kr_wire::messages::MetadataResponse;
 
 use crate::error::UpError;
 use crate::spec::TopicSpec;

@@ -11,10 +11,9 @@ use kr_client::Route;
 use kr_client::admin::{
     AlteredConfigs, ConfigDetail, ConfigEdit, ConfigEntry, ConfigResult, ConfigSource, ConfigTarget,
 };
-use kr_client::calls::Call;
 use kr_client::undo::{ConfigsBefore, UndoData};
 use kr_text::shell;
-use kr_wire::messages::IncrementalAlterConfigsRequest;
+use kr_wire::api::ApiKey;
 
 use super::entity::name_of;
 use super::key_change::{KeyChange, add_fallback, lacks_fallback};
@@ -80,7 +79,7 @@ pub async fn run<R: ConfigChangeRow>(
 /// Returns an error if the cluster does not support incremental changes.
 async fn require_incremental(client: &Client) -> Result<(), CliError> {
     let versions = client.node_versions(Route::Any).await?;
-    if versions.range(IncrementalAlterConfigsRequest::KEY).is_some() {
+    if versions.range(ApiKey::IncrementalAlterConfigs as i16).is_some() {
         return Ok(());
     }
     Err(CliError::failed("cannot change configs: these brokers are older than Kafka 2.3")

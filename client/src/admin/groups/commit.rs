@@ -3,10 +3,13 @@
 
 use std::collections::BTreeMap;
 
+use kafka_protocol::messages::offset_commit_request::{
+    OffsetCommitRequestPartition, OffsetCommitRequestTopic,
+};
+use kafka_protocol::messages::{GroupId, OffsetCommitRequest};
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::{LeaderEpoch, Offset, PartitionId};
-use kr_wire::messages::offset_commit_request::{OffsetCommitRequestPartition, OffsetCommitRequestTopic};
-use kr_wire::messages::{GroupId, OffsetCommitRequest, OffsetCommitResponse};
+use kr_wire::messages::OffsetCommitResponse;
 
 use super::super::{by_partition, check_code, topics_of, wire_text};
 use super::{TopicPartition, is_of_coordinator};

@@ -3,11 +3,12 @@
 
 use std::collections::BTreeMap;
 
+use kafka_protocol::messages::offset_fetch_request::OffsetFetchRequestGroup;
+use kafka_protocol::messages::{GroupId, OffsetFetchRequest};
 use kr_wire::ids::{LeaderEpoch, NodeId, Offset};
 use kr_wire::message::StrBytes;
-use kr_wire::messages::offset_fetch_request::OffsetFetchRequestGroup;
+use kr_wire::messages::OffsetFetchResponse;
 use kr_wire::messages::offset_fetch_response::OffsetFetchResponseGroup;
-use kr_wire::messages::{GroupId, OffsetFetchRequest, OffsetFetchResponse};
 
 use super::super::{Listing, all_results, by_partition, check_code, wire_text};
 use super::coordinators::PerGroup;

@@ -4,9 +4,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::future::Future;
 
+use kafka_protocol::messages::FindCoordinatorRequest;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::NodeId;
-use kr_wire::messages::FindCoordinatorRequest;
 use kr_wire::messages::find_coordinator_response::Coordinator;
 use tokio::task::JoinSet;
 

@@ -2,9 +2,11 @@
 
 use std::collections::BTreeMap;
 
+use kafka_protocol::messages::offset_delete_request::{
+    OffsetDeleteRequestPartition, OffsetDeleteRequestTopic,
+};
+use kafka_protocol::messages::{DeleteGroupsRequest, GroupId, OffsetDeleteRequest};
 use kr_wire::error_code::ErrorCode;
-use kr_wire::messages::offset_delete_request::{OffsetDeleteRequestPartition, OffsetDeleteRequestTopic};
-use kr_wire::messages::{DeleteGroupsRequest, GroupId, OffsetDeleteRequest};
 
 use super::super::{by_partition, check_code, topics_of, wire_text};
 use super::TopicPartition;

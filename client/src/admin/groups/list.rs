@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use kafka_protocol::messages::ListGroupsRequest;
 use kr_wire::ids::NodeId;
 use kr_wire::message::StrBytes;
-use kr_wire::messages::ListGroupsRequest;
 use kr_wire::messages::list_groups_response::ListedGroup;
 
 use super::super::{Listing, all_results};

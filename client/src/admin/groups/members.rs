@@ -1,9 +1,9 @@
 //! Removes members of classic groups (KIP-345, KIP-571). The protocols of consumer groups and share groups have no such
 //! request.
 
+use kafka_protocol::messages::leave_group_request::MemberIdentity;
+use kafka_protocol::messages::{GroupId, LeaveGroupRequest};
 use kr_wire::error_code::ErrorCode;
-use kr_wire::messages::leave_group_request::MemberIdentity;
-use kr_wire::messages::{GroupId, LeaveGroupRequest};
 
 use super::super::{check_code, wire_text};
 use crate::Client;

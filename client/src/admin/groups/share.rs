@@ -2,18 +2,19 @@
 
 use std::collections::BTreeMap;
 
-use kr_wire::error_code::ErrorCode;
-use kr_wire::ids::{LeaderEpoch, NodeId, Offset};
-use kr_wire::messages::alter_share_group_offsets_request::{
+use kafka_protocol::messages::alter_share_group_offsets_request::{
     AlterShareGroupOffsetsRequestPartition, AlterShareGroupOffsetsRequestTopic,
 };
-use kr_wire::messages::delete_share_group_offsets_request::DeleteShareGroupOffsetsRequestTopic;
-use kr_wire::messages::describe_share_group_offsets_request::DescribeShareGroupOffsetsRequestGroup;
-use kr_wire::messages::describe_share_group_offsets_response::DescribeShareGroupOffsetsResponseGroup;
-use kr_wire::messages::{
-    AlterShareGroupOffsetsRequest, AlterShareGroupOffsetsResponse, DeleteShareGroupOffsetsRequest,
-    DescribeShareGroupOffsetsRequest, GroupId, TopicName,
+use kafka_protocol::messages::delete_share_group_offsets_request::DeleteShareGroupOffsetsRequestTopic;
+use kafka_protocol::messages::describe_share_group_offsets_request::DescribeShareGroupOffsetsRequestGroup;
+use kafka_protocol::messages::{
+    AlterShareGroupOffsetsRequest, DeleteShareGroupOffsetsRequest, DescribeShareGroupOffsetsRequest, GroupId,
+    TopicName,
 };
+use kr_wire::error_code::ErrorCode;
+use kr_wire::ids::{LeaderEpoch, NodeId, Offset};
+use kr_wire::messages::AlterShareGroupOffsetsResponse;
+use kr_wire::messages::describe_share_group_offsets_response::DescribeShareGroupOffsetsResponseGroup;
 
 use super::super::{by_partition, check_code, topics_of, wire_text};
 use super::committed::{CommittedOffset, Offsets};

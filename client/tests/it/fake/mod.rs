@@ -15,7 +15,6 @@ use std::time::Duration;
 use bytes::{Buf, Bytes, BytesMut};
 use kr_client::safety::{Operation, operations_of};
 use kr_wire::header::RequestHeader;
-use kr_wire::message;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::watch;
@@ -169,7 +168,7 @@ async fn serve(node: i32, mut stream: TcpStream, shared: Arc<Mutex<SharedState>>
             let reply = {
                 let mut shared = shared.lock().unwrap();
                 shared.requests.push((node, header.api_key, header.api_version));
-                shared.writes.extend(writes(&header, &body));
+                shared.writes.extend(operations_of(header.api_key, header.api_version, &body));
                 let SharedState { world, script, twist, .. } = &mut *shared;
                 let seen = Seen { node, header: &header, body: &body };
                 let scripted = script.as_mut().and_then(|script| script(&seen, world));
@@ -202,15 +201,6 @@ async fn serve(node: i32, mut stream: TcpStream, shared: Arc<Mutex<SharedState>>
             return None;
         }
     }
-}
-
-/// Operations of a request; produce requests have a codec of their own.
-fn writes(header: &RequestHeader, body: &Bytes) -> Vec<Operation> {
-    if header.api_key == 0 {
-        return vec![Operation::PRODUCE];
-    }
-    let request = message::decode_request(header.api_key, header.api_version, body.clone());
-    request.map(|request| operations_of(&request)).unwrap_or_default()
 }
 
 fn next_frame(buffer: &mut BytesMut) -> Option<Bytes> {

@@ -7,10 +7,9 @@ pub use topic_file::parse_assignment;
 use std::collections::BTreeMap;
 
 use kr_client::admin::{CreatedTopic, NewTopic};
-use kr_client::calls::Call;
 use kr_client::undo::UndoData;
 use kr_client::{ErrorCode, Route};
-use kr_wire::messages::CreateTopicsRequest;
+use kr_wire::api::ApiKey;
 
 use super::measure::{broker_number, caps_min_isr};
 use super::min_isr::{PlannedReplication, warn_of_too_few_replicas};
@@ -172,7 +171,7 @@ async fn require_numbers(client: &Client, topics: &[NewTopic]) -> Result<(), Cli
     if topics.iter().all(has_numbers) {
         return Ok(());
     }
-    let newest = client.node_versions(Route::Any).await?.range(CreateTopicsRequest::KEY);
+    let newest = client.node_versions(Route::Any).await?.range(ApiKey::CreateTopics as i16);
     match newest {
         Some((_, newest)) if newest < WITH_DEFAULTS => {
             Err(CliError::usage("specify partitions and replicas: these brokers are older than Kafka 2.4")

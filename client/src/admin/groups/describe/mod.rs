@@ -7,12 +7,12 @@
 mod read;
 mod streams;
 
+use kafka_protocol::messages::{
+    ConsumerGroupDescribeRequest, DescribeGroupsRequest, GroupId, ShareGroupDescribeRequest,
+};
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::NodeId;
-use kr_wire::messages::{
-    ConsumerGroupDescribeRequest, DescribeGroupsRequest, GroupId, ShareGroupDescribeRequest,
-    StreamsGroupDescribeRequest,
-};
+use kr_wire::messages::StreamsGroupDescribeRequest;
 
 use super::super::wire_text;
 use super::coordinators::PerGroup;
