@@ -1,5 +1,5 @@
-//! Checks of the metadata: all nodes have the same metadata at the same offset (I16), and fenced brokers are in no ISR
-//! and lead no partitions (I19).
+//! Checks of the metadata: all nodes have the same metadata at the same offset (I16), fenced brokers are in no ISR and
+//! lead no partitions (I19), and members of an ELR have a replica (I6).
 
 use kr_metadata::Image;
 use kr_node::Inspection;
@@ -51,6 +51,9 @@ fn check_brokers(image: &Image) -> Result<(), String> {
                 if !partition.isr.contains(&leader) {
                     return Err(format!("I19: {name} is led by node {leader}, which is not in the ISR"));
                 }
+            }
+            if let Some(removed) = partition.elr.iter().find(|id| !partition.is_replica(**id)) {
+                return Err(format!("I6: node {removed} is in the ELR of {name} but has no replica"));
             }
             // The last member stays in the ISR even if it is fenced, because it has all committed records.
             if let Some(fenced) = partition.isr.iter().find(|id| partition.isr.len() > 1 && is_fenced(**id)) {
