@@ -5,7 +5,7 @@ use std::time::Duration;
 use kr_devcluster::{Action, NodeReport, Remote, Target};
 
 use super::clusters::{WhichArgs, ready_timeout, remote_error, running};
-use super::status::warn_of_offline_partitions;
+use super::status::{offline_partitions, warn_of_offline_partitions};
 use crate::commands::broker::set::BrokerSet;
 use crate::commands::prelude::*;
 use crate::spans::parse_duration;
@@ -33,7 +33,7 @@ pub(super) struct WaitArgs {
 }
 
 impl WaitArgs {
-    /// Waits until the cluster is ready, if requested.
+    /// Waits until the cluster is ready, if requested. Offline partitions are an error unless a fault explains them.
     pub(super) async fn wait_if_requested(
         &self,
         remote: &Remote,
@@ -42,7 +42,14 @@ impl WaitArgs {
         let Some(wait) = self.wait else { return Ok(()) };
         let ready = remote.ready(ready_timeout(wait, context)).await;
         ready.map_err(|error| CliError { kind: Kind::Condition, ..remote_error(error) })?;
-        warn_of_offline_partitions(&remote.status().await.map_err(remote_error)?, context);
+        let status = remote.status().await.map_err(remote_error)?;
+        let has_faults = status.nodes.iter().any(|node| node.state != "running" || !node.cut_off.is_empty());
+        if let Some(partitions) = offline_partitions(&status).filter(|_| !has_faults) {
+            let error =
+                CliError::new(Kind::Condition, format!("all nodes run, but none can lead {partitions}"));
+            return Err(error.hint("see the cause with `kr partition explain`"));
+        }
+        warn_of_offline_partitions(&status, context);
         Ok(())
     }
 }

@@ -67,7 +67,7 @@ impl Item for ClusterStatus {
 published!(ClusterStatus, "dev status");
 
 /// Describes the partitions that no running broker can lead, such as `5 partitions (a-0, a-1, a-2, ...)`.
-fn offline_partitions(status: &ClusterStatus) -> Option<String> {
+pub(super) fn offline_partitions(status: &ClusterStatus) -> Option<String> {
     let count = status.offline_partitions.filter(|count| *count > 0)?;
     let more = if count > status.offline_examples.len() { ", ..." } else { "" };
     Some(format!("{} ({}{more})", counted(count, "partition"), status.offline_examples.join(", ")))
