@@ -86,6 +86,10 @@ fn read_lines(disk: &dyn Disk, path: &Path) -> Result<Vec<String>, LogError> {
     if version.trim() != VERSION {
         return Err(LogError::corrupt(path, format!("unknown version {version:?}")));
     }
+    // A line that was cut inside a number would look valid.
+    if !text.ends_with('\n') {
+        return Err(LogError::corrupt(path, "its last line is incomplete"));
+    }
     let count: Option<usize> = lines.next().and_then(|line| line.trim().parse().ok());
     let entries: Vec<String> = lines.map(str::to_owned).collect();
     if count != Some(entries.len()) {
@@ -133,9 +137,16 @@ mod tests {
 
     #[test]
     fn malformed_files_are_rejected() {
-        for content in
-            ["1\n0\n", "0\n", "0\n1\n", "0\n1\nt 0\n", "0\n1\nt x 3\n", "0\n1\nt 0 3\nt 1 3\n", "0\n-1\n"]
-        {
+        for content in [
+            "1\n0\n",
+            "0\n",
+            "0\n1\n",
+            "0\n1\nt 0\n",
+            "0\n1\nt x 3\n",
+            "0\n1\nt 0 3\nt 1 3\n",
+            "0\n-1\n",
+            "0\n1\nt 0 3",
+        ] {
             let read = read_offsets(&disk_with(content), Path::new("/d/f"));
             assert!(matches!(read, Err(LogError::Corrupt { .. })), "{content:?}");
         }

@@ -1,8 +1,9 @@
 //! Checks of a closed segment's offset index and time index against its batches, and their repair.
 //!
-//! A check reads both files, but only the headers of a few batches. It never changes the batches.
+//! A check reads both files, and usually only the headers of the last few batches. It never changes the batches.
 
 use kr_wire::batch::BatchHeader;
+use kr_wire::ids::Offset;
 
 use super::{Index, Placed, Segment};
 use crate::dir::Dir;
@@ -14,7 +15,7 @@ impl Segment {
     /// Rebuilds the index files if they contradict the batches. Returns the files that changed, and the header of the
     /// last batch. The files stay as they are if the batches themselves are damaged.
     pub(crate) fn repair_indexes(
-        mut self,
+        &self,
         dir: &Dir,
         interval_bytes: u32,
     ) -> Result<(Vec<FileKind>, Option<BatchHeader>), LogError> {
@@ -22,11 +23,11 @@ impl Segment {
         let times = dir.read(self.base, FileKind::TimeIndex)?.unwrap_or_default();
         let index = Building::parse(&offsets, &times);
         let is_whole = offsets.len().is_multiple_of(OFFSET_ENTRY) && times.len().is_multiple_of(TIME_ENTRY);
-        if is_whole && index.is_ordered() {
-            self.index = Index::Building(index);
-            if let Checked::Matches(last) = self.check_index(dir)? {
-                return Ok((Vec::new(), last));
-            }
+        if is_whole
+            && index.is_ordered()
+            && let Checked::Matches(last) = self.check_index(dir, &index)?
+        {
+            return Ok((Vec::new(), last));
         }
         let (mut rebuilt, mut last) = (Self::new(self.base, self.created_ms), None);
         let end = self.for_each_header(dir, 0, |_, header| {
@@ -48,37 +49,35 @@ impl Segment {
         Ok((changed, last))
     }
 
-    /// Compares the last entries of both indexes with the batches that they point to, and with all later ones.
-    fn check_index(&self, dir: &Dir) -> Result<Checked, LogError> {
-        let Index::Building(index) = &self.index else { return Ok(Checked::Differs) };
-        let entry = index.last_offset_entry();
-        let (mut first, mut last, mut latest) = (None, None, NO_TIMESTAMP);
-        let end =
-            self.for_each_header(dir, entry.map_or(0, |entry| entry.position.into()), |_, header| {
-                first.get_or_insert(header.last_offset());
-                latest = latest.max(header.max_timestamp);
-                last = Some(*header);
-            })?;
+    /// Compares the last entries of both indexes with the batches, from the one with the largest timestamp on.
+    fn check_index(&self, dir: &Dir, index: &Building) -> Result<Checked, LogError> {
+        let (entry, largest) = (index.last_offset_entry(), index.largest());
+        let from = largest.map_or(0, |largest| index.position_of(largest.relative));
+        let mut indexed: Option<Offset> = None;
+        let mut last: Option<BatchHeader> = None;
+        let mut latest = NO_TIMESTAMP;
+        let end = self.for_each_header(dir, u64::from(from), |position, header| {
+            if entry.is_some_and(|entry| u64::from(entry.position) == position) {
+                indexed = Some(header.last_offset());
+            }
+            latest = latest.max(header.max_timestamp);
+            last = Some(*header);
+        })?;
+        let offset = |relative: u32| self.base + i64::from(relative);
+        let exists = |relative: u32| last.is_some_and(|last| offset(relative) <= last.last_offset());
         // Kafka may index several batches at once, with the position of the first and the offset of the last.
-        let points_to_its_batch = entry.is_none_or(|entry| {
-            let offset = self.base + i64::from(entry.relative);
-            first.zip(last).is_some_and(|(first, last)| (first..=last.last_offset()).contains(&offset))
+        let has_offset = entry.is_none_or(|entry| {
+            exists(entry.relative) && indexed.is_some_and(|indexed| indexed <= offset(entry.relative))
         });
-        if end != self.size || !points_to_its_batch {
-            return Ok(Checked::Differs);
-        }
-        let has_largest = match index.largest() {
+        let has_timestamp = match largest {
+            Some(largest) => exists(largest.relative) && largest.timestamp == latest,
             None => latest == NO_TIMESTAMP,
-            Some(largest) => match self.find(dir, self.base + i64::from(largest.relative)) {
-                Ok(found) => {
-                    latest <= largest.timestamp
-                        && found.is_some_and(|(_, header)| header.max_timestamp == largest.timestamp)
-                }
-                Err(LogError::Corrupt { .. }) => false,
-                Err(error) => return Err(error),
-            },
         };
-        Ok(if has_largest { Checked::Matches(last) } else { Checked::Differs })
+        Ok(if end == self.size && has_offset && has_timestamp {
+            Checked::Matches(last)
+        } else {
+            Checked::Differs
+        })
     }
 }
 
