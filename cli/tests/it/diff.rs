@@ -9,7 +9,7 @@ use kr_wire::error_code::ErrorCode;
 use kr_wire::messages::DescribeAclsResponse;
 
 /// Runs `kr diff left right` with the two clusters as contexts.
-fn diff(left: &FakeCluster, right: &FakeCluster, more: &[&str]) -> Ran {
+pub fn diff(left: &FakeCluster, right: &FakeCluster, more: &[&str]) -> Ran {
     let dir = tempfile::tempdir().unwrap();
     let file = dir.path().join("config.toml");
     let entry = |name: &str, cluster: &FakeCluster| {

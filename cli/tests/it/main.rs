@@ -7,6 +7,7 @@ mod consume_produce;
 mod contexts;
 mod contract;
 mod conventions;
+mod diagnosis;
 mod diff;
 mod examples;
 #[path = "../../../client/tests/it/fake/mod.rs"]
