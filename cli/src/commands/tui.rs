@@ -21,6 +21,7 @@ use tokio::sync::mpsc;
 use crate::command_runner::CommandRunner;
 use crate::commands::prelude::*;
 use crate::environment::Environment;
+use crate::hint::cluster_options;
 use kr_text::zone;
 
 const EXAMPLES: &str = "Examples:
@@ -143,7 +144,7 @@ async fn live(args: &TuiArgs, context: &mut Context) -> Result<Exit, CliError> {
         may_delete: context.config.safety.tui_deletes || chosen.is_some_and(|chosen| chosen.is_dev),
         has_lab: chosen.is_some_and(|chosen| chosen.is_dev),
         dev_name: dev_name.clone().unwrap_or_default(),
-        cli_options: cli_options(context),
+        cli_options: cluster_options(&context.global).trim_start().to_owned(),
     };
     let directory = context.environment.state_dir().map(|state| state.join("recordings"));
     let store = directory.filter(|_| !args.no_record).map(|directory| RecordingStore { directory });
@@ -199,14 +200,6 @@ fn runner_for(
         client: client.clone(),
         supervisor: dev_name.and_then(|name| super::dev::supervisor(context, name)),
     })
-}
-
-/// Returns the options in the `$` line that select the same cluster.
-fn cli_options(context: &Context) -> String {
-    if !context.global.bootstrap.is_empty() {
-        return format!("-b {}", context.global.bootstrap.join(","));
-    }
-    context.global.context.as_ref().map_or(String::new(), |name| format!("-c {name}"))
 }
 
 /// Returns the colours and symbols that the terminal supports.

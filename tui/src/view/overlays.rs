@@ -1,5 +1,6 @@
 //! Overlays that cover a page: help, palette, filter, columns, log of requests and confirmation.
 
+use kr_text::shell::option;
 use ratatui::layout::Rect;
 
 use crate::commands::{COMMANDS, CommandRisk};
@@ -231,7 +232,7 @@ fn recording(painter: &mut Painter<'_>, model: &Model, screen: Rect) {
             let lines = vec![
                 Line::plain(format!("this session is recorded to a private file, {bytes} so far")),
                 Line::plain("replay it with"),
-                Line::default().part(format!("$ kr tui --replay {path}"), Part::Key),
+                Line::default().part(format!("$ kr tui {}", option("--replay", path)), Part::Key),
             ];
             (lines, "w stops the recording, esc closes")
         }
