@@ -103,6 +103,7 @@ pub fn table<'a>(rows: impl IntoIterator<Item = (String, &'a ReplicaRow)>) -> Ta
             ("BROKER STATE", |(_, replica)| match (replica.alive, replica.fenced) {
                 (true, _) => Cell::text("alive").styled(TextStyle::Good),
                 (false, Some(true)) => Cell::text("fenced").styled(TextStyle::Bad),
+                (false, _) if replica.trouble.is_some() => Cell::text("silent").styled(TextStyle::Bad),
                 (false, _) => Cell::text("dead").styled(TextStyle::Bad),
             }),
             ("END", |(_, replica)| Cell::maybe(replica.end_offset)),

@@ -12,15 +12,17 @@ use std::time::Duration;
 
 use clap::Args;
 use jiff::Timestamp;
-use kr_client::admin::{ActiveProducer, Listing, Subscription, TopicPartition};
+use kr_client::admin::{ActiveProducer, ConsumedPartitions, Listing, Position, Subscription, TopicPartition};
 use kr_client::cluster_view::Topic;
 use kr_client::{Client, Error};
 use kr_wire::fetch::IsolationLevel;
+use kr_wire::ids::NodeId;
 use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::positions::LagFields;
 use super::select::GroupSelection;
+use crate::commands::unconfirmed;
 use crate::context::Context;
 use crate::error::{CliError, Exit, with_causes};
 use crate::output::{Failure, Item, Page, Report, successes};
@@ -153,7 +155,8 @@ async fn watch(
     between: Duration,
     failures: &mut Vec<Failure>,
 ) -> Result<BTreeMap<String, GroupEvidence>, Error> {
-    let first = observe(client, names, failures).await?.into_iter();
+    let silent = unconfirmed::find_unconfirmed_state(client).await.brokers;
+    let first = observe(client, names, &silent, failures).await?.into_iter();
     let mut cases: BTreeMap<String, GroupEvidence> =
         first.map(|(name, seen)| (name, GroupEvidence::of(seen.clone(), seen))).collect();
     for is_third in [false, true] {
@@ -168,7 +171,7 @@ async fn watch(
         }
         client.options().deadline.extend(between);
         tokio::time::sleep(between).await;
-        let mut newest = observe(client, &again, failures).await?;
+        let mut newest = observe(client, &again, &silent, failures).await?;
         for name in again {
             let (Some(case), Some(seen)) = (cases.remove(&name), newest.remove(&name)) else { continue };
             let earlier = is_third.then_some(case.first);
@@ -178,20 +181,36 @@ async fn watch(
     Ok(cases)
 }
 
-/// Observes groups with one round of requests for all.
+/// Observes groups with one round of requests for all. Leaders that are `silent` are not asked for their offsets.
 async fn observe(
     client: &Client,
     names: &[String],
+    silent: &BTreeSet<NodeId>,
     failures: &mut Vec<Failure>,
 ) -> Result<BTreeMap<String, GroupObservation>, Error> {
     let groups = successes(client.describe_groups(names).await, failures);
     let subscriptions =
         groups.iter().map(|(name, group)| (name.clone(), Subscription::from(group))).collect();
     let consumed = successes(client.consumed_partitions(&subscriptions, None).await?, failures);
-    let mut positions = client.positions(consumed.into_iter().collect(), true).await;
+    let has_silent_leader = |place: &TopicPartition| {
+        let leader = client.view().leader(&place.topic, place.partition);
+        leader.is_some_and(|(leader, _)| silent.contains(&leader))
+    };
+    let mut asked: BTreeMap<String, ConsumedPartitions> = BTreeMap::new();
+    let mut skipped: BTreeMap<String, ConsumedPartitions> = BTreeMap::new();
+    for (name, partitions) in consumed {
+        let (unreachable, reachable): (ConsumedPartitions, ConsumedPartitions) =
+            partitions.into_iter().partition(|(place, _)| has_silent_leader(place));
+        asked.insert(name.clone(), reachable);
+        skipped.insert(name, unreachable);
+    }
+    let mut positions = client.positions(asked, true).await;
     let at_ms = Timestamp::now().as_millisecond();
     let observed = groups.into_iter().filter_map(|(name, group)| {
-        let positions = positions.remove(&name)?;
+        let mut positions = positions.remove(&name)?;
+        for (place, committed) in skipped.remove(&name)? {
+            positions.insert(place, Position { committed, ..Position::default() });
+        }
         Some((name, GroupObservation { at_ms, group, positions }))
     });
     Ok(observed.collect())

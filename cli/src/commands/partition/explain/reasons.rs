@@ -121,7 +121,7 @@ impl ReplicaObservations {
         match (&self.now.trouble, self.now.fenced) {
             (_, Some(true)) => BrokerState::Fenced,
             _ if self.now.alive => BrokerState::Up,
-            (Some(trouble), _) => BrokerState::Silent(trouble.clone()),
+            (Some(_), _) => BrokerState::Silent(String::new()),
             (None, _) => BrokerState::Missing,
         }
     }
