@@ -1,12 +1,28 @@
 """Runs the suites and prints a summary."""
 
+import collections
 import pathlib
 import signal
 import sys
 import time
 import unittest
 
+from versions import SHORT
+
 HERE = pathlib.Path(__file__).parent
+# Suites that `--short` leaves out: they use old brokers or run for a long time, and rarely fail.
+LONG = {
+    "admin_zookeeper",
+    "agreement",
+    "bank",
+    "faults",
+    "group_members",
+    "groups",
+    "recovery",
+    "share_groups",
+    "share_state",
+    "streams_groups",
+}
 
 
 class Result(unittest.TextTestResult):
@@ -48,9 +64,14 @@ def main(words):
     unknown = set(names) - set(known)
     if unknown:
         sys.exit(f"interop: no suite {', '.join(sorted(unknown))}; there are {', '.join(known)}")
-    suites = [loader.loadTestsFromName(f"test_{name}") for name in names or known]
+    default = [name for name in known if not (SHORT and name in LONG)]
+    suites = [loader.loadTestsFromName(f"test_{name}") for name in names or default]
     runner = unittest.TextTestRunner(stream=sys.stdout, verbosity=2, resultclass=Result)
     result = runner.run(unittest.TestSuite(suites))
+    by_suite = collections.Counter()
+    for name, seconds in result.seconds.items():
+        by_suite[name.partition(".")[0]] += seconds
+    print("interop: the suites:", *(f"{seconds:6.1f} s  {name}" for name, seconds in by_suite.most_common()), sep="\n  ")
     slowest = sorted(result.seconds.items(), key=lambda test: -test[1])[:20]
     print("interop: the slowest tests:", *(f"{seconds:6.1f} s  {name}" for name, seconds in slowest), sep="\n  ")
     # A test with several failed subtests counts once.

@@ -4,7 +4,7 @@ import unittest
 
 from admin_all import AllTests
 from apache_cluster import LACKED_BY_4_1, ApacheCluster
-from versions import BROKERS
+from versions import BROKERS, NEWEST, SHORT
 
 
 class KraftTests(AllTests):
@@ -21,7 +21,7 @@ class KraftTests(AllTests):
 def load_tests(loader, _standard, _pattern):
     """One suite per version."""
     suites = loader.suiteClass()
-    for version in BROKERS:
+    for version in [NEWEST] if SHORT else BROKERS:
         fields = {"version": version, "tools_version": version, "release": version.rpartition(".")[0]}
         if version.startswith("3."):
             # Its only feature is metadata.version, and its brokers were fenced after a downgrade and upgrade.

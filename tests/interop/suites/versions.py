@@ -1,12 +1,16 @@
 """Releases under test, from ../versions.toml. `python3 versions.py` prints the versions of Apache Kafka for `install`."""
 
+import os
 import pathlib
 import tomllib
 
 _FILE = pathlib.Path(__file__).parent.parent / "versions.toml"
 _TABLES = tomllib.loads(_FILE.read_text())
 
-CLIENTS: dict[str, list[str]] = _TABLES["clients"]
+# True for `run --short`, which leaves out old releases.
+SHORT = "KR_INTEROP_SHORT" in os.environ
+
+CLIENTS: dict[str, list[str]] = {name: releases[:1] if SHORT else releases for name, releases in _TABLES["clients"].items()}
 COMPANIONS: dict[str, list[str]] = _TABLES["companions"]
 # Apache Kafka versions whose clients and tools run against `kr dev`, and whose brokers `kr` runs against.
 TOOLS: list[str] = CLIENTS["apache-kafka"]
