@@ -5,7 +5,7 @@
 //! when they are replicated, and replays them after a change of the leader.
 //!
 //! Classic groups (JoinGroup, SyncGroup), consumer groups (KIP-848), share groups (KIP-932) and streams groups
-//! (KIP-1071) are implemented. The broker authorizes requests, checks that topics exist, and splits requests that
+//! (KIP-1071) are implemented. The broker checks that topics exist, and splits requests that
 //! concern several partitions.
 
 mod group;

@@ -10,8 +10,6 @@ use crate::tree::{self, File};
 const FILE_MAX_LINES: usize = 800;
 /// Maximum number of lines in a function.
 const FUNCTION_MAX_LINES: usize = 70;
-/// File with longer functions, because these are tables with one line per API.
-const TABLE: &str = "wire/src/message.rs";
 
 /// Macros that mark unfinished code. Their names are split so that this file passes the check.
 const UNFINISHED: [&str; 3] = [concat!("todo", "!("), concat!("unimplemented", "!("), concat!("dbg", "!(")];
@@ -40,7 +38,7 @@ fn files_are_not_too_long() {
 #[test]
 fn functions_are_not_too_long() {
     // Tests may be longer.
-    let is_held = |file: &File| !file.path.contains("tests/") && file.path != TABLE;
+    let is_held = |file: &File| !file.path.contains("tests/");
     let long = sources().into_iter().filter(is_held).flat_map(|file| {
         let functions = functions(&file.text);
         let long = functions.into_iter().filter(|(_, length)| *length > FUNCTION_MAX_LINES);

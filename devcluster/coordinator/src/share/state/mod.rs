@@ -3,8 +3,8 @@
 //!
 //! For each share partition (group, topic, partition) it keeps the start offset and the delivery state of the offsets
 //! after it. A snapshot record holds the whole state, and an update record holds later changes. A change takes effect
-//! after it is replicated; requests for the same share partition wait for it. The broker authorizes requests and splits
-//! them by share partition.
+//! after it is replicated; requests for the same share partition wait for it. The broker splits requests
+//! by share partition.
 
 mod batches;
 mod config;

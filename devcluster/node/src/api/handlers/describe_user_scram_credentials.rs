@@ -4,7 +4,7 @@
 //! behaviours: all users or the requested ones; RESOURCE_NOT_FOUND for a user without credentials, DUPLICATE_RESOURCE
 //! for a user that is requested twice
 //! kips: 554
-//! left out: authentication: credentials can only come from a copied metadata log and are not used
+//! left out: authentication: credentials are stored, but not used
 
 use std::collections::BTreeMap;
 
