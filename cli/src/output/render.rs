@@ -5,6 +5,7 @@
 //! item types.
 
 use kr_text::{names, spreadsheet};
+use minijinja::value::{Kwargs, StringInput};
 use serde_json::Value;
 
 use super::arrange::{self, arrange};
@@ -173,6 +174,8 @@ fn path(document: &Value, expression: &str) -> Result<Vec<u8>, CliError> {
 fn template(fields: &ItemFields, text: &str) -> Result<Vec<u8>, CliError> {
     let mut environment = minijinja::Environment::new();
     environment.set_undefined_behavior(minijinja::UndefinedBehavior::Strict);
+    environment.set_fuel(Some(TEMPLATE_MAX_STEPS));
+    environment.add_filter("indent", bounded_indent);
     environment.set_formatter(|out, _, value| {
         let shown = match serde_json::to_value(value) {
             Ok(plain_value) => value_as_text(&plain_value),
@@ -189,11 +192,16 @@ fn template(fields: &ItemFields, text: &str) -> Result<Vec<u8>, CliError> {
     for item in &fields.items {
         printed.item_start = printed.bytes.len();
         template.render_captured_to(minijinja::value::Serde(item), &mut printed).map_err(|error| {
-            if error.kind() != minijinja::ErrorKind::WriteFailure {
-                return wrong(error);
-            }
             let limit = TEMPLATE_MAX_BYTES >> 20;
-            CliError::usage(format!("-o template prints too much: the limit is {limit} MiB per item"))
+            match error.kind() {
+                minijinja::ErrorKind::WriteFailure => {
+                    CliError::usage(format!("-o template prints too much: the limit is {limit} MiB per item"))
+                }
+                minijinja::ErrorKind::OutOfFuel => CliError::usage(format!(
+                    "-o template runs too long: the limit is {TEMPLATE_MAX_STEPS} steps per item"
+                )),
+                _ => wrong(error),
+            }
         })?;
         if !printed.bytes.ends_with(b"\n") {
             printed.bytes.push(b'\n');
@@ -204,6 +212,27 @@ fn template(fields: &ItemFields, text: &str) -> Result<Vec<u8>, CliError> {
 
 /// Maximum output of a template for one item.
 const TEMPLATE_MAX_BYTES: usize = 32 * 1024 * 1024;
+
+/// Maximum number of instructions that a template executes for one item.
+const TEMPLATE_MAX_STEPS: u64 = 5_000_000;
+
+/// Maximum width of the filter `indent`.
+const INDENT_MAX: usize = 1024;
+
+/// Filter `indent` with a limit. The built-in one allocates any width.
+fn bounded_indent(
+    value: StringInput<'_>,
+    width: Option<usize>,
+    first_line: Option<bool>,
+    blank_lines: Option<bool>,
+    options: Kwargs,
+) -> Result<minijinja::Value, minijinja::Error> {
+    if width.or(options.peek::<Option<usize>>("width")?).is_some_and(|width| width > INDENT_MAX) {
+        let reason = format!("the maximum width of indent is {INDENT_MAX}");
+        return Err(minijinja::Error::new(minijinja::ErrorKind::InvalidOperation, reason));
+    }
+    minijinja::filters::indent(value, width, first_line, blank_lines, options)
+}
 
 /// Output of a template. Writing fails at the limit, which ends its loops.
 #[derive(Default)]
@@ -410,6 +439,23 @@ mod tests {
             "[1,2] 2\n[1,2] 2\n"
         );
         assert_eq!(made("{{ nope }}").unwrap_err().kind, crate::error::Kind::Usage);
+    }
+
+    #[test]
+    fn template_with_endless_loops_or_a_huge_indent_is_stopped() {
+        let shown = |text: &str| {
+            shown(Format::Template, &ViewOptions { text: text.to_owned(), ..ViewOptions::default() })
+        };
+        let loops = "{% for a in range(99999) %}{% for b in range(99999) %}{% endfor %}{% endfor %}";
+        for (text, reason) in [
+            (loops, "runs too long"),
+            ("{{ name|indent(9000000000) }}", "maximum width"),
+            ("{{ name|indent(width=9000000000) }}", "maximum width"),
+        ] {
+            let error = shown(text).unwrap_err();
+            assert!(format!("{error:?}").contains(reason), "{error:?}");
+        }
+        assert!(shown("{{ name|indent(2, true) }}").unwrap().starts_with("  b\n"));
     }
 
     #[test]
