@@ -96,7 +96,10 @@ impl Client {
     /// Fails like the requests of these operations would, if the cluster does not support them or this user lacks a
     /// right on the cluster.
     pub async fn check_operations(&self, operations: &[Operation]) -> Result<(), Error> {
-        for needed in operations.iter().copied().filter_map(Requirement::of) {
+        // A new producer aborts the transaction of its id without any right on the cluster.
+        let is_producer = operations.contains(&Operation::PRODUCE);
+        let is_checked = |operation: &Operation| !is_producer || *operation != Operation::TXN_ABORT;
+        for needed in operations.iter().copied().filter(is_checked).filter_map(Requirement::of) {
             self.reach(Route::Any, ConnectionUse::Control).await?.choose(needed.key, needed.name)?;
             if !needed.rights.is_empty()
                 && let Some(allowed) = self.cluster_operations().await

@@ -182,6 +182,9 @@ impl Client {
                 let version = answer.version;
                 let results = answer.response.topics.into_iter().map(|result| {
                     let name = result.name.as_str().to_owned();
+                    let configs = Attempt::on_topic("describe the configs of", &name);
+                    let configs = check_code(configs, result.topic_config_error_code, None);
+                    self.note_denials("partition and replica counts", [&configs]);
                     let what = Attempt::on_topic("create", &name);
                     let checked = check_code(what, result.error_code, result.error_message.as_ref());
                     (name, checked.map(|()| created(&result, version)))

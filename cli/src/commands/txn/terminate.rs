@@ -1,7 +1,7 @@
 //! `kr txn terminate`: lets the coordinator abort the open transaction of a transactional id in all partitions. This
 //! also fences the producer, even if its process cannot be stopped.
 
-use kr_client::admin::TransactionDescription;
+use kr_client::admin::{Listing, TransactionDescription};
 
 use crate::commands::prelude::*;
 
@@ -82,6 +82,9 @@ pub async fn run(args: &TerminateArgs, context: &mut Context) -> Result<Exit, Cl
     // Terminating an unknown id would create it, so check first that it exists.
     let transaction = client.describe_transaction(&args.id).await?;
     let row = TerminateRow::of(&args.id, &transaction, args.change.dry_run);
+    if row.is_open() {
+        client.hidden(Listing::TransactionPartitions).await;
+    }
     let (plan, send) = (plan(&row), client.terminate_transaction(&args.id));
     change::make_one(context, &plan, &args.change, row, &args.id, send).await
 }
