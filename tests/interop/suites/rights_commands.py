@@ -1,0 +1,184 @@
+"""Command lines of the suite for partial rights. The suite fills in the words in braces."""
+
+# Commands without a cluster, and those that need ZooKeeper or a migration in progress.
+NOT_COVERED = (
+    "kr-completion",
+    "kr-context-add",
+    "kr-context-current",
+    "kr-context-edit",
+    "kr-context-export",
+    "kr-context-import",
+    "kr-context-list",
+    "kr-context-remove",
+    "kr-context-rename",
+    "kr-context-show",
+    "kr-context-trust",
+    "kr-context-use",
+    "kr-dev",
+    "kr-feature-deps",
+    "kr-feature-mapping",
+    "kr-group-regex",
+    "kr-journal",
+    "kr-man",
+    "kr-migrate-brief",
+    "kr-migrate-check",
+    "kr-migrate-config",
+    "kr-migrate-dry-run",
+    "kr-migrate-export",
+    "kr-migrate-gate",
+    "kr-migrate-nightly",
+    "kr-migrate-plan",
+    "kr-migrate-post",
+    "kr-migrate-recovery",
+    "kr-migrate-rehearse",
+    "kr-migrate-rollback",
+    "kr-migrate-verify",
+    "kr-migrate-watch",
+    "kr-undo-list",
+)
+
+READS = """
+acl can consumer read topic:orders
+acl lint
+acl list
+acl who-can read topic:orders
+broker config diff 1
+broker config get 1
+broker describe 1
+broker list
+broker logger list 1
+client-metrics describe latency
+client-metrics list
+cluster api-versions
+cluster balance
+cluster id
+cluster info
+cluster nodes
+config get topic/orders
+consume orders -p 0
+consume wages
+context doctor {user}
+controller list
+decode __consumer_offsets
+diff {user} admin
+doctor
+feature check --to 4.4
+feature list
+group config get billing
+group describe billing
+group describe --all-groups
+group explain billing --between 10ms
+group export billing
+group lag
+group lag billing
+group lag billing --time
+group lag billing -t wages
+group list
+group list --lagging 8
+group list --topic orders
+group peek billing
+group topology billing
+key partition k -t orders
+logdir describe 1
+logdir list
+migrate status
+partition describe orders-0
+partition explain orders-0 --interval 10ms
+partition list
+partition list --at-min-isr
+partition verify orders-0
+pulse
+quorum replication
+quorum status
+quota describe --user consumer
+quota effective --user consumer
+quota list
+reassign plan add 1
+reassign plan drain 1
+reassign plan leaders
+reassign plan racks
+reassign plan rebalance
+reassign plan set-rf 1 -t orders
+reassign show {plan}
+reassign status
+tail orders -p 0 -n 1
+throttle list
+token list
+topic config diff orders
+topic config get orders
+topic describe orders
+topic describe orders --section groups,producers,acls
+topic describe --regex .*s
+topic groups orders
+topic list
+topic list --at-min-isr
+topic offsets orders
+topic producers orders
+txn describe hr-import
+txn describe import
+txn hung --older-than 1ms
+txn list
+txn producers orders-1
+undo show {change}
+user describe consumer
+user list
+wait --for isr-full --timeout 1s
+wait --for topic=orders --timeout 1s
+wait --for topic=wages --timeout 1s
+watch --for 300ms
+""".strip().splitlines()
+
+CHANGES = """
+acl add --allow bot --op read -t orders
+acl remove --principal consumer
+broker config set 1 log.cleaner.threads=2
+broker config unset 1 log.cleaner.backoff.ms
+broker logger reset 1 kafka.server
+broker logger set 1 kafka.server=DEBUG
+broker unregister 1 --even-active
+client-metrics delete latency
+client-metrics set latency --interval 5s
+config append topic/orders cleanup.policy=compact
+config set topic/orders compression.type=zstd
+config subtract topic/spare cleanup.policy=compact
+config unset topic/orders segment.ms
+controller unregister 9
+feature downgrade transaction.version=1
+feature upgrade share.version=2
+group clone billing copy
+group config set billing consumer.session.timeout.ms=50000
+group config unset billing consumer.heartbeat.interval.ms
+group create new -t orders --to earliest
+group delete billing
+group internal-topics delete billing
+group member remove billing --all
+group offsets delete billing -t orders
+group reset billing --all-topics --to earliest
+logdir move spare-0@1:{directory}
+partition leaders elect orders-0 --preferred
+quorum add 9
+quorum remove 1
+quota set --user consumer producer_byte_rate=500000000
+quota unset --user consumer consumer_byte_rate
+reassign cancel --all
+reassign run {plan} --no-wait
+throttle clear --all
+token create --owner User:bot
+token expire {token}
+token renew {token}
+topic add-partitions orders 5
+topic config append orders cleanup.policy=compact
+topic config set orders retention.ms=900000000
+topic config subtract spare cleanup.policy=compact
+topic config unset orders segment.ms
+topic create new -p 1 -r 1
+topic delete orders
+topic delete --regex .*s
+topic set-rf orders 1
+topic trim orders --to end
+txn abort orders-1 --start-offset 0 --even-alive
+txn terminate hr-import
+undo apply {change}
+user delete consumer
+user set bot --generate
+""".strip().splitlines()
