@@ -158,7 +158,10 @@ impl GroupShard {
                 }
             }
         });
-        self.write_draft(draft, Completion::Nothing, now);
+        // An empty draft would repeat the failed request at once, and endlessly if the error is permanent.
+        if !draft.records.is_empty() {
+            self.write_draft(draft, Completion::Nothing, now);
+        }
     }
 }
 

@@ -14,6 +14,7 @@ fn failed_initialization_is_repeated_with_the_next_heartbeat() {
     rig.shard.share_state_answered(id, all_but_first_fail(&request, ErrorCode::NOT_COORDINATOR), rig.now);
     rig.drain();
     assert!(rig.share_partitions().is_empty(), "no partition of a topic is read before all have state");
+    assert!(rig.share_calls.is_empty(), "the request is not repeated before a heartbeat");
     rig.share_heartbeat_ok(Heartbeat::quiet("a", epoch));
     let (_, again) = rig.share_calls.front().expect("the same request");
     assert_eq!(*again, request);
