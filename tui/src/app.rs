@@ -11,13 +11,13 @@ use tokio::signal::unix::{Signal, SignalKind, signal};
 use tokio::sync::mpsc;
 use tokio::time::MissedTickBehavior;
 
+use crate::clock::system_time;
 use crate::export::{self, format::ExportFormat};
 use crate::model::clock::Zone;
 use crate::model::playback::PlaybackPosition;
 use crate::model::world::ClusterState;
 use crate::model::{Model, Settings};
 use crate::msg::{Cmd, Msg, PollerCommand};
-use crate::poller::system_time;
 use crate::recording::{Recorder, RecordingBuffer, RecordingError, RecordingStore, ScreenState};
 use crate::snapshot::Time;
 use crate::terminal::{self, Renderer, RendererMessage};

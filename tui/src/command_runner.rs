@@ -20,9 +20,9 @@ use tokio::task::{JoinHandle, JoinSet, spawn_blocking};
 use tokio::time::{MissedTickBehavior, interval};
 
 use crate::act::{ChangeRequest, Command, CommandResult};
+use crate::clock::system_time;
 use crate::model::lab::Node;
 use crate::msg::{Msg, PollerCommand, RunningCommand};
-use crate::poller::system_time;
 use crate::probe;
 
 /// Interval between checks of the nodes while the Lab is open.

@@ -9,6 +9,7 @@ pub mod app;
 pub mod canvas;
 pub mod change_dialog;
 pub mod cli_equivalent;
+mod clock;
 pub mod command_runner;
 pub mod commands;
 pub mod displayed;

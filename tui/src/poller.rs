@@ -23,7 +23,7 @@ mod traffic;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
-use std::time::{Duration, Instant, SystemTime};
+use std::time::{Duration, Instant};
 
 use kr_client::admin::TopicPartition;
 use kr_client::{Client, Error, Options};
@@ -33,6 +33,7 @@ use tokio::sync::mpsc;
 use tokio::task::AbortHandle;
 use tokio::time::{sleep, sleep_until};
 
+use crate::clock::system_time;
 use crate::displayed::DisplayedContent;
 use crate::event::{Change, Event, EventTime};
 use crate::event_detector::{EventDetector, time_of};
@@ -763,10 +764,4 @@ fn contains_failure(learned: &PollResult) -> bool {
 /// Returns true if the failure is permanent, so that an early retry would fail as well.
 fn is_lasting(error: &Error) -> bool {
     matches!(convert::gap(error), UnknownReason::Denied(_) | UnknownReason::Unsupported(_))
-}
-
-/// Returns the current time of the system clock.
-pub(crate) fn system_time() -> Time {
-    let since = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
-    Time(i64::try_from(since.as_millis()).unwrap_or(i64::MAX))
 }

@@ -14,6 +14,8 @@ use crate::error::{CliError, Kind};
 
 /// Maximum size of the file of a client.
 const MAX_BYTES: u64 = 4 * 1024 * 1024;
+/// Maximum size of a file with secrets.
+const SECRET_MAX_BYTES: u64 = 1024 * 1024;
 
 /// Property names that exist only in librdkafka.
 const LIBRDKAFKA: &[&str] = &[
@@ -115,6 +117,13 @@ fn parse_plain_lines(text: &str) -> Vec<(String, String)> {
         (key.trim_end().to_owned(), value.trim_start().to_owned())
     };
     lines.map(pair).collect()
+}
+
+/// Reads a file with secrets. If it is a properties file, it may have Java's encoding.
+pub fn read_secret_file(path: &Path, is_properties: bool) -> Result<String, String> {
+    let bytes = file::read_at_most(path, SECRET_MAX_BYTES).map_err(|error| error.to_string())?;
+    let decode = if is_properties { file::decode_or_latin1 } else { file::decode };
+    decode(bytes).map_err(|error| error.to_string())
 }
 
 #[cfg(test)]

@@ -15,7 +15,7 @@ use std::path::Path;
 use kr_text::properties;
 
 use super::paths::PathBase;
-use super::secrets::read_secret_file;
+use super::property_file::read_secret_file;
 
 /// Property that lists the names of the providers, and the prefix of their settings.
 const PROVIDERS: &str = "config.providers";

@@ -30,9 +30,6 @@ use crate::environment::Environment;
 use crate::error::{CliError, Kind};
 use crate::io::Io;
 
-/// Maximum size of a file with secrets.
-const MAX_BYTES: u64 = 1024 * 1024;
-
 /// Reference to a secret.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum SecretReference {
@@ -195,7 +192,7 @@ impl SecretResolver<'_> {
                 let path = self.absolute(path, beside);
                 let named = |why: String| failed(format!("{}: {why}", path.display()));
                 let is_properties = within.as_ref().is_some_and(|key| !key.starts_with('/'));
-                let text = read_secret_file(&path, is_properties).map_err(named)?;
+                let text = property_file::read_secret_file(&path, is_properties).map_err(named)?;
                 let value = match within {
                     None => Some(without_line_end(&text).to_owned()),
                     Some(within) => within_file(&path, &text, within).map_err(named)?,
@@ -223,13 +220,6 @@ impl SecretResolver<'_> {
     fn absolute(&self, path: &Path, beside: Option<&Path>) -> PathBuf {
         PathBase { environment: self.environment, beside }.locate_beside(path)
     }
-}
-
-/// Reads a file with secrets. If it is a properties file, it may have Java's encoding.
-pub fn read_secret_file(path: &Path, is_properties: bool) -> Result<String, String> {
-    let bytes = file::read_at_most(path, MAX_BYTES).map_err(|error| error.to_string())?;
-    let decode = if is_properties { file::decode_or_latin1 } else { file::decode };
-    decode(bytes).map_err(|error| error.to_string())
 }
 
 fn without_line_end(text: &str) -> &str {

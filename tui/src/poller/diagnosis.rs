@@ -9,7 +9,8 @@ use kr_client::admin::{Listing, TopicPartition};
 use kr_client::health::{StuckRebalance, Survey};
 use kr_wire::ids::NodeId;
 
-use super::{convert, system_time};
+use super::convert;
+use crate::clock::system_time;
 use crate::snapshot::{
     Broker, HiddenLists, Observation, ObservedValue, Search, Source, TopicColumns, TopicList, UnknownReason,
 };

@@ -8,8 +8,9 @@ use kr_wire::ids::LeaderEpoch;
 
 use kr_wire::time::Mono;
 
+use super::Poller;
 use super::observer::{LogMessage, NonTopicState};
-use super::{Poller, system_time};
+use crate::clock::system_time;
 use crate::event::{Change, Event};
 use crate::msg::Msg;
 use crate::poll_schedule::PollTask;

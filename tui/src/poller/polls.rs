@@ -8,7 +8,8 @@ use kr_client::{Address, Client, Error};
 use kr_wire::ids::{LeaderEpoch, NodeId};
 
 use super::requests::{self, EndOffsetsRequest};
-use super::{PollResult, convert, diagnosis, is_lasting, records, system_time};
+use super::{PollResult, convert, diagnosis, is_lasting, records};
+use crate::clock::system_time;
 use crate::displayed::DisplayedContent;
 use crate::msg::DataRequest;
 use crate::poll_schedule::PollTask;

@@ -25,9 +25,9 @@ use kr_wire::ids::PartitionId;
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::{MissedTickBehavior, interval, sleep};
 
+use crate::clock::system_time;
 use crate::msg::Msg;
 use crate::poller::convert::chain;
-use crate::poller::system_time;
 use crate::probe::report::Report;
 use ledger::{Counts, Ledger};
 use pulse::ActivityTimeline;

@@ -14,9 +14,9 @@ use tokio::sync::mpsc;
 use super::file::RecordingFile;
 use super::keep::{FILE_BYTES, RecordingStore};
 use super::{RecordingBuffer, RecordingReader, ScreenState};
+use crate::clock::system_time;
 use crate::model::playback::{PlaybackPosition, Recording};
 use crate::msg::{Msg, PlaybackRequest, PlaybackState};
-use crate::poller::system_time;
 use crate::snapshot::Time;
 
 /// Capacity of the thread's queue. If it is full, the thread is too slow and the recording ends.

@@ -9,7 +9,7 @@ use serde_json::Value;
 
 use super::ImportedContext;
 use super::entry::{ClusterEntry, child, scalar};
-use crate::config::secrets;
+use crate::config::{property_file, secrets};
 
 /// Reads `contexts.NAME: {brokers, clientID, tls: {..}, sasl: {..}}` and `current-context`, with keys in any case.
 pub fn kafkactl(document: &Value, root: &str) -> Vec<ImportedContext> {
@@ -45,7 +45,8 @@ pub fn kafkactl(document: &Value, root: &str) -> Vec<ImportedContext> {
 /// Marks the context that newer releases of kafkactl select in `current-context.yml`.
 pub fn select_kafkactl_context(contexts: &mut [ImportedContext], config: &Path) {
     let file = config.with_file_name("current-context.yml");
-    let documents = secrets::read_secret_file(&file, false).and_then(|text| secrets::documents(&file, &text));
+    let documents =
+        property_file::read_secret_file(&file, false).and_then(|text| secrets::documents(&file, &text));
     let Some(current) = documents.ok().and_then(|documents| text(documents.first()?, "current-context"))
     else {
         return;

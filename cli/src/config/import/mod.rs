@@ -100,7 +100,7 @@ pub fn read(
     };
     let failed =
         |why: String| CliError::new(Kind::Config, format!("cannot import {}: {why}", file.display()));
-    let text = secrets::read_secret_file(file, false).map_err(failed)?;
+    let text = property_file::read_secret_file(file, false).map_err(failed)?;
     let mut found = Vec::new();
     for (index, document) in secrets::documents(file, &text).map_err(failed)?.iter().enumerate() {
         let pointer = if index == 0 { String::new() } else { format!("/{index}") };
