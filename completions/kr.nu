@@ -18,6 +18,488 @@ module completions {
     --version(-V)             # Print version
   ]
 
+  # Run a local Kafka cluster and inject faults
+  export extern "kr dev" [
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help
+  ]
+
+  def "nu-complete kr dev up roles" [] {
+    [ "combined" "separate" ]
+  }
+
+  def "nu-complete kr dev up profile" [] {
+    [ "fast" "real" ]
+  }
+
+  def "nu-complete kr dev up output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Start a cluster, or restart a stopped one with its data
+  export extern "kr dev up" [
+    --name: string            # Name of the cluster [default: $KR_DEV_NAME, or dev]
+    --nodes(-n): string       # Number of brokers [default: 3]
+    --controllers: string     # Number of controllers [default: 3, or 1 with fewer than 3 brokers]
+    --roles: string@"nu-complete kr dev up roles" # Run controllers in the broker nodes, or in nodes of their own [default: combined]
+    --log-dirs: string        # Number of log directories of each broker [default: 1]
+    --racks: string           # Rack names, assigned to the brokers in turn
+    --listen: string          # Listen on this address too, for clients in containers and on other machines; 0.0.0.0 is every address. The cluster has no authentication: anyone who can reach it has full access
+    --advertise: string       # Address that clients from elsewhere connect to. A port is that of the first broker; the others follow [default: the address that the client connected to]
+    --profile: string@"nu-complete kr dev up profile" # Timers: `fast` reacts to failures within milliseconds, `real` uses Kafka's defaults [default: fast]
+    --set: string             # Set a Kafka property on every node; times and sizes may have units, such as 7d or 1Gi; may be repeated
+    --topic: string           # Create this topic if it does not exist; may be repeated
+    --port: string            # Port of the first broker; the others follow; 0 selects free ports [default: 9092]
+    --metadata: path          # Start a new cluster with the brokers, racks, topics, configs, users, ACLs and quotas of a metadata snapshot, such as `kr migrate dry-run --out` writes
+    --ephemeral               # Delete the cluster when it stops
+    --fresh                   # Delete the data of an earlier cluster with this name first
+    --detach(-d)              # Run the cluster in the background
+    --wait: string            # Maximum time to wait until the cluster is ready [default: 60s]
+    --ready-fd: string        # Write one line of JSON to this file descriptor when the cluster is ready
+    --context(-c): string     # Context to use, see `kr context list`
+    --output(-o): string@"nu-complete kr dev up output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --help(-h)                # Print help (see more with '--help')
+  ]
+
+  def "nu-complete kr dev down output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Stop a cluster and keep its data
+  export extern "kr dev down" [
+    --name: string            # Name of the cluster [default: $KR_DEV_NAME, or the cluster of the current context, or dev]
+    --all                     # Stop all clusters of this user
+    --delete                  # Delete the data as well
+    --yes(-y)                 # Do not ask for confirmation
+    --output(-o): string@"nu-complete kr dev down output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help
+  ]
+
+  def "nu-complete kr dev status output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Show the state of a cluster and its nodes
+  export extern "kr dev status" [
+    --name: string            # Name of the cluster [default: $KR_DEV_NAME, or the cluster of the current context, or dev]
+    --output(-o): string@"nu-complete kr dev status output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help
+  ]
+
+  def "nu-complete kr dev env output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Print environment variables for clients of a cluster
+  export extern "kr dev env" [
+    --name: string            # Name of the cluster [default: $KR_DEV_NAME, or the cluster of the current context, or dev]
+    --output(-o): string@"nu-complete kr dev env output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help
+  ]
+
+  def "nu-complete kr dev run roles" [] {
+    [ "combined" "separate" ]
+  }
+
+  def "nu-complete kr dev run profile" [] {
+    [ "fast" "real" ]
+  }
+
+  # Run a command with a temporary cluster
+  export extern "kr dev run" [
+    --nodes(-n): string       # Number of brokers [default: 3]
+    --controllers: string     # Number of controllers [default: 3, or 1 with fewer than 3 brokers]
+    --roles: string@"nu-complete kr dev run roles" # Run controllers in the broker nodes, or in nodes of their own [default: combined]
+    --log-dirs: string        # Number of log directories of each broker [default: 1]
+    --racks: string           # Rack names, assigned to the brokers in turn
+    --listen: string          # Listen on this address too, for clients in containers and on other machines; 0.0.0.0 is every address. The cluster has no authentication: anyone who can reach it has full access
+    --advertise: string       # Address that clients from elsewhere connect to. A port is that of the first broker; the others follow [default: the address that the client connected to]
+    --profile: string@"nu-complete kr dev run profile" # Timers: `fast` reacts to failures within milliseconds, `real` uses Kafka's defaults [default: fast]
+    --set: string             # Set a Kafka property on every node; times and sizes may have units, such as 7d or 1Gi; may be repeated
+    --topic: string           # Create this topic if it does not exist; may be repeated
+    --context(-c): string     # Context to use, see `kr context list`
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --help(-h)                # Print help (see more with '--help')
+    ...command: string        # Command with its arguments
+  ]
+
+  # Show the logs of nodes
+  export extern "kr dev logs" [
+    --name: string            # Name of the cluster [default: $KR_DEV_NAME, or the cluster of the current context, or dev]
+    --follow(-F)              # Keep running and print new lines
+    --tail: string            # Only show the last N lines
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help
+    ...nodes: string          # Only show the logs of these nodes: 1, 1-3 or 1,3 [default: all]
+  ]
+
+  def "nu-complete kr dev list output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # List local clusters
+  export extern "kr dev list" [
+    --output(-o): string@"nu-complete kr dev list output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help
+  ]
+
+  def "nu-complete kr dev kill output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Kill nodes without a clean shutdown
+  export extern "kr dev kill" [
+    --name: string            # Name of the cluster [default: $KR_DEV_NAME, or the cluster of the current context, or dev]
+    --wait: string            # Wait until the cluster is ready again with the remaining nodes [default: 60s]
+    --output(-o): string@"nu-complete kr dev kill output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help
+    ...targets: string        # Nodes: 2, 1-3, all, @controller, @leader:TOPIC-PARTITION, @rack:RACK
+  ]
+
+  def "nu-complete kr dev stop output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Shut nodes down cleanly
+  export extern "kr dev stop" [
+    --name: string            # Name of the cluster [default: $KR_DEV_NAME, or the cluster of the current context, or dev]
+    --wait: string            # Wait until the cluster is ready again with the remaining nodes [default: 60s]
+    --output(-o): string@"nu-complete kr dev stop output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help
+    ...targets: string        # Nodes: 2, 1-3, all, @controller, @leader:TOPIC-PARTITION, @rack:RACK
+  ]
+
+  def "nu-complete kr dev start output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Start stopped or killed nodes
+  export extern "kr dev start" [
+    --name: string            # Name of the cluster [default: $KR_DEV_NAME, or the cluster of the current context, or dev]
+    --wait: string            # Wait until the cluster is ready again with the remaining nodes [default: 60s]
+    --output(-o): string@"nu-complete kr dev start output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help
+    ...targets: string        # Nodes: 2, 1-3, all, @controller, @leader:TOPIC-PARTITION, @rack:RACK
+  ]
+
+  def "nu-complete kr dev pause output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Freeze nodes while their connections stay open
+  export extern "kr dev pause" [
+    --name: string            # Name of the cluster [default: $KR_DEV_NAME, or the cluster of the current context, or dev]
+    --wait: string            # Wait until the cluster is ready again with the remaining nodes [default: 60s]
+    --output(-o): string@"nu-complete kr dev pause output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help
+    ...targets: string        # Nodes: 2, 1-3, all, @controller, @leader:TOPIC-PARTITION, @rack:RACK
+  ]
+
+  def "nu-complete kr dev resume output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Resume paused nodes
+  export extern "kr dev resume" [
+    --name: string            # Name of the cluster [default: $KR_DEV_NAME, or the cluster of the current context, or dev]
+    --wait: string            # Wait until the cluster is ready again with the remaining nodes [default: 60s]
+    --output(-o): string@"nu-complete kr dev resume output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help
+    ...targets: string        # Nodes: 2, 1-3, all, @controller, @leader:TOPIC-PARTITION, @rack:RACK
+  ]
+
+  def "nu-complete kr dev partition output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Cut the network between nodes; clients still reach all of them
+  export extern "kr dev partition" [
+    --name: string            # Name of the cluster [default: $KR_DEV_NAME, or the cluster of the current context, or dev]
+    --output(-o): string@"nu-complete kr dev partition output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help
+    ...groups: string         # Nodes that can still reach each other, separated by commas, such as 1,2 or @leader:orders-0. A single group is cut off from all other nodes
+  ]
+
+  def "nu-complete kr dev heal output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Undo all faults: restore links, resume and start nodes
+  export extern "kr dev heal" [
+    --name: string            # Name of the cluster [default: $KR_DEV_NAME, or the cluster of the current context, or dev]
+    --wait: string            # Wait until the cluster is ready again with the remaining nodes [default: 60s]
+    --output(-o): string@"nu-complete kr dev heal output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help
+  ]
+
+  def "nu-complete kr dev supervise roles" [] {
+    [ "combined" "separate" ]
+  }
+
+  def "nu-complete kr dev supervise profile" [] {
+    [ "fast" "real" ]
+  }
+
+  # Runs the cluster that `up -d` starts
+  export extern "kr dev supervise" [
+    --name: string            # Name of the cluster [default: $KR_DEV_NAME, or dev]
+    --nodes(-n): string       # Number of brokers [default: 3]
+    --controllers: string     # Number of controllers [default: 3, or 1 with fewer than 3 brokers]
+    --roles: string@"nu-complete kr dev supervise roles" # Run controllers in the broker nodes, or in nodes of their own [default: combined]
+    --log-dirs: string        # Number of log directories of each broker [default: 1]
+    --racks: string           # Rack names, assigned to the brokers in turn
+    --listen: string          # Listen on this address too, for clients in containers and on other machines; 0.0.0.0 is every address. The cluster has no authentication: anyone who can reach it has full access
+    --advertise: string       # Address that clients from elsewhere connect to. A port is that of the first broker; the others follow [default: the address that the client connected to]
+    --profile: string@"nu-complete kr dev supervise profile" # Timers: `fast` reacts to failures within milliseconds, `real` uses Kafka's defaults [default: fast]
+    --set: string             # Set a Kafka property on every node; times and sizes may have units, such as 7d or 1Gi; may be repeated
+    --topic: string           # Create this topic if it does not exist; may be repeated
+    --port: string            # Port of the first broker; the others follow; 0 selects free ports [default: 9092]
+    --metadata: path          # Start a new cluster with the brokers, racks, topics, configs, users, ACLs and quotas of a metadata snapshot, such as `kr migrate dry-run --out` writes
+    --ephemeral               # Delete the cluster when it stops
+    --fresh                   # Delete the data of an earlier cluster with this name first
+    --detach(-d)              # Run the cluster in the background
+    --wait: string            # Maximum time to wait until the cluster is ready [default: 60s]
+    --ready-fd: string        # Write one line of JSON to this file descriptor when the cluster is ready
+    --context(-c): string     # Context to use, see `kr context list`
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --help(-h)                # Print help (see more with '--help')
+  ]
+
   # Create, list, describe, configure and delete topics
   export extern "kr topic" [
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
@@ -711,7 +1193,7 @@ module completions {
     --where: string           # Only print records that match, such as `key == "a" && value.amount > 10`
     --filter: string          # Only print records that match, such as `key == "a" && value.amount > 10`
     --key: string             # Only print records with this key; reads only the partition of the key
-    --partitioner: string@"nu-complete kr topic consume partitioner" # Partitioner of the producer that wrote the --key
+    --partitioner: string@"nu-complete kr topic consume partitioner" # Partitioner of the producer that wrote the --key; random searches all partitions
     --format(-f): string      # Format of a record; --help lists its tokens
     --json(-J)                # Print one JSON object per line, as `kr produce -J` reads it
     --output: string@"nu-complete kr topic consume output" # Output format: value or json
@@ -738,241 +1220,6 @@ module completions {
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
     ...names: string          # Topics to read
-  ]
-
-  # List and describe partitions, elect leaders, compare replicas
-  export extern "kr partition" [
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
-  ]
-
-  def "nu-complete kr partition list output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
-  }
-
-  # List partitions with leaders, replicas and offsets
-  export extern "kr partition list" [
-    --topic(-t): string       # Same as TOPIC
-    --regex                   # Treat names as regular expressions that match whole names
-    --prefix                  # Treat names as name prefixes
-    --internal                # Include partitions of Kafka's internal topics
-    --leader: string          # Only show partitions that this broker leads
-    --broker: string          # Only show partitions with a replica on this broker
-    --under-replicated        # Only show topics or partitions with replicas missing from the ISR
-    --under-min-isr           # Only show topics or partitions with fewer in-sync replicas than min.insync.replicas
-    --at-min-isr              # Only show topics or partitions with exactly min.insync.replicas in-sync replicas
-    --offline                 # Only show topics or partitions without a leader
-    --output(-o): string@"nu-complete kr partition list output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
-    --columns: string         # Only show these columns, in this order; table headings and field names both work
-    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
-    --no-headers              # Omit the header row
-    --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
-    ...names: string          # Topic names; `-` reads them from standard input
-  ]
-
-  def "nu-complete kr partition describe output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
-  }
-
-  # Show the state of each replica
-  export extern "kr partition describe" [
-    --topic(-t): string       # Select all partitions of this topic; may be repeated
-    --partitions(-p): string  # Select only these partitions of the topics, such as 0,2,4-7
-    --epochs                  # Also show leader epochs with their first offset and the time of their first batch
-    --output(-o): string@"nu-complete kr partition describe output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
-    --columns: string         # Only show these columns, in this order; table headings and field names both work
-    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
-    --no-headers              # Omit the header row
-    --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
-    ...places: string         # Partitions, as TOPIC-NUMBER
-  ]
-
-  # Elect leaders
-  export extern "kr partition leaders" [
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
-  ]
-
-  def "nu-complete kr partition leaders elect output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
-  }
-
-  # Elect preferred leaders, or any live replica with --unclean
-  export extern "kr partition leaders elect" [
-    --topic(-t): string       # Select all partitions of this topic; may be repeated
-    --partitions(-p): string  # Select only these partitions of the topics, such as 0,2,4-7
-    --preferred               # Elect the preferred leader: the first replica, if it is in sync
-    --unclean                 # Elect any live replica of partitions without a leader; records that only other replicas have are lost
-    --all                     # Select all partitions that need an election
-    --from-file: string       # Read partitions from a file in the format of kafka-leader-election; `-` is standard input
-    --dry-run                 # Show what would change, without changing anything
-    --yes(-y)                 # Do not ask for confirmation
-    --output(-o): string@"nu-complete kr partition leaders elect output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
-    --columns: string         # Only show these columns, in this order; table headings and field names both work
-    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
-    --no-headers              # Omit the header row
-    --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
-    ...places: string         # Partitions, as TOPIC-NUMBER
-  ]
-
-  def "nu-complete kr partition elect output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
-  }
-
-  # Same as `kr partition leaders elect`
-  export extern "kr partition elect" [
-    --topic(-t): string       # Select all partitions of this topic; may be repeated
-    --partitions(-p): string  # Select only these partitions of the topics, such as 0,2,4-7
-    --preferred               # Elect the preferred leader: the first replica, if it is in sync
-    --unclean                 # Elect any live replica of partitions without a leader; records that only other replicas have are lost
-    --all                     # Select all partitions that need an election
-    --from-file: string       # Read partitions from a file in the format of kafka-leader-election; `-` is standard input
-    --dry-run                 # Show what would change, without changing anything
-    --yes(-y)                 # Do not ask for confirmation
-    --output(-o): string@"nu-complete kr partition elect output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
-    --columns: string         # Only show these columns, in this order; table headings and field names both work
-    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
-    --no-headers              # Omit the header row
-    --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
-    ...places: string         # Partitions, as TOPIC-NUMBER
-  ]
-
-  def "nu-complete kr partition explain output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
-  }
-
-  # Explain why partitions are under-replicated or have no leader
-  export extern "kr partition explain" [
-    --topic(-t): string       # Select all partitions of this topic; may be repeated
-    --partitions(-p): string  # Select only these partitions of the topics, such as 0,2,4-7
-    --interval: string        # Time between the two measurements of each replica
-    --output(-o): string@"nu-complete kr partition explain output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
-    --columns: string         # Only show these columns, in this order; table headings and field names both work
-    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
-    --no-headers              # Omit the header row
-    --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
-    ...places: string         # Partitions, as TOPIC-NUMBER
-  ]
-
-  def "nu-complete kr partition verify output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
-  }
-
-  # Compare the data of replicas, batch by batch
-  export extern "kr partition verify" [
-    --topic(-t): string       # Select all partitions of this topic; may be repeated
-    --partitions(-p): string  # Select only these partitions of the topics, such as 0,2,4-7
-    --last: string            # Only compare this many offsets before the end of each partition [default: all]
-    --output(-o): string@"nu-complete kr partition verify output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
-    --columns: string         # Only show these columns, in this order; table headings and field names both work
-    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
-    --no-headers              # Omit the header row
-    --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
-    ...places: string         # Partitions, as TOPIC-NUMBER
   ]
 
   # List and describe consumer groups, show their lag, reset their offsets
@@ -1109,7 +1356,7 @@ module completions {
     --regex                   # Treat GROUP as regular expressions that match whole names
     --prefix                  # Treat GROUP as name prefixes
     --all-groups              # Select all groups
-    --between: string         # Time between the two measurements; should exceed the members' auto.commit.interval.ms
+    --between: string         # Time between two measurements; should exceed the members' auto.commit.interval.ms
     --output(-o): string@"nu-complete kr group explain output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
@@ -1234,6 +1481,10 @@ module completions {
     ...names: string          # Group names; `-` reads them from standard input
   ]
 
+  def "nu-complete kr group create group_type" [] {
+    [ "classic" "share" ]
+  }
+
   def "nu-complete kr group create output" [] {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
   }
@@ -1242,6 +1493,7 @@ module completions {
   export extern "kr group create" [
     --topic(-t): string       # Topic, or some of its partitions (orders:0,2-5); may be repeated
     --to: string              # Position to start at: earliest, latest, OFFSET, TIME, -DURATION
+    --type: string@"nu-complete kr group create group_type" # Type of the group that will use the offsets
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
     --output(-o): string@"nu-complete kr group create output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
@@ -1261,7 +1513,7 @@ module completions {
     --quiet(-q)               # Print only errors to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
     name: string              # Name of the group
   ]
 
@@ -1690,6 +1942,659 @@ module completions {
     ...names: string          # Group names; `-` reads them from standard input
   ]
 
+  # List and describe partitions, elect leaders, compare replicas
+  export extern "kr partition" [
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help
+  ]
+
+  def "nu-complete kr partition list output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # List partitions with leaders, replicas and offsets
+  export extern "kr partition list" [
+    --topic(-t): string       # Same as TOPIC
+    --regex                   # Treat names as regular expressions that match whole names
+    --prefix                  # Treat names as name prefixes
+    --internal                # Include partitions of Kafka's internal topics
+    --leader: string          # Only show partitions that this broker leads
+    --broker: string          # Only show partitions with a replica on this broker
+    --under-replicated        # Only show topics or partitions with replicas missing from the ISR
+    --under-min-isr           # Only show topics or partitions with fewer in-sync replicas than min.insync.replicas
+    --at-min-isr              # Only show topics or partitions with exactly min.insync.replicas in-sync replicas
+    --offline                 # Only show topics or partitions without a leader
+    --output(-o): string@"nu-complete kr partition list output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help
+    ...names: string          # Topic names; `-` reads them from standard input
+  ]
+
+  def "nu-complete kr partition describe output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Show the state of each replica
+  export extern "kr partition describe" [
+    --topic(-t): string       # Select all partitions of this topic; may be repeated
+    --partitions(-p): string  # Select only these partitions of the topics, such as 0,2,4-7
+    --epochs                  # Also show leader epochs with their first offset and the time of their first batch
+    --output(-o): string@"nu-complete kr partition describe output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help
+    ...places: string         # Partitions, as TOPIC-NUMBER
+  ]
+
+  # Elect leaders
+  export extern "kr partition leaders" [
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help
+  ]
+
+  def "nu-complete kr partition leaders elect output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Elect preferred leaders, or any live replica with --unclean
+  export extern "kr partition leaders elect" [
+    --topic(-t): string       # Select all partitions of this topic; may be repeated
+    --partitions(-p): string  # Select only these partitions of the topics, such as 0,2,4-7
+    --preferred               # Elect the preferred leader: the first replica, if it is in sync
+    --unclean                 # Elect any live replica of partitions without a leader; records that only other replicas have are lost
+    --all                     # Select all partitions that need an election
+    --from-file: string       # Read partitions from a file in the format of kafka-leader-election; `-` is standard input
+    --dry-run                 # Show what would change, without changing anything
+    --yes(-y)                 # Do not ask for confirmation
+    --output(-o): string@"nu-complete kr partition leaders elect output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help
+    ...places: string         # Partitions, as TOPIC-NUMBER
+  ]
+
+  def "nu-complete kr partition elect output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Same as `kr partition leaders elect`
+  export extern "kr partition elect" [
+    --topic(-t): string       # Select all partitions of this topic; may be repeated
+    --partitions(-p): string  # Select only these partitions of the topics, such as 0,2,4-7
+    --preferred               # Elect the preferred leader: the first replica, if it is in sync
+    --unclean                 # Elect any live replica of partitions without a leader; records that only other replicas have are lost
+    --all                     # Select all partitions that need an election
+    --from-file: string       # Read partitions from a file in the format of kafka-leader-election; `-` is standard input
+    --dry-run                 # Show what would change, without changing anything
+    --yes(-y)                 # Do not ask for confirmation
+    --output(-o): string@"nu-complete kr partition elect output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help
+    ...places: string         # Partitions, as TOPIC-NUMBER
+  ]
+
+  def "nu-complete kr partition explain output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Explain why partitions are under-replicated or have no leader
+  export extern "kr partition explain" [
+    --topic(-t): string       # Select all partitions of this topic; may be repeated
+    --partitions(-p): string  # Select only these partitions of the topics, such as 0,2,4-7
+    --interval: string        # Time between the two measurements of each replica
+    --output(-o): string@"nu-complete kr partition explain output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help
+    ...places: string         # Partitions, as TOPIC-NUMBER
+  ]
+
+  def "nu-complete kr partition verify output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Compare the data of replicas, batch by batch
+  export extern "kr partition verify" [
+    --topic(-t): string       # Select all partitions of this topic; may be repeated
+    --partitions(-p): string  # Select only these partitions of the topics, such as 0,2,4-7
+    --last: string            # Only compare this many offsets before the end of each partition [default: all]
+    --output(-o): string@"nu-complete kr partition verify output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help
+    ...places: string         # Partitions, as TOPIC-NUMBER
+  ]
+
+  def "nu-complete kr produce partitioner" [] {
+    [ "murmur2" "consistent" "fnv1a" "random" ]
+  }
+
+  def "nu-complete kr produce ignore" [] {
+    [ "partition" "timestamp" "headers" ]
+  }
+
+  def "nu-complete kr produce compression" [] {
+    [ "none" "gzip" "snappy" "lz4" "zstd" ]
+  }
+
+  def "nu-complete kr produce acks" [] {
+    [ "all" "1" "0" ]
+  }
+
+  def "nu-complete kr produce output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" ]
+  }
+
+  # Write records to a topic from standard input or files
+  export extern "kr produce" [
+    --topic(-t): string       # Same as TOPIC
+    --key(-k): string         # Key for records without one
+    --key-delim(-K): string   # Text between key and value in each line, such as :
+    --delim(-D): string       # Text between records [default: \\n]
+    --header(-H): string      # Add a header to every record; may be repeated
+    --partition(-p): string   # Partition to write to [default: from the input, or selected by the key]
+    --partitioner: string@"nu-complete kr produce partitioner" # How a key selects its partition
+    --timestamp(-T): string   # Timestamp of every record: a date, RFC 3339, -1h, or @ and the seconds or milliseconds since 1970 [default: from the input, or now]
+    --null(-Z)                # Treat empty keys and values as null; a null value is a tombstone
+    --json(-J)                # Read one JSON object per line, as `kr consume -J` prints it
+    --format(-f): string      # Format of the input; --help lists its tokens
+    --ignore: string@"nu-complete kr produce ignore" # Ignore these fields of the input
+    --binary                  # Write the input byte for byte: keep CR and byte-order marks, do not decode UTF-16
+    --file-per-record         # Write each file as one record
+    --compression(-z): string@"nu-complete kr produce compression" # Compression codec
+    --acks: string@"nu-complete kr produce acks" # Replicas that must acknowledge a record
+    --txn: string             # Write all records in one transaction with this transactional id
+    --txn-timeout: string     # Time after which the broker aborts the transaction
+    --rate: string            # Maximum rate per second: 100 for records, 1MiB for bytes
+    --output(-o): string@"nu-complete kr produce output" # Output format of the summary
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help (see more with '--help')
+    topic?: string            # Topic to write to. With -J, or %t in -f, use - to let each record name its topic
+    ...files: path            # Files to read; - is standard input [default: -]
+  ]
+
+  def "nu-complete kr consume ack" [] {
+    [ "accept" "release" "reject" ]
+  }
+
+  def "nu-complete kr consume partitioner" [] {
+    [ "murmur2" "consistent" "fnv1a" "random" ]
+  }
+
+  def "nu-complete kr consume output" [] {
+    [ "value" "json" ]
+  }
+
+  # Read records from topics
+  export extern "kr consume" [
+    --topic(-t): string       # Same as TOPIC
+    --regex                   # Treat names as regular expressions that match whole names; topics created later are not included
+    --partition(-p): string   # Only read these partitions, such as 0,2,4-7; may be repeated
+    --offset(-o): string      # Position to start at: start, end, an offset, -N for the last N of each partition, a TIME, or FROM:UNTIL
+    --until: string           # Position to stop at: an offset or a TIME; the record there is not read [default: the current end]
+    --tail: string            # Only print the last N records of all partitions together, by timestamp
+    --max-messages(-n): string # Stop after N records
+    --per-partition: string   # Stop reading each partition after N records
+    --follow(-F)              # Keep running and print new records as they arrive
+    --group(-g): string       # Join this consumer group and start at its committed offsets
+    --commit                  # Commit the offsets of printed records
+    --instance-id: string     # Join as a static member with this group.instance.id, which keeps its partitions during a short absence
+    --share: string           # Join this share group, which gives each record to one of its members
+    --ack: string@"nu-complete kr consume ack" # Acknowledgement of printed records in a share group
+    --where: string           # Only print records that match, such as `key == "a" && value.amount > 10`
+    --filter: string          # Only print records that match, such as `key == "a" && value.amount > 10`
+    --key: string             # Only print records with this key; reads only the partition of the key
+    --partitioner: string@"nu-complete kr consume partitioner" # Partitioner of the producer that wrote the --key; random searches all partitions
+    --format(-f): string      # Format of a record; --help lists its tokens
+    --json(-J)                # Print one JSON object per line, as `kr produce -J` reads it
+    --output: string@"nu-complete kr consume output" # Output format: value or json
+    --decode                  # Print the records of Kafka's internal topics in readable form
+    --json-values             # In JSON output, embed keys and values that are JSON themselves
+    --no-value                # Omit values
+    --headers-only            # Omit keys and values
+    --truncate: string        # Cut keys and values after this many bytes
+    --show-null(-Z)           # Print NULL for missing keys and values
+    --uncommitted             # Include records of open and aborted transactions
+    --rack: string            # Read from replicas in this rack if possible
+    --rate: string            # Maximum rate per second: 100 for records, 1MiB for bytes
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help (see more with '--help')
+    ...names: string          # Topics to read
+  ]
+
+  def "nu-complete kr tail ack" [] {
+    [ "accept" "release" "reject" ]
+  }
+
+  def "nu-complete kr tail partitioner" [] {
+    [ "murmur2" "consistent" "fnv1a" "random" ]
+  }
+
+  def "nu-complete kr tail output" [] {
+    [ "value" "json" ]
+  }
+
+  # Print the last records of topics and keep following
+  export extern "kr tail" [
+    --topic(-t): string       # Same as TOPIC
+    --regex                   # Treat names as regular expressions that match whole names; topics created later are not included
+    --partition(-p): string   # Only read these partitions, such as 0,2,4-7; may be repeated
+    --offset(-o): string      # Position to start at: start, end, an offset, -N for the last N of each partition, a TIME, or FROM:UNTIL
+    --until: string           # Position to stop at: an offset or a TIME; the record there is not read [default: the current end]
+    --tail: string            # Only print the last N records of all partitions together, by timestamp
+    --max-messages(-n): string # Stop after N records
+    --per-partition: string   # Stop reading each partition after N records
+    --follow(-F)              # Keep running and print new records as they arrive
+    --group(-g): string       # Join this consumer group and start at its committed offsets
+    --commit                  # Commit the offsets of printed records
+    --instance-id: string     # Join as a static member with this group.instance.id, which keeps its partitions during a short absence
+    --share: string           # Join this share group, which gives each record to one of its members
+    --ack: string@"nu-complete kr tail ack" # Acknowledgement of printed records in a share group
+    --where: string           # Only print records that match, such as `key == "a" && value.amount > 10`
+    --filter: string          # Only print records that match, such as `key == "a" && value.amount > 10`
+    --key: string             # Only print records with this key; reads only the partition of the key
+    --partitioner: string@"nu-complete kr tail partitioner" # Partitioner of the producer that wrote the --key; random searches all partitions
+    --format(-f): string      # Format of a record; --help lists its tokens
+    --json(-J)                # Print one JSON object per line, as `kr produce -J` reads it
+    --output: string@"nu-complete kr tail output" # Output format: value or json
+    --decode                  # Print the records of Kafka's internal topics in readable form
+    --json-values             # In JSON output, embed keys and values that are JSON themselves
+    --no-value                # Omit values
+    --headers-only            # Omit keys and values
+    --truncate: string        # Cut keys and values after this many bytes
+    --show-null(-Z)           # Print NULL for missing keys and values
+    --uncommitted             # Include records of open and aborted transactions
+    --rack: string            # Read from replicas in this rack if possible
+    --rate: string            # Maximum rate per second: 100 for records, 1MiB for bytes
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help (see more with '--help')
+    ...names: string          # Topics to read
+  ]
+
+  # Show the partition that a record key belongs to
+  export extern "kr key" [
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help
+  ]
+
+  def "nu-complete kr key partition partitioner" [] {
+    [ "murmur2" "consistent" "fnv1a" "random" ]
+  }
+
+  def "nu-complete kr key partition output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Show the partition of record keys
+  export extern "kr key partition" [
+    --topic(-t): string       # Topic to take the number of partitions from
+    --partitions: string      # Number of partitions, instead of --topic
+    --partitioner: string@"nu-complete kr key partition partitioner" # Partitioner of the producer
+    --output(-o): string@"nu-complete kr key partition output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help (see more with '--help')
+    ...keys: string           # Keys
+  ]
+
+  def "nu-complete kr tui theme" [] {
+    [ "dark" "light" "high-contrast" "deuteranopia" "tritanopia" "mono" ]
+  }
+
+  # Open a live view of the cluster: leaders, ISRs, epochs, consumer lag
+  export extern "kr tui" [
+    --theme: string@"nu-complete kr tui theme" # Color theme [default: dark, or mono on terminals without colors]
+    --ascii                   # Use ASCII characters only
+    --no-mouse                # Disable mouse support
+    --read-only               # Refuse all changes, even if the context allows them
+    --no-record               # Do not record this session
+    --replay: path            # Replay a recording (.krs); press w on the screen to see where they are stored
+    --at: string              # Start the replay at a time (12:04:22), after the beginning (+1m) or before the end (-10s)
+    --speed: string           # Replay speed, as a multiple of the original
+    --export: path            # Export the page at that moment to a .svg, .html, .txt, .csv or .json file
+    --size: string            # Size of the exported page, such as 120x40 [default: as recorded]
+    --press: string           # Keys to press before the export, such as "5 down enter" [default: the recorded page]
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help (see more with '--help')
+  ]
+
+  def "nu-complete kr pulse output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Print a summary of the health of the cluster
+  export extern "kr pulse" [
+    --output(-o): string@"nu-complete kr pulse output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help
+  ]
+
+  def "nu-complete kr doctor fail_on" [] {
+    [ "info" "warning" "error" ]
+  }
+
+  def "nu-complete kr doctor output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Find problems in the cluster and suggest fixes
+  export extern "kr doctor" [
+    --fail-on: string@"nu-complete kr doctor fail_on" # Exit with code 3 if a finding has at least this severity
+    --only: string            # Only run these checks
+    --list                    # List the checks without running them
+    --output(-o): string@"nu-complete kr doctor output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help (see more with '--help')
+  ]
+
+  def "nu-complete kr watch kinds" [] {
+    [ "leader" "isr-" "isr+" "replicas" "fence" "unfence" "broker" "controller" "voters" "topic" "config" "group" "blind" ]
+  }
+
+  def "nu-complete kr watch form" [] {
+    [ "lines" "jsonl" ]
+  }
+
+  # Print cluster events as they happen
+  export extern "kr watch" [
+    --kind: string@"nu-complete kr watch kinds" # Only these kinds of events, separated by commas
+    --topic: string           # Only events of this topic; may be repeated
+    --partition(-p): string   # Only events of this partition of the topic
+    --broker: string          # Only events about this broker, its leaders and its ISR memberships
+    --since-start             # Start with past events, as far back as the metadata log goes
+    --poll                    # Poll the cluster instead of following the metadata log
+    --all                     # Print every event instead of summarizing similar ones
+    --for: string             # Stop after this time
+    --count(-n): string       # Stop after this many events
+    --output(-o): string@"nu-complete kr watch form" # Output format
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help (see more with '--help')
+  ]
+
+  def "nu-complete kr diff section" [] {
+    [ "topics" "configs" "acls" "quotas" "users" "groups" "features" ]
+  }
+
+  def "nu-complete kr diff output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Compare two clusters
+  export extern "kr diff" [
+    --section: string@"nu-complete kr diff section" # Only compare this part [default: everything that both clusters support]
+    --include-internal        # Include Kafka's internal topics
+    --output(-o): string@"nu-complete kr diff output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help (see more with '--help')
+    left: string              # First cluster: a context, or HOST:PORT of a broker
+    right: string             # Second cluster
+  ]
+
+  # Print the records of Kafka's internal topics in readable form
+  export extern "kr decode" [
+    --partition(-p): string   # Only read these partitions, such as 0,2,4-7; may be repeated
+    --offset(-o): string      # Position to start at: start, end, an offset, -N for the last N of each partition, a TIME, or FROM:UNTIL
+    --until: string           # Position to stop at: an offset or a TIME; the record there is not read [default: the current end]
+    --tail: string            # Only print the last N records of all partitions together, by timestamp
+    --max-messages(-n): string # Stop after N records
+    --follow(-F)              # Keep running and print new records as they arrive
+    --json(-J)                # Print one JSON object per line
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help (see more with '--help')
+    topic: string             # __consumer_offsets, __transaction_state, __share_group_state or __cluster_metadata
+  ]
+
   # Show the brokers, controllers and balance of the cluster
   export extern "kr cluster" [
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
@@ -1851,6 +2756,425 @@ module completions {
     --help(-h)                # Print help (see more with '--help')
   ]
 
+  # List, describe and configure brokers
+  export extern "kr broker" [
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help
+  ]
+
+  def "nu-complete kr broker list output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # List brokers, including fenced ones
+  export extern "kr broker list" [
+    --fenced                  # Only show fenced brokers
+    --output(-o): string@"nu-complete kr broker list output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help
+  ]
+
+  def "nu-complete kr broker describe output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Show address, version, features, leaders and replicas of a broker
+  export extern "kr broker describe" [
+    --output(-o): string@"nu-complete kr broker describe output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help
+    ...brokers: string        # Broker ids: 1, 1-3 or 0,2-4
+  ]
+
+  # Get, set and compare broker configs
+  export extern "kr broker config" [
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help
+  ]
+
+  def "nu-complete kr broker config get output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Show configs and the source of each value
+  export extern "kr broker config get" [
+    --default                 # Use the cluster-wide defaults instead of one broker
+    --all                     # Include defaults and inherited values
+    --key(-k): string         # Only show this key, even if it has its default value; may be repeated
+    --output(-o): string@"nu-complete kr broker config get output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help
+    ...brokers: string        # Broker ids: 1, 1-3 or 0,2-4
+  ]
+
+  def "nu-complete kr broker config set output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Set configs while the broker runs: KEY=VALUE..
+  export extern "kr broker config set" [
+    --default                 # Use the cluster-wide defaults instead of one broker
+    --dry-run                 # Show what would change, without changing anything
+    --yes(-y)                 # Do not ask for confirmation
+    --output(-o): string@"nu-complete kr broker config set output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help
+    ...given: string          # Broker id (not with --default), then KEY=VALUE pairs
+  ]
+
+  def "nu-complete kr broker config unset output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Remove overrides, so that the default applies again
+  export extern "kr broker config unset" [
+    --default                 # Use the cluster-wide defaults instead of one broker
+    --dry-run                 # Show what would change, without changing anything
+    --yes(-y)                 # Do not ask for confirmation
+    --output(-o): string@"nu-complete kr broker config unset output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help
+    ...given: string          # Broker id (not with --default), then keys
+  ]
+
+  def "nu-complete kr broker config diff output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Show configs that differ between brokers; exit code 3 if any do
+  export extern "kr broker config diff" [
+    --all                     # Include configs that always differ: ids, addresses, directories, racks
+    --output(-o): string@"nu-complete kr broker config diff output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help
+    ...brokers: string        # Broker ids: 1, 1-3 or 0,2-4 [default: all]
+  ]
+
+  # Get and set log levels of a broker
+  export extern "kr broker logger" [
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help
+  ]
+
+  def "nu-complete kr broker logger list output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Show the log level of each logger
+  export extern "kr broker logger list" [
+    --output(-o): string@"nu-complete kr broker logger list output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help
+    broker: string            # Broker id
+    ...loggers: string        # Only show this logger; may be repeated
+  ]
+
+  def "nu-complete kr broker logger set output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Set log levels: LOGGER=LEVEL..
+  export extern "kr broker logger set" [
+    --dry-run                 # Show what would change, without changing anything
+    --yes(-y)                 # Do not ask for confirmation
+    --output(-o): string@"nu-complete kr broker logger set output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help
+    broker: string            # Broker id
+    ...levels: string         # Loggers with their new level: FATAL, ERROR, WARN, INFO, DEBUG or TRACE
+  ]
+
+  def "nu-complete kr broker logger reset output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Reset loggers to the level of the root logger
+  export extern "kr broker logger reset" [
+    --dry-run                 # Show what would change, without changing anything
+    --yes(-y)                 # Do not ask for confirmation
+    --output(-o): string@"nu-complete kr broker logger reset output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help
+    broker: string            # Broker id
+    ...loggers: string        # Loggers
+  ]
+
+  def "nu-complete kr broker unregister output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Remove the registration of a broker that will not return
+  export extern "kr broker unregister" [
+    --even-active             # Unregister a broker that is still running; it registers again at its next start
+    --dry-run                 # Show what would change, without changing anything
+    --yes(-y)                 # Do not ask for confirmation
+    --output(-o): string@"nu-complete kr broker unregister output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help
+    broker: string            # Broker id
+  ]
+
+  # List controllers and unregister lost ones
+  export extern "kr controller" [
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help
+  ]
+
+  def "nu-complete kr controller list output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # List controllers, including registered ones that are gone
+  export extern "kr controller list" [
+    --output(-o): string@"nu-complete kr controller list output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help
+  ]
+
+  def "nu-complete kr controller unregister output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Remove the registration of a controller that will not return (Kafka 4.4)
+  export extern "kr controller unregister" [
+    --dry-run                 # Show what would change, without changing anything
+    --yes(-y)                 # Do not ask for confirmation
+    --output(-o): string@"nu-complete kr controller unregister output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help
+    controller: string        # Controller id
+  ]
+
   # Show the metadata quorum, add and remove voters
   export extern "kr quorum" [
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
@@ -1928,7 +3252,7 @@ module completions {
 
   # Promote an observer controller to voter
   export extern "kr quorum add" [
-    --directory-id: string    # Id of its metadata directory [default: as reported to the leader]
+    --directory-id: string    # Id of its metadata directory [default: the one that it replicates into]
     --endpoint: string        # Listener as NAME://HOST:PORT; may be repeated [default: as registered]
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
@@ -1982,6 +3306,176 @@ module completions {
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help
     controller: string        # Id of the voter
+  ]
+
+  # Get and set configs of topics, brokers, groups and client metrics
+  export extern "kr config" [
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help
+  ]
+
+  def "nu-complete kr config get output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Show configs and the source of each value
+  export extern "kr config get" [
+    --all                     # Include defaults and inherited values
+    --key(-k): string         # Only show this key, even if it has its default value; may be repeated
+    --output(-o): string@"nu-complete kr config get output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help
+    ...entities: string       # topic/NAME, group/NAME, broker/ID, broker/default, logger/ID or client-metrics/NAME
+  ]
+
+  def "nu-complete kr config set output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Set configs: KEY=VALUE..
+  export extern "kr config set" [
+    --from-file: string       # Read more KEY=VALUE lines from a properties file; `-` is standard input
+    --dry-run                 # Show what would change, without changing anything
+    --yes(-y)                 # Do not ask for confirmation
+    --output(-o): string@"nu-complete kr config set output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help
+    entity: string            # topic/NAME, group/NAME, broker/ID, broker/default, logger/ID or client-metrics/NAME
+    ...pairs: string          # Keys with their new values
+  ]
+
+  def "nu-complete kr config unset output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Remove overrides, so that the default applies again
+  export extern "kr config unset" [
+    --dry-run                 # Show what would change, without changing anything
+    --yes(-y)                 # Do not ask for confirmation
+    --output(-o): string@"nu-complete kr config unset output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help
+    entity: string            # topic/NAME, group/NAME, broker/ID, broker/default, logger/ID or client-metrics/NAME
+    ...keys: string           # Keys to remove
+  ]
+
+  def "nu-complete kr config append output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Add items to list configs: KEY=ITEM,..
+  export extern "kr config append" [
+    --from-file: string       # Read more KEY=VALUE lines from a properties file; `-` is standard input
+    --dry-run                 # Show what would change, without changing anything
+    --yes(-y)                 # Do not ask for confirmation
+    --output(-o): string@"nu-complete kr config append output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help
+    entity: string            # topic/NAME, group/NAME, broker/ID, broker/default, logger/ID or client-metrics/NAME
+    ...pairs: string          # Keys with their new values
+  ]
+
+  def "nu-complete kr config subtract output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Remove items from list configs: KEY=ITEM,..
+  export extern "kr config subtract" [
+    --from-file: string       # Read more KEY=VALUE lines from a properties file; `-` is standard input
+    --dry-run                 # Show what would change, without changing anything
+    --yes(-y)                 # Do not ask for confirmation
+    --output(-o): string@"nu-complete kr config subtract output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help
+    entity: string            # topic/NAME, group/NAME, broker/ID, broker/default, logger/ID or client-metrics/NAME
+    ...pairs: string          # Keys with their new values
   ]
 
   # Move partitions between brokers
@@ -2357,8 +3851,8 @@ module completions {
     file?: string             # Cancel the reassignments of this plan; `-` reads it from standard input
   ]
 
-  # List, describe and configure brokers
-  export extern "kr broker" [
+  # List and remove replication throttles
+  export extern "kr throttle" [
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
@@ -2374,14 +3868,14 @@ module completions {
     --help(-h)                # Print help
   ]
 
-  def "nu-complete kr broker list output" [] {
+  def "nu-complete kr throttle list output" [] {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
   }
 
-  # List brokers, including fenced ones
-  export extern "kr broker list" [
-    --fenced                  # Only show fenced brokers
-    --output(-o): string@"nu-complete kr broker list output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+  # List replication throttles
+  export extern "kr throttle list" [
+    --stale                   # Only show throttles that no reassignment uses
+    --output(-o): string@"nu-complete kr throttle list output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
     --no-headers              # Omit the header row
@@ -2402,13 +3896,99 @@ module completions {
     --help(-h)                # Print help
   ]
 
-  def "nu-complete kr broker describe output" [] {
+  def "nu-complete kr throttle clear output" [] {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
   }
 
-  # Show address, version, features, leaders and replicas of a broker
-  export extern "kr broker describe" [
-    --output(-o): string@"nu-complete kr broker describe output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+  # Remove replication throttles
+  export extern "kr throttle clear" [
+    --stale                   # Only remove throttles that no reassignment uses
+    --all                     # Remove all throttles, even those that a reassignment uses
+    --dry-run                 # Show what would change, without changing anything
+    --yes(-y)                 # Do not ask for confirmation
+    --output(-o): string@"nu-complete kr throttle clear output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help
+  ]
+
+  # List log directories and move replicas between them
+  export extern "kr logdir" [
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help
+  ]
+
+  def "nu-complete kr logdir list by" [] {
+    [ "dir" "broker" "topic" ]
+  }
+
+  def "nu-complete kr logdir list sort" [] {
+    [ "name" "size" ]
+  }
+
+  def "nu-complete kr logdir list output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # List log directories with their size, or sum them up by broker or topic
+  export extern "kr logdir list" [
+    --broker: string          # Only show these brokers: 1, 1-3 or 0,2-4
+    --by: string@"nu-complete kr logdir list by" # Sum up by directory, broker or topic
+    --sort: string@"nu-complete kr logdir list sort" # Sort order
+    --output(-o): string@"nu-complete kr logdir list output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help (see more with '--help')
+  ]
+
+  def "nu-complete kr logdir describe output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Show the replicas in log directories
+  export extern "kr logdir describe" [
+    --topic(-t): string       # Only show replicas of these topics
+    --output(-o): string@"nu-complete kr logdir describe output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
     --no-headers              # Omit the header row
@@ -2427,67 +4007,18 @@ module completions {
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help
-    ...brokers: string        # Broker ids: 1, 1-3 or 0,2-4
+    ...brokers: string        # Only show these brokers: 1, 1-3 or 0,2-4
   ]
 
-  # Get, set and compare broker configs
-  export extern "kr broker config" [
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
-  ]
-
-  def "nu-complete kr broker config get output" [] {
+  def "nu-complete kr logdir move output" [] {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
   }
 
-  # Show configs and the source of each value
-  export extern "kr broker config get" [
-    --default                 # Use the cluster-wide defaults instead of one broker
-    --all                     # Include defaults and inherited values
-    --key(-k): string         # Only show this key, even if it has its default value; may be repeated
-    --output(-o): string@"nu-complete kr broker config get output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
-    --columns: string         # Only show these columns, in this order; table headings and field names both work
-    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
-    --no-headers              # Omit the header row
-    --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
-    ...brokers: string        # Broker ids: 1, 1-3 or 0,2-4
-  ]
-
-  def "nu-complete kr broker config set output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
-  }
-
-  # Set configs while the broker runs: KEY=VALUE..
-  export extern "kr broker config set" [
-    --default                 # Use the cluster-wide defaults instead of one broker
+  # Move replicas to another log directory of the same broker
+  export extern "kr logdir move" [
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
-    --output(-o): string@"nu-complete kr broker config set output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --output(-o): string@"nu-complete kr logdir move output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
     --no-headers              # Omit the header row
@@ -2505,398 +4036,38 @@ module completions {
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help
-    ...given: string          # Broker id (not with --default), then KEY=VALUE pairs
+    ...moves: string          # Replica and its new directory: TOPIC-PARTITION@BROKER:/DIR
   ]
 
-  def "nu-complete kr broker config unset output" [] {
+  # List transactions, find and abort hanging ones
+  export extern "kr txn" [
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help
+  ]
+
+  def "nu-complete kr txn list output" [] {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
   }
 
-  # Remove overrides, so that the default applies again
-  export extern "kr broker config unset" [
-    --default                 # Use the cluster-wide defaults instead of one broker
-    --dry-run                 # Show what would change, without changing anything
-    --yes(-y)                 # Do not ask for confirmation
-    --output(-o): string@"nu-complete kr broker config unset output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
-    --columns: string         # Only show these columns, in this order; table headings and field names both work
-    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
-    --no-headers              # Omit the header row
-    --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
-    ...given: string          # Broker id (not with --default), then keys
-  ]
-
-  def "nu-complete kr broker config diff output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
-  }
-
-  # Show configs that differ between brokers; exit code 3 if any do
-  export extern "kr broker config diff" [
-    --all                     # Include configs that always differ: ids, addresses, directories, racks
-    --output(-o): string@"nu-complete kr broker config diff output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
-    --columns: string         # Only show these columns, in this order; table headings and field names both work
-    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
-    --no-headers              # Omit the header row
-    --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
-    ...brokers: string        # Broker ids: 1, 1-3 or 0,2-4 [default: all]
-  ]
-
-  # Get and set log levels of a broker
-  export extern "kr broker logger" [
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
-  ]
-
-  def "nu-complete kr broker logger list output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
-  }
-
-  # Show the log level of each logger
-  export extern "kr broker logger list" [
-    --output(-o): string@"nu-complete kr broker logger list output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
-    --columns: string         # Only show these columns, in this order; table headings and field names both work
-    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
-    --no-headers              # Omit the header row
-    --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
-    broker: string            # Broker id
-    ...loggers: string        # Only show this logger; may be repeated
-  ]
-
-  def "nu-complete kr broker logger set output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
-  }
-
-  # Set log levels: LOGGER=LEVEL..
-  export extern "kr broker logger set" [
-    --dry-run                 # Show what would change, without changing anything
-    --yes(-y)                 # Do not ask for confirmation
-    --output(-o): string@"nu-complete kr broker logger set output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
-    --columns: string         # Only show these columns, in this order; table headings and field names both work
-    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
-    --no-headers              # Omit the header row
-    --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
-    broker: string            # Broker id
-    ...levels: string         # Loggers with their new level: FATAL, ERROR, WARN, INFO, DEBUG or TRACE
-  ]
-
-  def "nu-complete kr broker logger reset output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
-  }
-
-  # Reset loggers to the level of the root logger
-  export extern "kr broker logger reset" [
-    --dry-run                 # Show what would change, without changing anything
-    --yes(-y)                 # Do not ask for confirmation
-    --output(-o): string@"nu-complete kr broker logger reset output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
-    --columns: string         # Only show these columns, in this order; table headings and field names both work
-    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
-    --no-headers              # Omit the header row
-    --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
-    broker: string            # Broker id
-    ...loggers: string        # Loggers
-  ]
-
-  def "nu-complete kr broker unregister output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
-  }
-
-  # Remove the registration of a broker that will not return
-  export extern "kr broker unregister" [
-    --even-active             # Unregister a broker that is still running; it registers again at its next start
-    --dry-run                 # Show what would change, without changing anything
-    --yes(-y)                 # Do not ask for confirmation
-    --output(-o): string@"nu-complete kr broker unregister output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
-    --columns: string         # Only show these columns, in this order; table headings and field names both work
-    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
-    --no-headers              # Omit the header row
-    --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
-    broker: string            # Broker id
-  ]
-
-  # Get and set configs of topics, brokers, groups and client metrics
-  export extern "kr config" [
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
-  ]
-
-  def "nu-complete kr config get output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
-  }
-
-  # Show configs and the source of each value
-  export extern "kr config get" [
-    --all                     # Include defaults and inherited values
-    --key(-k): string         # Only show this key, even if it has its default value; may be repeated
-    --output(-o): string@"nu-complete kr config get output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
-    --columns: string         # Only show these columns, in this order; table headings and field names both work
-    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
-    --no-headers              # Omit the header row
-    --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
-    ...entities: string       # topic/NAME, group/NAME, broker/ID, broker/default, logger/ID or client-metrics/NAME
-  ]
-
-  def "nu-complete kr config set output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
-  }
-
-  # Set configs: KEY=VALUE..
-  export extern "kr config set" [
-    --from-file: string       # Read more KEY=VALUE lines from a properties file; `-` is standard input
-    --dry-run                 # Show what would change, without changing anything
-    --yes(-y)                 # Do not ask for confirmation
-    --output(-o): string@"nu-complete kr config set output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
-    --columns: string         # Only show these columns, in this order; table headings and field names both work
-    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
-    --no-headers              # Omit the header row
-    --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
-    entity: string            # topic/NAME, group/NAME, broker/ID, broker/default, logger/ID or client-metrics/NAME
-    ...pairs: string          # Keys with their new values
-  ]
-
-  def "nu-complete kr config unset output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
-  }
-
-  # Remove overrides, so that the default applies again
-  export extern "kr config unset" [
-    --dry-run                 # Show what would change, without changing anything
-    --yes(-y)                 # Do not ask for confirmation
-    --output(-o): string@"nu-complete kr config unset output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
-    --columns: string         # Only show these columns, in this order; table headings and field names both work
-    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
-    --no-headers              # Omit the header row
-    --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
-    entity: string            # topic/NAME, group/NAME, broker/ID, broker/default, logger/ID or client-metrics/NAME
-    ...keys: string           # Keys to remove
-  ]
-
-  def "nu-complete kr config append output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
-  }
-
-  # Add items to list configs: KEY=ITEM,..
-  export extern "kr config append" [
-    --from-file: string       # Read more KEY=VALUE lines from a properties file; `-` is standard input
-    --dry-run                 # Show what would change, without changing anything
-    --yes(-y)                 # Do not ask for confirmation
-    --output(-o): string@"nu-complete kr config append output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
-    --columns: string         # Only show these columns, in this order; table headings and field names both work
-    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
-    --no-headers              # Omit the header row
-    --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
-    entity: string            # topic/NAME, group/NAME, broker/ID, broker/default, logger/ID or client-metrics/NAME
-    ...pairs: string          # Keys with their new values
-  ]
-
-  def "nu-complete kr config subtract output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
-  }
-
-  # Remove items from list configs: KEY=ITEM,..
-  export extern "kr config subtract" [
-    --from-file: string       # Read more KEY=VALUE lines from a properties file; `-` is standard input
-    --dry-run                 # Show what would change, without changing anything
-    --yes(-y)                 # Do not ask for confirmation
-    --output(-o): string@"nu-complete kr config subtract output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
-    --columns: string         # Only show these columns, in this order; table headings and field names both work
-    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
-    --no-headers              # Omit the header row
-    --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
-    entity: string            # topic/NAME, group/NAME, broker/ID, broker/default, logger/ID or client-metrics/NAME
-    ...pairs: string          # Keys with their new values
-  ]
-
-  # Manage subscriptions to client metrics
-  export extern "kr client-metrics" [
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
-  ]
-
-  def "nu-complete kr client-metrics list output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
-  }
-
-  # List subscriptions
-  export extern "kr client-metrics list" [
-    --output(-o): string@"nu-complete kr client-metrics list output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+  # List transactional ids with their states
+  export extern "kr txn list" [
+    --state: string           # Only show transactions in this state: Empty, Ongoing, PrepareCommit, PrepareAbort, CompleteCommit, CompleteAbort, Dead
+    --producer-id: string     # Only show transactions of this producer id; may be repeated
+    --older-than: string      # Only show transactions that run longer than this (Kafka 3.8 and newer)
+    --duration-filter: string # Same as --older-than, in milliseconds, as in Kafka's own tool
+    --id-pattern: string      # Only show transactional ids that match this regular expression as a whole
+    --output(-o): string@"nu-complete kr txn list output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
     --no-headers              # Omit the header row
@@ -2917,13 +4088,13 @@ module completions {
     --help(-h)                # Print help
   ]
 
-  def "nu-complete kr client-metrics describe output" [] {
+  def "nu-complete kr txn describe output" [] {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
   }
 
-  # Show metrics, interval and client selection of subscriptions
-  export extern "kr client-metrics describe" [
-    --output(-o): string@"nu-complete kr client-metrics describe output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+  # Show the state of transactions
+  export extern "kr txn describe" [
+    --output(-o): string@"nu-complete kr txn describe output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
     --no-headers              # Omit the header row
@@ -2942,94 +4113,17 @@ module completions {
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help
-    ...names: string          # Names of the subscriptions [default: all]
+    ...ids: string            # Transactional ids
   ]
 
-  def "nu-complete kr client-metrics set output" [] {
+  def "nu-complete kr txn producers output" [] {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
   }
 
-  # Create or change a subscription
-  export extern "kr client-metrics set" [
-    --metrics: string         # Metric name prefixes, separated by commas; `*` is every metric
-    --interval: string        # Interval between pushes of a client, from 100ms to 1h
-    --match: string           # Only clients that match NAME=REGEX; may be repeated, and all must match
-    --dry-run                 # Show what would change, without changing anything
-    --yes(-y)                 # Do not ask for confirmation
-    --output(-o): string@"nu-complete kr client-metrics set output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
-    --columns: string         # Only show these columns, in this order; table headings and field names both work
-    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
-    --no-headers              # Omit the header row
-    --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
-    name: string              # Name of the subscription
-  ]
-
-  def "nu-complete kr client-metrics delete output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
-  }
-
-  # Delete subscriptions
-  export extern "kr client-metrics delete" [
-    --dry-run                 # Show what would change, without changing anything
-    --yes(-y)                 # Do not ask for confirmation
-    --output(-o): string@"nu-complete kr client-metrics delete output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
-    --columns: string         # Only show these columns, in this order; table headings and field names both work
-    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
-    --no-headers              # Omit the header row
-    --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
-    ...names: string          # Names of the subscriptions
-  ]
-
-  # List controllers and unregister lost ones
-  export extern "kr controller" [
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
-  ]
-
-  def "nu-complete kr controller list output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
-  }
-
-  # List controllers, including registered ones that are gone
-  export extern "kr controller list" [
-    --output(-o): string@"nu-complete kr controller list output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+  # List the active producers of a partition
+  export extern "kr txn producers" [
+    --broker: string          # Ask this broker instead of the partition leader
+    --output(-o): string@"nu-complete kr txn producers output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
     --no-headers              # Omit the header row
@@ -3048,17 +4142,22 @@ module completions {
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help
+    ...partitions: string     # Partitions, as TOPIC-PARTITION
   ]
 
-  def "nu-complete kr controller unregister output" [] {
+  def "nu-complete kr txn hung output" [] {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
   }
 
-  # Remove the registration of a controller that will not return (Kafka 4.4)
-  export extern "kr controller unregister" [
+  # Find hanging transactions, which no coordinator will end
+  export extern "kr txn hung" [
+    --topic(-t): string       # Only search this topic; may be repeated [default: all]
+    --older-than: string      # Ignore transactions with writes within this time; use transaction.max.timeout.ms of the brokers
+    --max-transaction-timeout: string # Same as --older-than, in minutes, as in Kafka's own tool
+    --abort                   # Abort the hanging transactions
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
-    --output(-o): string@"nu-complete kr controller unregister output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --output(-o): string@"nu-complete kr txn hung output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
     --no-headers              # Omit the header row
@@ -3076,7 +4175,66 @@ module completions {
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help
-    controller: string        # Controller id
+  ]
+
+  def "nu-complete kr txn abort output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Abort a hanging transaction in one partition, without its coordinator
+  export extern "kr txn abort" [
+    --start-offset: string    # First offset of the transaction, see `kr txn producers`
+    --even-alive              # Abort the transaction even if its coordinator is going to end it, or may be
+    --dry-run                 # Show what would change, without changing anything
+    --yes(-y)                 # Do not ask for confirmation
+    --output(-o): string@"nu-complete kr txn abort output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help
+    partition: string         # Partition, as TOPIC-PARTITION
+  ]
+
+  def "nu-complete kr txn terminate output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Abort the open transaction of a transactional id and fence its producer
+  export extern "kr txn terminate" [
+    --dry-run                 # Show what would change, without changing anything
+    --yes(-y)                 # Do not ask for confirmation
+    --output(-o): string@"nu-complete kr txn terminate output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help
+    id: string                # Transactional id, see `kr txn list`
   ]
 
   # List, upgrade and downgrade features such as metadata.version
@@ -3269,8 +4427,8 @@ module completions {
     --help(-h)                # Print help
   ]
 
-  # List transactions, find and abort hanging ones
-  export extern "kr txn" [
+  # Manage subscriptions to client metrics
+  export extern "kr client-metrics" [
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
@@ -3286,18 +4444,13 @@ module completions {
     --help(-h)                # Print help
   ]
 
-  def "nu-complete kr txn list output" [] {
+  def "nu-complete kr client-metrics list output" [] {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
   }
 
-  # List transactional ids with their states
-  export extern "kr txn list" [
-    --state: string           # Only show transactions in this state: Empty, Ongoing, PrepareCommit, PrepareAbort, CompleteCommit, CompleteAbort, Dead
-    --producer-id: string     # Only show transactions of this producer id; may be repeated
-    --older-than: string      # Only show transactions that run longer than this (Kafka 3.8 and newer)
-    --duration-filter: string # Same as --older-than, in milliseconds, as in Kafka's own tool
-    --id-pattern: string      # Only show transactional ids that match this regular expression as a whole
-    --output(-o): string@"nu-complete kr txn list output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+  # List subscriptions
+  export extern "kr client-metrics list" [
+    --output(-o): string@"nu-complete kr client-metrics list output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
     --no-headers              # Omit the header row
@@ -3318,13 +4471,13 @@ module completions {
     --help(-h)                # Print help
   ]
 
-  def "nu-complete kr txn describe output" [] {
+  def "nu-complete kr client-metrics describe output" [] {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
   }
 
-  # Show the state of transactions
-  export extern "kr txn describe" [
-    --output(-o): string@"nu-complete kr txn describe output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+  # Show metrics, interval and client selection of subscriptions
+  export extern "kr client-metrics describe" [
+    --output(-o): string@"nu-complete kr client-metrics describe output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
     --no-headers              # Omit the header row
@@ -3343,51 +4496,21 @@ module completions {
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help
-    ...ids: string            # Transactional ids
+    ...names: string          # Names of the subscriptions [default: all]
   ]
 
-  def "nu-complete kr txn producers output" [] {
+  def "nu-complete kr client-metrics set output" [] {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
   }
 
-  # List the active producers of a partition
-  export extern "kr txn producers" [
-    --broker: string          # Ask this broker instead of the partition leader
-    --output(-o): string@"nu-complete kr txn producers output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
-    --columns: string         # Only show these columns, in this order; table headings and field names both work
-    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
-    --no-headers              # Omit the header row
-    --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
-    ...partitions: string     # Partitions, as TOPIC-PARTITION
-  ]
-
-  def "nu-complete kr txn hung output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
-  }
-
-  # Find hanging transactions, which no coordinator will end
-  export extern "kr txn hung" [
-    --topic(-t): string       # Only search this topic; may be repeated [default: all]
-    --older-than: string      # Ignore transactions with writes within this time; use transaction.max.timeout.ms of the brokers
-    --max-transaction-timeout: string # Same as --older-than, in minutes, as in Kafka's own tool
-    --abort                   # Abort the hanging transactions
+  # Create or change a subscription
+  export extern "kr client-metrics set" [
+    --metrics: string         # Metric name prefixes, separated by commas; `*` is every metric
+    --interval: string        # Interval between pushes of a client, from 100ms to 1h
+    --match: string           # Only clients that match NAME=REGEX; may be repeated, and all must match
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
-    --output(-o): string@"nu-complete kr txn hung output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --output(-o): string@"nu-complete kr client-metrics set output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
     --no-headers              # Omit the header row
@@ -3405,19 +4528,18 @@ module completions {
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help
+    name: string              # Name of the subscription
   ]
 
-  def "nu-complete kr txn abort output" [] {
+  def "nu-complete kr client-metrics delete output" [] {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
   }
 
-  # Abort a hanging transaction in one partition, without its coordinator
-  export extern "kr txn abort" [
-    --start-offset: string    # First offset of the transaction, see `kr txn producers`
-    --even-alive              # Abort the transaction even if its coordinator is going to end it
+  # Delete subscriptions
+  export extern "kr client-metrics delete" [
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
-    --output(-o): string@"nu-complete kr txn abort output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --output(-o): string@"nu-complete kr client-metrics delete output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
     --no-headers              # Omit the header row
@@ -3435,1184 +4557,7 @@ module completions {
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help
-    partition: string         # Partition, as TOPIC-PARTITION
-  ]
-
-  def "nu-complete kr txn terminate output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
-  }
-
-  # Abort the open transaction of a transactional id and fence its producer
-  export extern "kr txn terminate" [
-    --dry-run                 # Show what would change, without changing anything
-    --yes(-y)                 # Do not ask for confirmation
-    --output(-o): string@"nu-complete kr txn terminate output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
-    --columns: string         # Only show these columns, in this order; table headings and field names both work
-    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
-    --no-headers              # Omit the header row
-    --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
-    id: string                # Transactional id, see `kr txn list`
-  ]
-
-  # Create, list, renew and expire delegation tokens
-  export extern "kr token" [
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
-  ]
-
-  def "nu-complete kr token create output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
-  }
-
-  # Create a token; requires a connection with SASL or a client certificate
-  export extern "kr token create" [
-    --owner: string           # Create the token for this principal instead of yourself (Kafka 3.3 and newer)
-    --renewer: string         # Principal that may renew the token; may be repeated
-    --max-lifetime: string    # Maximum lifetime, including renewals [default: delegation.token.max.lifetime.ms of the brokers]
-    --max-life-time-period: string # Same as --max-lifetime, in milliseconds, as in Kafka's own tool
-    --dry-run                 # Show what would change, without changing anything
-    --yes(-y)                 # Do not ask for confirmation
-    --output(-o): string@"nu-complete kr token create output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
-    --columns: string         # Only show these columns, in this order; table headings and field names both work
-    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
-    --no-headers              # Omit the header row
-    --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
-  ]
-
-  def "nu-complete kr token list output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
-  }
-
-  # List tokens
-  export extern "kr token list" [
-    --owner: string           # Only show tokens of this owner; may be repeated
-    --output(-o): string@"nu-complete kr token list output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
-    --columns: string         # Only show these columns, in this order; table headings and field names both work
-    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
-    --no-headers              # Omit the header row
-    --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
-  ]
-
-  def "nu-complete kr token renew output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
-  }
-
-  # Extend the lifetime of tokens
-  export extern "kr token renew" [
-    --hmac-stdin              # Read the secret (HMAC) of one token from standard input, in base64
-    --period: string          # New lifetime from now [default: delegation.token.expiry.time.ms of the brokers]
-    --renew-time-period: string # Same as --period, in milliseconds, as in Kafka's own tool
-    --dry-run                 # Show what would change, without changing anything
-    --yes(-y)                 # Do not ask for confirmation
-    --output(-o): string@"nu-complete kr token renew output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
-    --columns: string         # Only show these columns, in this order; table headings and field names both work
-    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
-    --no-headers              # Omit the header row
-    --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
-    ...ids: string            # Token ids
-  ]
-
-  def "nu-complete kr token expire output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
-  }
-
-  # Expire tokens now or later
-  export extern "kr token expire" [
-    --hmac-stdin              # Read the secret (HMAC) of one token from standard input, in base64
-    --after: string           # Time until the token expires [default: now]
-    --expiry-time-period: string # Same as --after, in milliseconds, as in Kafka's own tool
-    --dry-run                 # Show what would change, without changing anything
-    --yes(-y)                 # Do not ask for confirmation
-    --output(-o): string@"nu-complete kr token expire output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
-    --columns: string         # Only show these columns, in this order; table headings and field names both work
-    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
-    --no-headers              # Omit the header row
-    --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
-    ...ids: string            # Token ids
-  ]
-
-  # List, add and remove ACLs, and test what they allow
-  export extern "kr acl" [
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
-  ]
-
-  def "nu-complete kr acl list pattern" [] {
-    [ "literal" "prefixed" "any" "applies" ]
-  }
-
-  def "nu-complete kr acl list output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
-  }
-
-  # List ACLs
-  export extern "kr acl list" [
-    --principal: string       # Only ACLs of this principal, NAME or User:NAME; may be repeated
-    --allow: string           # Only ACLs that allow this principal
-    --deny: string            # Only ACLs that deny this principal
-    --op: string              # Only ACLs for these operations, separated by commas
-    --topic(-t): string       # Topic; `*` is every topic; may be repeated
-    --group(-g): string       # Consumer group
-    --cluster                 # The cluster itself
-    --txn: string             # Transactional id
-    --token: string           # Delegation token
-    --user: string            # User, for operations on the user's delegation tokens
-    --type: string            # Only ACLs for this type of resource
-    --pattern: string@"nu-complete kr acl list pattern" # How to match resource names
-    --prefix                  # Only ACLs for name prefixes; same as --pattern prefixed
-    --host: string            # Only ACLs for this client address
-    --producer                # Add all ACLs of a producer: write, describe and create topics, use transactional ids
-    --consumer                # Add all ACLs of a consumer: read and describe topics, read groups
-    --idempotent              # With --producer: allow idempotent writes, which need an ACL of their own before Kafka 2.8
-    --context(-c): string     # Context to use, see `kr context list`
-    --output(-o): string@"nu-complete kr acl list output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
-    --columns: string         # Only show these columns, in this order; table headings and field names both work
-    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
-    --no-headers              # Omit the header row
-    --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
-    --no-color                # Disable colors
-    --help(-h)                # Print help (see more with '--help')
-  ]
-
-  def "nu-complete kr acl add output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
-  }
-
-  # Add ACLs one by one, or all that a producer or consumer needs
-  export extern "kr acl add" [
-    --allow: string           # Principal to allow: NAME or User:NAME; `*` is everyone; may be repeated
-    --deny: string            # Principal to deny
-    --op: string              # Operations, separated by commas: all, read, write, create, delete, alter, describe, ...
-    --topic(-t): string       # Topic; `*` is every topic; may be repeated
-    --group(-g): string       # Consumer group
-    --cluster                 # The cluster itself
-    --txn: string             # Transactional id
-    --token: string           # Delegation token
-    --user: string            # User, for operations on the user's delegation tokens
-    --prefix                  # Match all resources whose name starts with the given name
-    --host: string            # Client address; may be repeated [default: *]
-    --producer                # Add all ACLs of a producer: write, describe and create topics, use transactional ids
-    --consumer                # Add all ACLs of a consumer: read and describe topics, read groups
-    --idempotent              # With --producer: allow idempotent writes, which need an ACL of their own before Kafka 2.8
-    --dry-run                 # Show what would change, without changing anything
-    --yes(-y)                 # Do not ask for confirmation
-    --context(-c): string     # Context to use, see `kr context list`
-    --output(-o): string@"nu-complete kr acl add output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
-    --columns: string         # Only show these columns, in this order; table headings and field names both work
-    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
-    --no-headers              # Omit the header row
-    --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
-    --no-color                # Disable colors
-    --help(-h)                # Print help
-  ]
-
-  def "nu-complete kr acl remove pattern" [] {
-    [ "literal" "prefixed" "any" "applies" ]
-  }
-
-  def "nu-complete kr acl remove output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
-  }
-
-  # Remove ACLs
-  export extern "kr acl remove" [
-    --principal: string       # Only ACLs of this principal, NAME or User:NAME; may be repeated
-    --allow: string           # Only ACLs that allow this principal
-    --deny: string            # Only ACLs that deny this principal
-    --op: string              # Only ACLs for these operations, separated by commas
-    --topic(-t): string       # Topic; `*` is every topic; may be repeated
-    --group(-g): string       # Consumer group
-    --cluster                 # The cluster itself
-    --txn: string             # Transactional id
-    --token: string           # Delegation token
-    --user: string            # User, for operations on the user's delegation tokens
-    --type: string            # Only ACLs for this type of resource
-    --pattern: string@"nu-complete kr acl remove pattern" # How to match resource names
-    --prefix                  # Only ACLs for name prefixes; same as --pattern prefixed
-    --host: string            # Only ACLs for this client address
-    --producer                # Add all ACLs of a producer: write, describe and create topics, use transactional ids
-    --consumer                # Add all ACLs of a consumer: read and describe topics, read groups
-    --idempotent              # With --producer: allow idempotent writes, which need an ACL of their own before Kafka 2.8
-    --all                     # Remove all ACLs of the cluster
-    --dry-run                 # Show what would change, without changing anything
-    --yes(-y)                 # Do not ask for confirmation
-    --context(-c): string     # Context to use, see `kr context list`
-    --output(-o): string@"nu-complete kr acl remove output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
-    --columns: string         # Only show these columns, in this order; table headings and field names both work
-    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
-    --no-headers              # Omit the header row
-    --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
-    --no-color                # Disable colors
-    --help(-h)                # Print help (see more with '--help')
-  ]
-
-  def "nu-complete kr acl can output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
-  }
-
-  # Check whether a principal is allowed to do something; exit code 3 if not
-  export extern "kr acl can" [
-    --host: string            # Address of the client [default: one that no ACL names]
-    --output(-o): string@"nu-complete kr acl can output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
-    --columns: string         # Only show these columns, in this order; table headings and field names both work
-    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
-    --no-headers              # Omit the header row
-    --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
-    principal: string         # Principal: NAME or User:NAME
-    operation: string         # Operation: read, write, create, delete, alter, describe, ...
-    resource: string          # Resource: topic:NAME, group:NAME, cluster, txn:ID, token:ID, user:NAME
-  ]
-
-  def "nu-complete kr acl who-can output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
-  }
-
-  # List the principals that are allowed to do something
-  export extern "kr acl who-can" [
-    --output(-o): string@"nu-complete kr acl who-can output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
-    --columns: string         # Only show these columns, in this order; table headings and field names both work
-    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
-    --no-headers              # Omit the header row
-    --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
-    operation: string         # Operation: read, write, create, delete, alter, describe, ...
-    resource: string          # Resource: topic:NAME, group:NAME, cluster, txn:ID, token:ID, user:NAME
-  ]
-
-  def "nu-complete kr acl lint output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
-  }
-
-  # Find ACLs without effect and ACLs that allow too much
-  export extern "kr acl lint" [
-    --fail                    # Exit with code 3 if a problem is found
-    --output(-o): string@"nu-complete kr acl lint output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
-    --columns: string         # Only show these columns, in this order; table headings and field names both work
-    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
-    --no-headers              # Omit the header row
-    --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
-  ]
-
-  # Manage users with SCRAM credentials
-  export extern "kr user" [
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
-  ]
-
-  def "nu-complete kr user list output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
-  }
-
-  # List users with SCRAM credentials
-  export extern "kr user list" [
-    --output(-o): string@"nu-complete kr user list output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
-    --columns: string         # Only show these columns, in this order; table headings and field names both work
-    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
-    --no-headers              # Omit the header row
-    --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
-  ]
-
-  def "nu-complete kr user describe output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
-  }
-
-  # Show the SCRAM credentials of users
-  export extern "kr user describe" [
-    --output(-o): string@"nu-complete kr user describe output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
-    --columns: string         # Only show these columns, in this order; table headings and field names both work
-    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
-    --no-headers              # Omit the header row
-    --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
-    ...names: string          # User names, without `User:`
-  ]
-
-  def "nu-complete kr user set mechanisms" [] {
-    [ "scram-sha-256" "scram-sha-512" ]
-  }
-
-  def "nu-complete kr user set output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
-  }
-
-  # Set the password of a user
-  export extern "kr user set" [
-    --mechanism: string@"nu-complete kr user set mechanisms" # SCRAM mechanism; may be repeated
-    --iterations: string      # Number of hash iterations
-    --password-stdin          # Read the password from the first line of standard input
-    --generate                # Generate a password and print it
-    --dry-run                 # Show what would change, without changing anything
-    --yes(-y)                 # Do not ask for confirmation
-    --output(-o): string@"nu-complete kr user set output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
-    --columns: string         # Only show these columns, in this order; table headings and field names both work
-    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
-    --no-headers              # Omit the header row
-    --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help (see more with '--help')
-    name: string              # User name, without `User:`
-  ]
-
-  def "nu-complete kr user delete mechanisms" [] {
-    [ "scram-sha-256" "scram-sha-512" ]
-  }
-
-  def "nu-complete kr user delete output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
-  }
-
-  # Delete SCRAM credentials of users
-  export extern "kr user delete" [
-    --mechanism: string@"nu-complete kr user delete mechanisms" # Only delete credentials of this mechanism [default: all]
-    --dry-run                 # Show what would change, without changing anything
-    --yes(-y)                 # Do not ask for confirmation
-    --output(-o): string@"nu-complete kr user delete output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
-    --columns: string         # Only show these columns, in this order; table headings and field names both work
-    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
-    --no-headers              # Omit the header row
-    --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help (see more with '--help')
-    ...names: string          # User names, without `User:`
-  ]
-
-  # List, set and remove quotas
-  export extern "kr quota" [
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
-  ]
-
-  def "nu-complete kr quota list output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
-  }
-
-  # List quotas
-  export extern "kr quota list" [
-    --user: string            # User name, without `User:`
-    --user-default            # Default for users without a quota of their own
-    --client-id: string       # Client id
-    --client-default          # Default for client ids without a quota of their own
-    --ip: string              # Client address
-    --ip-default              # Default for addresses without a quota of their own
-    --output(-o): string@"nu-complete kr quota list output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
-    --columns: string         # Only show these columns, in this order; table headings and field names both work
-    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
-    --no-headers              # Omit the header row
-    --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
-  ]
-
-  def "nu-complete kr quota describe output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
-  }
-
-  # Show the quotas set for one user, client id or address
-  export extern "kr quota describe" [
-    --user: string            # User name, without `User:`
-    --user-default            # Default for users without a quota of their own
-    --client-id: string       # Client id
-    --client-default          # Default for client ids without a quota of their own
-    --ip: string              # Client address
-    --ip-default              # Default for addresses without a quota of their own
-    --output(-o): string@"nu-complete kr quota describe output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
-    --columns: string         # Only show these columns, in this order; table headings and field names both work
-    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
-    --no-headers              # Omit the header row
-    --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
-  ]
-
-  def "nu-complete kr quota set output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
-  }
-
-  # Set quotas
-  export extern "kr quota set" [
-    --user: string            # User name, without `User:`
-    --user-default            # Default for users without a quota of their own
-    --client-id: string       # Client id
-    --client-default          # Default for client ids without a quota of their own
-    --ip: string              # Client address
-    --ip-default              # Default for addresses without a quota of their own
-    --dry-run                 # Show what would change, without changing anything
-    --yes(-y)                 # Do not ask for confirmation
-    --output(-o): string@"nu-complete kr quota set output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
-    --columns: string         # Only show these columns, in this order; table headings and field names both work
-    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
-    --no-headers              # Omit the header row
-    --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
-    ...values: string         # Quotas: producer_byte_rate, consumer_byte_rate, request_percentage, controller_mutation_rate, connection_creation_rate. Byte rates accept units such as 10MiB
-  ]
-
-  def "nu-complete kr quota unset output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
-  }
-
-  # Remove quotas
-  export extern "kr quota unset" [
-    --all                     # Remove all quotas
-    --user: string            # User name, without `User:`
-    --user-default            # Default for users without a quota of their own
-    --client-id: string       # Client id
-    --client-default          # Default for client ids without a quota of their own
-    --ip: string              # Client address
-    --ip-default              # Default for addresses without a quota of their own
-    --dry-run                 # Show what would change, without changing anything
-    --yes(-y)                 # Do not ask for confirmation
-    --output(-o): string@"nu-complete kr quota unset output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
-    --columns: string         # Only show these columns, in this order; table headings and field names both work
-    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
-    --no-headers              # Omit the header row
-    --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
-    ...keys: string           # Quotas to remove
-  ]
-
-  def "nu-complete kr quota effective output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
-  }
-
-  # Show the quotas that apply to a client
-  export extern "kr quota effective" [
-    --user: string            # User of the client, without `User:`
-    --client-id: string       # Client id
-    --ip: string              # Client address
-    --output(-o): string@"nu-complete kr quota effective output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
-    --columns: string         # Only show these columns, in this order; table headings and field names both work
-    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
-    --no-headers              # Omit the header row
-    --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
-  ]
-
-  # List and remove replication throttles
-  export extern "kr throttle" [
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
-  ]
-
-  def "nu-complete kr throttle list output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
-  }
-
-  # List replication throttles
-  export extern "kr throttle list" [
-    --stale                   # Only show throttles that no reassignment uses
-    --output(-o): string@"nu-complete kr throttle list output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
-    --columns: string         # Only show these columns, in this order; table headings and field names both work
-    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
-    --no-headers              # Omit the header row
-    --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
-  ]
-
-  def "nu-complete kr throttle clear output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
-  }
-
-  # Remove replication throttles
-  export extern "kr throttle clear" [
-    --stale                   # Only remove throttles that no reassignment uses
-    --all                     # Remove all throttles, even those that a reassignment uses
-    --dry-run                 # Show what would change, without changing anything
-    --yes(-y)                 # Do not ask for confirmation
-    --output(-o): string@"nu-complete kr throttle clear output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
-    --columns: string         # Only show these columns, in this order; table headings and field names both work
-    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
-    --no-headers              # Omit the header row
-    --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
-  ]
-
-  # List log directories and move replicas between them
-  export extern "kr logdir" [
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
-  ]
-
-  def "nu-complete kr logdir list by" [] {
-    [ "dir" "broker" "topic" ]
-  }
-
-  def "nu-complete kr logdir list sort" [] {
-    [ "name" "size" ]
-  }
-
-  def "nu-complete kr logdir list output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
-  }
-
-  # List log directories with their size, or sum them up by broker or topic
-  export extern "kr logdir list" [
-    --broker: string          # Only show these brokers: 1, 1-3 or 0,2-4
-    --by: string@"nu-complete kr logdir list by" # Sum up by directory, broker or topic
-    --sort: string@"nu-complete kr logdir list sort" # Sort order
-    --output(-o): string@"nu-complete kr logdir list output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
-    --columns: string         # Only show these columns, in this order; table headings and field names both work
-    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
-    --no-headers              # Omit the header row
-    --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help (see more with '--help')
-  ]
-
-  def "nu-complete kr logdir describe output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
-  }
-
-  # Show the replicas in log directories
-  export extern "kr logdir describe" [
-    --topic(-t): string       # Only show replicas of these topics
-    --output(-o): string@"nu-complete kr logdir describe output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
-    --columns: string         # Only show these columns, in this order; table headings and field names both work
-    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
-    --no-headers              # Omit the header row
-    --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
-    ...brokers: string        # Only show these brokers: 1, 1-3 or 0,2-4
-  ]
-
-  def "nu-complete kr logdir move output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
-  }
-
-  # Move replicas to another log directory of the same broker
-  export extern "kr logdir move" [
-    --dry-run                 # Show what would change, without changing anything
-    --yes(-y)                 # Do not ask for confirmation
-    --output(-o): string@"nu-complete kr logdir move output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
-    --columns: string         # Only show these columns, in this order; table headings and field names both work
-    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
-    --no-headers              # Omit the header row
-    --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
-    ...moves: string          # Replica and its new directory: TOPIC-PARTITION@BROKER:/DIR
-  ]
-
-  def "nu-complete kr produce partitioner" [] {
-    [ "murmur2" "consistent" "fnv1a" "random" ]
-  }
-
-  def "nu-complete kr produce ignore" [] {
-    [ "partition" "timestamp" "headers" ]
-  }
-
-  def "nu-complete kr produce compression" [] {
-    [ "none" "gzip" "snappy" "lz4" "zstd" ]
-  }
-
-  def "nu-complete kr produce acks" [] {
-    [ "all" "1" "0" ]
-  }
-
-  def "nu-complete kr produce output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" ]
-  }
-
-  # Write records to a topic from standard input or files
-  export extern "kr produce" [
-    --topic(-t): string       # Same as TOPIC
-    --key(-k): string         # Key for records without one
-    --key-delim(-K): string   # Text between key and value in each line, such as :
-    --delim(-D): string       # Text between records [default: \\n]
-    --header(-H): string      # Add a header to every record; may be repeated
-    --partition(-p): string   # Partition to write to [default: from the input, or selected by the key]
-    --partitioner: string@"nu-complete kr produce partitioner" # How a key selects its partition
-    --timestamp(-T): string   # Timestamp of every record: a date, RFC 3339, -1h, or @ and the seconds or milliseconds since 1970 [default: from the input, or now]
-    --null(-Z)                # Treat empty keys and values as null; a null value is a tombstone
-    --json(-J)                # Read one JSON object per line, as `kr consume -J` prints it
-    --format(-f): string      # Format of the input; --help lists its tokens
-    --ignore: string@"nu-complete kr produce ignore" # Ignore these fields of the input
-    --binary                  # Write the input byte for byte: keep CR and byte-order marks, do not decode UTF-16
-    --file-per-record         # Write each file as one record
-    --compression(-z): string@"nu-complete kr produce compression" # Compression codec
-    --acks: string@"nu-complete kr produce acks" # Replicas that must acknowledge a record
-    --txn: string             # Write all records in one transaction with this transactional id
-    --txn-timeout: string     # Time after which the broker aborts the transaction
-    --rate: string            # Maximum rate per second: 100 for records, 1MiB for bytes
-    --output(-o): string@"nu-complete kr produce output" # Output format of the summary
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help (see more with '--help')
-    topic?: string            # Topic to write to. With -J, or %t in -f, use - to let each record name its topic
-    ...files: path            # Files to read; - is standard input [default: -]
-  ]
-
-  def "nu-complete kr consume ack" [] {
-    [ "accept" "release" "reject" ]
-  }
-
-  def "nu-complete kr consume partitioner" [] {
-    [ "murmur2" "consistent" "fnv1a" "random" ]
-  }
-
-  def "nu-complete kr consume output" [] {
-    [ "value" "json" ]
-  }
-
-  # Read records from topics
-  export extern "kr consume" [
-    --topic(-t): string       # Same as TOPIC
-    --regex                   # Treat names as regular expressions that match whole names; topics created later are not included
-    --partition(-p): string   # Only read these partitions, such as 0,2,4-7; may be repeated
-    --offset(-o): string      # Position to start at: start, end, an offset, -N for the last N of each partition, a TIME, or FROM:UNTIL
-    --until: string           # Position to stop at: an offset or a TIME; the record there is not read [default: the current end]
-    --tail: string            # Only print the last N records of all partitions together, by timestamp
-    --max-messages(-n): string # Stop after N records
-    --per-partition: string   # Stop reading each partition after N records
-    --follow(-F)              # Keep running and print new records as they arrive
-    --group(-g): string       # Join this consumer group and start at its committed offsets
-    --commit                  # Commit the offsets of printed records
-    --instance-id: string     # Join as a static member with this group.instance.id, which keeps its partitions during a short absence
-    --share: string           # Join this share group, which gives each record to one of its members
-    --ack: string@"nu-complete kr consume ack" # Acknowledgement of printed records in a share group
-    --where: string           # Only print records that match, such as `key == "a" && value.amount > 10`
-    --filter: string          # Only print records that match, such as `key == "a" && value.amount > 10`
-    --key: string             # Only print records with this key; reads only the partition of the key
-    --partitioner: string@"nu-complete kr consume partitioner" # Partitioner of the producer that wrote the --key
-    --format(-f): string      # Format of a record; --help lists its tokens
-    --json(-J)                # Print one JSON object per line, as `kr produce -J` reads it
-    --output: string@"nu-complete kr consume output" # Output format: value or json
-    --decode                  # Print the records of Kafka's internal topics in readable form
-    --json-values             # In JSON output, embed keys and values that are JSON themselves
-    --no-value                # Omit values
-    --headers-only            # Omit keys and values
-    --truncate: string        # Cut keys and values after this many bytes
-    --show-null(-Z)           # Print NULL for missing keys and values
-    --uncommitted             # Include records of open and aborted transactions
-    --rack: string            # Read from replicas in this rack if possible
-    --rate: string            # Maximum rate per second: 100 for records, 1MiB for bytes
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help (see more with '--help')
-    ...names: string          # Topics to read
-  ]
-
-  def "nu-complete kr tui theme" [] {
-    [ "dark" "light" "high-contrast" "deuteranopia" "tritanopia" "mono" ]
-  }
-
-  # Open a live view of the cluster: leaders, ISRs, epochs, consumer lag
-  export extern "kr tui" [
-    --theme: string@"nu-complete kr tui theme" # Color theme [default: dark, or mono on terminals without colors]
-    --ascii                   # Use ASCII characters only
-    --no-mouse                # Disable mouse support
-    --read-only               # Refuse all changes, even if the context allows them
-    --no-record               # Do not record this session
-    --replay: path            # Replay a recording (.krs); press w on the screen to see where they are stored
-    --at: string              # Start the replay at a time (12:04:22), after the beginning (+1m) or before the end (-10s)
-    --speed: string           # Replay speed, as a multiple of the original
-    --export: path            # Export the page at that moment to a .svg, .html, .txt, .csv or .json file
-    --size: string            # Size of the exported page, such as 120x40 [default: as recorded]
-    --press: string           # Keys to press before the export, such as "5 down enter" [default: the recorded page]
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help (see more with '--help')
-  ]
-
-  def "nu-complete kr pulse output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
-  }
-
-  # Print a summary of the health of the cluster
-  export extern "kr pulse" [
-    --output(-o): string@"nu-complete kr pulse output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
-    --columns: string         # Only show these columns, in this order; table headings and field names both work
-    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
-    --no-headers              # Omit the header row
-    --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
-  ]
-
-  def "nu-complete kr doctor fail_on" [] {
-    [ "info" "warning" "error" ]
-  }
-
-  def "nu-complete kr doctor output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
-  }
-
-  # Find problems in the cluster and suggest fixes
-  export extern "kr doctor" [
-    --fail-on: string@"nu-complete kr doctor fail_on" # Exit with code 3 if a finding has at least this severity
-    --only: string            # Only run these checks
-    --list                    # List the checks without running them
-    --output(-o): string@"nu-complete kr doctor output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
-    --columns: string         # Only show these columns, in this order; table headings and field names both work
-    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
-    --no-headers              # Omit the header row
-    --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help (see more with '--help')
-  ]
-
-  def "nu-complete kr diff section" [] {
-    [ "topics" "configs" "acls" "quotas" "users" "groups" "features" ]
-  }
-
-  def "nu-complete kr diff output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
-  }
-
-  # Compare two clusters
-  export extern "kr diff" [
-    --section: string@"nu-complete kr diff section" # Only compare this part [default: everything that both clusters support]
-    --include-internal        # Include Kafka's internal topics
-    --output(-o): string@"nu-complete kr diff output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
-    --columns: string         # Only show these columns, in this order; table headings and field names both work
-    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
-    --no-headers              # Omit the header row
-    --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help (see more with '--help')
-    left: string              # First cluster: a context, or HOST:PORT of a broker
-    right: string             # Second cluster
+    ...names: string          # Names of the subscriptions
   ]
 
   # Guide a migration from ZooKeeper to KRaft
@@ -5515,6 +5460,719 @@ module completions {
     --help(-h)                # Print help
   ]
 
+  # List, add and remove ACLs, and test what they allow
+  export extern "kr acl" [
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help
+  ]
+
+  def "nu-complete kr acl list pattern" [] {
+    [ "literal" "prefixed" "any" "applies" ]
+  }
+
+  def "nu-complete kr acl list output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # List ACLs
+  export extern "kr acl list" [
+    --principal: string       # Only ACLs of this principal, NAME or User:NAME; may be repeated
+    --allow: string           # Only ACLs that allow this principal
+    --deny: string            # Only ACLs that deny this principal
+    --op: string              # Only ACLs for these operations, separated by commas
+    --topic(-t): string       # Topic; `*` is every topic; may be repeated
+    --group(-g): string       # Consumer group
+    --cluster                 # The cluster itself
+    --txn: string             # Transactional id
+    --token: string           # Delegation token
+    --user: string            # User, for operations on the user's delegation tokens: NAME or User:NAME
+    --type: string            # Only ACLs for this type of resource
+    --pattern: string@"nu-complete kr acl list pattern" # How to match resource names
+    --prefix                  # Only ACLs for name prefixes; same as --pattern prefixed
+    --host: string            # Only ACLs for this client address
+    --producer                # Add all ACLs of a producer: write, describe and create topics, use transactional ids
+    --consumer                # Add all ACLs of a consumer: read and describe topics, read groups
+    --idempotent              # With --producer: allow idempotent writes, which need an ACL of their own before Kafka 2.8
+    --context(-c): string     # Context to use, see `kr context list`
+    --output(-o): string@"nu-complete kr acl list output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --help(-h)                # Print help (see more with '--help')
+  ]
+
+  def "nu-complete kr acl add output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Add ACLs one by one, or all that a producer or consumer needs
+  export extern "kr acl add" [
+    --allow: string           # Principal to allow: NAME or User:NAME; `*` is everyone; may be repeated
+    --deny: string            # Principal to deny
+    --op: string              # Operations, separated by commas: all, read, write, create, delete, alter, describe, ...
+    --topic(-t): string       # Topic; `*` is every topic; may be repeated
+    --group(-g): string       # Consumer group
+    --cluster                 # The cluster itself
+    --txn: string             # Transactional id
+    --token: string           # Delegation token
+    --user: string            # User, for operations on the user's delegation tokens: NAME or User:NAME
+    --prefix                  # Match all resources whose name starts with the given name
+    --host: string            # IP address or subnet of the client; may be repeated [default: *]
+    --producer                # Add all ACLs of a producer: write, describe and create topics, use transactional ids
+    --consumer                # Add all ACLs of a consumer: read and describe topics, read groups
+    --idempotent              # With --producer: allow idempotent writes, which need an ACL of their own before Kafka 2.8
+    --dry-run                 # Show what would change, without changing anything
+    --yes(-y)                 # Do not ask for confirmation
+    --context(-c): string     # Context to use, see `kr context list`
+    --output(-o): string@"nu-complete kr acl add output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --help(-h)                # Print help
+  ]
+
+  def "nu-complete kr acl remove pattern" [] {
+    [ "literal" "prefixed" "any" "applies" ]
+  }
+
+  def "nu-complete kr acl remove output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Remove ACLs
+  export extern "kr acl remove" [
+    --principal: string       # Only ACLs of this principal, NAME or User:NAME; may be repeated
+    --allow: string           # Only ACLs that allow this principal
+    --deny: string            # Only ACLs that deny this principal
+    --op: string              # Only ACLs for these operations, separated by commas
+    --topic(-t): string       # Topic; `*` is every topic; may be repeated
+    --group(-g): string       # Consumer group
+    --cluster                 # The cluster itself
+    --txn: string             # Transactional id
+    --token: string           # Delegation token
+    --user: string            # User, for operations on the user's delegation tokens: NAME or User:NAME
+    --type: string            # Only ACLs for this type of resource
+    --pattern: string@"nu-complete kr acl remove pattern" # How to match resource names
+    --prefix                  # Only ACLs for name prefixes; same as --pattern prefixed
+    --host: string            # Only ACLs for this client address
+    --producer                # Add all ACLs of a producer: write, describe and create topics, use transactional ids
+    --consumer                # Add all ACLs of a consumer: read and describe topics, read groups
+    --idempotent              # With --producer: allow idempotent writes, which need an ACL of their own before Kafka 2.8
+    --all                     # Remove all ACLs of the cluster
+    --dry-run                 # Show what would change, without changing anything
+    --yes(-y)                 # Do not ask for confirmation
+    --context(-c): string     # Context to use, see `kr context list`
+    --output(-o): string@"nu-complete kr acl remove output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --help(-h)                # Print help (see more with '--help')
+  ]
+
+  def "nu-complete kr acl can output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Check whether a principal is allowed to do something; exit code 3 if not
+  export extern "kr acl can" [
+    --host: string            # Address of the client [default: one that no ACL names]
+    --output(-o): string@"nu-complete kr acl can output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help
+    principal: string         # Principal: NAME or User:NAME
+    operation: string         # Operation: read, write, create, delete, alter, describe, ...
+    resource: string          # Resource: topic:NAME, group:NAME, cluster, txn:ID, token:ID, user:NAME
+  ]
+
+  def "nu-complete kr acl who-can output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # List the principals that are allowed to do something
+  export extern "kr acl who-can" [
+    --output(-o): string@"nu-complete kr acl who-can output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help
+    operation: string         # Operation: read, write, create, delete, alter, describe, ...
+    resource: string          # Resource: topic:NAME, group:NAME, cluster, txn:ID, token:ID, user:NAME
+  ]
+
+  def "nu-complete kr acl lint output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Find ACLs without effect and ACLs that allow too much
+  export extern "kr acl lint" [
+    --fail                    # Exit with code 3 if a problem is found
+    --output(-o): string@"nu-complete kr acl lint output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help
+  ]
+
+  # Manage users with SCRAM credentials
+  export extern "kr user" [
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help
+  ]
+
+  def "nu-complete kr user list output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # List users with SCRAM credentials
+  export extern "kr user list" [
+    --output(-o): string@"nu-complete kr user list output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help
+  ]
+
+  def "nu-complete kr user describe output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Show the SCRAM credentials of users
+  export extern "kr user describe" [
+    --output(-o): string@"nu-complete kr user describe output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help
+    ...names: string          # User names, without `User:`
+  ]
+
+  def "nu-complete kr user set mechanisms" [] {
+    [ "scram-sha-256" "scram-sha-512" ]
+  }
+
+  def "nu-complete kr user set output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Set the password of a user
+  export extern "kr user set" [
+    --mechanism: string@"nu-complete kr user set mechanisms" # SCRAM mechanism; may be repeated
+    --iterations: string      # Number of hash iterations
+    --password-stdin          # Read the password from the first line of standard input
+    --generate                # Generate a password and print it
+    --dry-run                 # Show what would change, without changing anything
+    --yes(-y)                 # Do not ask for confirmation
+    --output(-o): string@"nu-complete kr user set output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help (see more with '--help')
+    name: string              # User name, without `User:`
+  ]
+
+  def "nu-complete kr user delete mechanisms" [] {
+    [ "scram-sha-256" "scram-sha-512" ]
+  }
+
+  def "nu-complete kr user delete output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Delete SCRAM credentials of users
+  export extern "kr user delete" [
+    --mechanism: string@"nu-complete kr user delete mechanisms" # Only delete credentials of this mechanism [default: all]
+    --dry-run                 # Show what would change, without changing anything
+    --yes(-y)                 # Do not ask for confirmation
+    --output(-o): string@"nu-complete kr user delete output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help (see more with '--help')
+    ...names: string          # User names, without `User:`
+  ]
+
+  # Create, list, renew and expire delegation tokens
+  export extern "kr token" [
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help
+  ]
+
+  def "nu-complete kr token create output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Create a token; requires a connection with SASL or a client certificate
+  export extern "kr token create" [
+    --owner: string           # Create the token for this principal instead of yourself (Kafka 3.3 and newer)
+    --renewer: string         # Principal that may renew the token; may be repeated
+    --max-lifetime: string    # Maximum lifetime, including renewals [default and limit: delegation.token.max.lifetime.ms of the brokers]
+    --max-life-time-period: string # Same as --max-lifetime, in milliseconds, as in Kafka's own tool
+    --dry-run                 # Show what would change, without changing anything
+    --yes(-y)                 # Do not ask for confirmation
+    --output(-o): string@"nu-complete kr token create output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help
+  ]
+
+  def "nu-complete kr token list output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # List tokens
+  export extern "kr token list" [
+    --owner: string           # Only show tokens of this owner; may be repeated
+    --output(-o): string@"nu-complete kr token list output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help
+  ]
+
+  def "nu-complete kr token renew output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Extend the lifetime of tokens
+  export extern "kr token renew" [
+    --hmac-stdin              # Read the secret (HMAC) of one token from standard input, in base64
+    --period: string          # New lifetime from now [default and limit: delegation.token.expiry.time.ms of the brokers]
+    --renew-time-period: string # Same as --period, in milliseconds, as in Kafka's own tool
+    --dry-run                 # Show what would change, without changing anything
+    --yes(-y)                 # Do not ask for confirmation
+    --output(-o): string@"nu-complete kr token renew output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help
+    ...ids: string            # Token ids
+  ]
+
+  def "nu-complete kr token expire output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Expire tokens now or later
+  export extern "kr token expire" [
+    --hmac-stdin              # Read the secret (HMAC) of one token from standard input, in base64
+    --after: string           # Time until the token expires [default: now]
+    --expiry-time-period: string # Same as --after, in milliseconds, as in Kafka's own tool
+    --dry-run                 # Show what would change, without changing anything
+    --yes(-y)                 # Do not ask for confirmation
+    --output(-o): string@"nu-complete kr token expire output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help
+    ...ids: string            # Token ids
+  ]
+
+  # List, set and remove quotas
+  export extern "kr quota" [
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help
+  ]
+
+  def "nu-complete kr quota list output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # List quotas
+  export extern "kr quota list" [
+    --user: string            # User name, without `User:`
+    --user-default            # Default for users without a quota of their own
+    --client-id: string       # Client id
+    --client-default          # Default for client ids without a quota of their own
+    --ip: string              # Client address
+    --ip-default              # Default for addresses without a quota of their own
+    --output(-o): string@"nu-complete kr quota list output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help
+  ]
+
+  def "nu-complete kr quota describe output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Show the quotas set for one user, client id or address
+  export extern "kr quota describe" [
+    --user: string            # User name, without `User:`
+    --user-default            # Default for users without a quota of their own
+    --client-id: string       # Client id
+    --client-default          # Default for client ids without a quota of their own
+    --ip: string              # Client address
+    --ip-default              # Default for addresses without a quota of their own
+    --output(-o): string@"nu-complete kr quota describe output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help
+  ]
+
+  def "nu-complete kr quota set output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Set quotas
+  export extern "kr quota set" [
+    --user: string            # User name, without `User:`
+    --user-default            # Default for users without a quota of their own
+    --client-id: string       # Client id
+    --client-default          # Default for client ids without a quota of their own
+    --ip: string              # Client address
+    --ip-default              # Default for addresses without a quota of their own
+    --dry-run                 # Show what would change, without changing anything
+    --yes(-y)                 # Do not ask for confirmation
+    --output(-o): string@"nu-complete kr quota set output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help
+    ...values: string         # Quotas: producer_byte_rate, consumer_byte_rate, request_percentage, controller_mutation_rate, connection_creation_rate. Byte rates accept units such as 10MiB
+  ]
+
+  def "nu-complete kr quota unset output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Remove quotas
+  export extern "kr quota unset" [
+    --all                     # Remove all quotas
+    --user: string            # User name, without `User:`
+    --user-default            # Default for users without a quota of their own
+    --client-id: string       # Client id
+    --client-default          # Default for client ids without a quota of their own
+    --ip: string              # Client address
+    --ip-default              # Default for addresses without a quota of their own
+    --dry-run                 # Show what would change, without changing anything
+    --yes(-y)                 # Do not ask for confirmation
+    --output(-o): string@"nu-complete kr quota unset output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help
+    ...keys: string           # Quotas to remove
+  ]
+
+  def "nu-complete kr quota effective output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Show the quotas that apply to a client
+  export extern "kr quota effective" [
+    --user: string            # User of the client, without `User:`
+    --client-id: string       # Client id
+    --ip: string              # Client address
+    --output(-o): string@"nu-complete kr quota effective output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help
+  ]
+
   def "nu-complete kr wait output" [] {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
   }
@@ -5541,41 +6199,6 @@ module completions {
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help
-  ]
-
-  def "nu-complete kr watch kinds" [] {
-    [ "leader" "isr-" "isr+" "replicas" "fence" "unfence" "broker" "controller" "voters" "topic" "config" "group" "blind" ]
-  }
-
-  def "nu-complete kr watch form" [] {
-    [ "lines" "jsonl" ]
-  }
-
-  # Print cluster events as they happen
-  export extern "kr watch" [
-    --kind: string@"nu-complete kr watch kinds" # Only these kinds of events, separated by commas
-    --topic: string           # Only events of this topic; may be repeated
-    --partition(-p): string   # Only events of this partition of the topic
-    --broker: string          # Only events about this broker, its leaders and its ISR memberships
-    --since-start             # Start with past events, as far back as the metadata log goes
-    --poll                    # Poll the cluster instead of following the metadata log
-    --all                     # Print every event instead of summarizing similar ones
-    --for: string             # Stop after this time
-    --count(-n): string       # Stop after this many events
-    --output(-o): string@"nu-complete kr watch form" # Output format
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help (see more with '--help')
   ]
 
   def "nu-complete kr journal output" [] {
@@ -5707,142 +6330,6 @@ module completions {
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help
     id: string                # Id of the change or its first characters, or `last`
-  ]
-
-  def "nu-complete kr tail ack" [] {
-    [ "accept" "release" "reject" ]
-  }
-
-  def "nu-complete kr tail partitioner" [] {
-    [ "murmur2" "consistent" "fnv1a" "random" ]
-  }
-
-  def "nu-complete kr tail output" [] {
-    [ "value" "json" ]
-  }
-
-  # Print the last records of topics and keep following
-  export extern "kr tail" [
-    --topic(-t): string       # Same as TOPIC
-    --regex                   # Treat names as regular expressions that match whole names; topics created later are not included
-    --partition(-p): string   # Only read these partitions, such as 0,2,4-7; may be repeated
-    --offset(-o): string      # Position to start at: start, end, an offset, -N for the last N of each partition, a TIME, or FROM:UNTIL
-    --until: string           # Position to stop at: an offset or a TIME; the record there is not read [default: the current end]
-    --tail: string            # Only print the last N records of all partitions together, by timestamp
-    --max-messages(-n): string # Stop after N records
-    --per-partition: string   # Stop reading each partition after N records
-    --follow(-F)              # Keep running and print new records as they arrive
-    --group(-g): string       # Join this consumer group and start at its committed offsets
-    --commit                  # Commit the offsets of printed records
-    --instance-id: string     # Join as a static member with this group.instance.id, which keeps its partitions during a short absence
-    --share: string           # Join this share group, which gives each record to one of its members
-    --ack: string@"nu-complete kr tail ack" # Acknowledgement of printed records in a share group
-    --where: string           # Only print records that match, such as `key == "a" && value.amount > 10`
-    --filter: string          # Only print records that match, such as `key == "a" && value.amount > 10`
-    --key: string             # Only print records with this key; reads only the partition of the key
-    --partitioner: string@"nu-complete kr tail partitioner" # Partitioner of the producer that wrote the --key
-    --format(-f): string      # Format of a record; --help lists its tokens
-    --json(-J)                # Print one JSON object per line, as `kr produce -J` reads it
-    --output: string@"nu-complete kr tail output" # Output format: value or json
-    --decode                  # Print the records of Kafka's internal topics in readable form
-    --json-values             # In JSON output, embed keys and values that are JSON themselves
-    --no-value                # Omit values
-    --headers-only            # Omit keys and values
-    --truncate: string        # Cut keys and values after this many bytes
-    --show-null(-Z)           # Print NULL for missing keys and values
-    --uncommitted             # Include records of open and aborted transactions
-    --rack: string            # Read from replicas in this rack if possible
-    --rate: string            # Maximum rate per second: 100 for records, 1MiB for bytes
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help (see more with '--help')
-    ...names: string          # Topics to read
-  ]
-
-  # Print the records of Kafka's internal topics in readable form
-  export extern "kr decode" [
-    --partition(-p): string   # Only read these partitions, such as 0,2,4-7; may be repeated
-    --offset(-o): string      # Position to start at: start, end, an offset, -N for the last N of each partition, a TIME, or FROM:UNTIL
-    --until: string           # Position to stop at: an offset or a TIME; the record there is not read [default: the current end]
-    --tail: string            # Only print the last N records of all partitions together, by timestamp
-    --max-messages(-n): string # Stop after N records
-    --follow(-F)              # Keep running and print new records as they arrive
-    --json(-J)                # Print one JSON object per line
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help (see more with '--help')
-    topic: string             # __consumer_offsets, __transaction_state, __share_group_state or __cluster_metadata
-  ]
-
-  # Show the partition that a record key belongs to
-  export extern "kr key" [
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
-  ]
-
-  def "nu-complete kr key partition partitioner" [] {
-    [ "murmur2" "consistent" "fnv1a" "random" ]
-  }
-
-  def "nu-complete kr key partition output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
-  }
-
-  # Show the partition of record keys
-  export extern "kr key partition" [
-    --topic(-t): string       # Topic to take the number of partitions from
-    --partitions: string      # Number of partitions, instead of --topic
-    --partitioner: string@"nu-complete kr key partition partitioner" # Partitioner of the producer
-    --output(-o): string@"nu-complete kr key partition output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
-    --columns: string         # Only show these columns, in this order; table headings and field names both work
-    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
-    --no-headers              # Omit the header row
-    --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help (see more with '--help')
-    ...keys: string           # Keys
   ]
 
   # Manage contexts: named clusters with their settings
@@ -6194,488 +6681,6 @@ module completions {
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help
-  ]
-
-  # Run a local Kafka cluster and inject faults
-  export extern "kr dev" [
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
-  ]
-
-  def "nu-complete kr dev up roles" [] {
-    [ "combined" "separate" ]
-  }
-
-  def "nu-complete kr dev up profile" [] {
-    [ "fast" "real" ]
-  }
-
-  def "nu-complete kr dev up output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
-  }
-
-  # Start a cluster, or restart a stopped one with its data
-  export extern "kr dev up" [
-    --name: string            # Name of the cluster [default: $KR_DEV_NAME, or dev]
-    --nodes(-n): string       # Number of brokers [default: 3]
-    --controllers: string     # Number of controllers [default: 3, or 1 with fewer than 3 brokers]
-    --roles: string@"nu-complete kr dev up roles" # Run controllers in the broker nodes, or in nodes of their own [default: combined]
-    --log-dirs: string        # Number of log directories of each broker [default: 1]
-    --racks: string           # Rack names, assigned to the brokers in turn
-    --listen: string          # Listen on this address too, for clients in containers and on other machines; 0.0.0.0 is every address. The cluster has no authentication: anyone who can reach it has full access
-    --advertise: string       # Address that clients from elsewhere connect to. A port is that of the first broker; the others follow [default: the address that the client connected to]
-    --profile: string@"nu-complete kr dev up profile" # Timers: `fast` reacts to failures within milliseconds, `real` uses Kafka's defaults [default: fast]
-    --set: string             # Set a Kafka property on every node; may be repeated
-    --topic: string           # Create this topic if it does not exist; may be repeated
-    --port: string            # Port of the first broker; the others follow; 0 selects free ports [default: 9092]
-    --metadata: path          # Start a new cluster with the brokers, racks, topics, configs, users, ACLs and quotas of a metadata snapshot, such as `kr migrate dry-run --out` writes
-    --ephemeral               # Delete the cluster when it stops
-    --fresh                   # Delete the data of an earlier cluster with this name first
-    --detach(-d)              # Run the cluster in the background
-    --wait: string            # Maximum time to wait until the cluster is ready [default: 60s]
-    --ready-fd: string        # Write one line of JSON to this file descriptor when the cluster is ready
-    --context(-c): string     # Context to use, see `kr context list`
-    --output(-o): string@"nu-complete kr dev up output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
-    --columns: string         # Only show these columns, in this order; table headings and field names both work
-    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
-    --no-headers              # Omit the header row
-    --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
-    --no-color                # Disable colors
-    --help(-h)                # Print help (see more with '--help')
-  ]
-
-  def "nu-complete kr dev down output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
-  }
-
-  # Stop a cluster and keep its data
-  export extern "kr dev down" [
-    --name: string            # Name of the cluster [default: $KR_DEV_NAME, or the cluster of the current context, or dev]
-    --all                     # Stop all clusters of this user
-    --delete                  # Delete the data as well
-    --yes(-y)                 # Do not ask for confirmation
-    --output(-o): string@"nu-complete kr dev down output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
-    --columns: string         # Only show these columns, in this order; table headings and field names both work
-    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
-    --no-headers              # Omit the header row
-    --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
-  ]
-
-  def "nu-complete kr dev status output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
-  }
-
-  # Show the state of a cluster and its nodes
-  export extern "kr dev status" [
-    --name: string            # Name of the cluster [default: $KR_DEV_NAME, or the cluster of the current context, or dev]
-    --output(-o): string@"nu-complete kr dev status output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
-    --columns: string         # Only show these columns, in this order; table headings and field names both work
-    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
-    --no-headers              # Omit the header row
-    --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
-  ]
-
-  def "nu-complete kr dev env output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
-  }
-
-  # Print environment variables for clients of a cluster
-  export extern "kr dev env" [
-    --name: string            # Name of the cluster [default: $KR_DEV_NAME, or the cluster of the current context, or dev]
-    --output(-o): string@"nu-complete kr dev env output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
-    --columns: string         # Only show these columns, in this order; table headings and field names both work
-    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
-    --no-headers              # Omit the header row
-    --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
-  ]
-
-  def "nu-complete kr dev run roles" [] {
-    [ "combined" "separate" ]
-  }
-
-  def "nu-complete kr dev run profile" [] {
-    [ "fast" "real" ]
-  }
-
-  # Run a command with a temporary cluster
-  export extern "kr dev run" [
-    --nodes(-n): string       # Number of brokers [default: 3]
-    --controllers: string     # Number of controllers [default: 3, or 1 with fewer than 3 brokers]
-    --roles: string@"nu-complete kr dev run roles" # Run controllers in the broker nodes, or in nodes of their own [default: combined]
-    --log-dirs: string        # Number of log directories of each broker [default: 1]
-    --racks: string           # Rack names, assigned to the brokers in turn
-    --listen: string          # Listen on this address too, for clients in containers and on other machines; 0.0.0.0 is every address. The cluster has no authentication: anyone who can reach it has full access
-    --advertise: string       # Address that clients from elsewhere connect to. A port is that of the first broker; the others follow [default: the address that the client connected to]
-    --profile: string@"nu-complete kr dev run profile" # Timers: `fast` reacts to failures within milliseconds, `real` uses Kafka's defaults [default: fast]
-    --set: string             # Set a Kafka property on every node; may be repeated
-    --topic: string           # Create this topic if it does not exist; may be repeated
-    --context(-c): string     # Context to use, see `kr context list`
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
-    --no-color                # Disable colors
-    --help(-h)                # Print help (see more with '--help')
-    ...command: string        # Command with its arguments
-  ]
-
-  # Show the logs of nodes
-  export extern "kr dev logs" [
-    --name: string            # Name of the cluster [default: $KR_DEV_NAME, or the cluster of the current context, or dev]
-    --follow(-F)              # Keep running and print new lines
-    --tail: string            # Only show the last N lines
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
-    ...nodes: string          # Only show the logs of these nodes: 1, 1-3 or 1,3 [default: all]
-  ]
-
-  def "nu-complete kr dev list output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
-  }
-
-  # List local clusters
-  export extern "kr dev list" [
-    --output(-o): string@"nu-complete kr dev list output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
-    --columns: string         # Only show these columns, in this order; table headings and field names both work
-    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
-    --no-headers              # Omit the header row
-    --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
-  ]
-
-  def "nu-complete kr dev kill output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
-  }
-
-  # Kill nodes without a clean shutdown
-  export extern "kr dev kill" [
-    --name: string            # Name of the cluster [default: $KR_DEV_NAME, or the cluster of the current context, or dev]
-    --wait: string            # Wait until the cluster is ready again with the remaining nodes [default: 60s]
-    --output(-o): string@"nu-complete kr dev kill output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
-    --columns: string         # Only show these columns, in this order; table headings and field names both work
-    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
-    --no-headers              # Omit the header row
-    --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
-    ...targets: string        # Nodes: 2, 1-3, all, @controller, @leader:TOPIC-PARTITION, @rack:RACK
-  ]
-
-  def "nu-complete kr dev stop output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
-  }
-
-  # Shut nodes down cleanly
-  export extern "kr dev stop" [
-    --name: string            # Name of the cluster [default: $KR_DEV_NAME, or the cluster of the current context, or dev]
-    --wait: string            # Wait until the cluster is ready again with the remaining nodes [default: 60s]
-    --output(-o): string@"nu-complete kr dev stop output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
-    --columns: string         # Only show these columns, in this order; table headings and field names both work
-    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
-    --no-headers              # Omit the header row
-    --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
-    ...targets: string        # Nodes: 2, 1-3, all, @controller, @leader:TOPIC-PARTITION, @rack:RACK
-  ]
-
-  def "nu-complete kr dev start output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
-  }
-
-  # Start stopped or killed nodes
-  export extern "kr dev start" [
-    --name: string            # Name of the cluster [default: $KR_DEV_NAME, or the cluster of the current context, or dev]
-    --wait: string            # Wait until the cluster is ready again with the remaining nodes [default: 60s]
-    --output(-o): string@"nu-complete kr dev start output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
-    --columns: string         # Only show these columns, in this order; table headings and field names both work
-    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
-    --no-headers              # Omit the header row
-    --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
-    ...targets: string        # Nodes: 2, 1-3, all, @controller, @leader:TOPIC-PARTITION, @rack:RACK
-  ]
-
-  def "nu-complete kr dev pause output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
-  }
-
-  # Freeze nodes while their connections stay open
-  export extern "kr dev pause" [
-    --name: string            # Name of the cluster [default: $KR_DEV_NAME, or the cluster of the current context, or dev]
-    --wait: string            # Wait until the cluster is ready again with the remaining nodes [default: 60s]
-    --output(-o): string@"nu-complete kr dev pause output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
-    --columns: string         # Only show these columns, in this order; table headings and field names both work
-    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
-    --no-headers              # Omit the header row
-    --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
-    ...targets: string        # Nodes: 2, 1-3, all, @controller, @leader:TOPIC-PARTITION, @rack:RACK
-  ]
-
-  def "nu-complete kr dev resume output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
-  }
-
-  # Resume paused nodes
-  export extern "kr dev resume" [
-    --name: string            # Name of the cluster [default: $KR_DEV_NAME, or the cluster of the current context, or dev]
-    --wait: string            # Wait until the cluster is ready again with the remaining nodes [default: 60s]
-    --output(-o): string@"nu-complete kr dev resume output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
-    --columns: string         # Only show these columns, in this order; table headings and field names both work
-    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
-    --no-headers              # Omit the header row
-    --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
-    ...targets: string        # Nodes: 2, 1-3, all, @controller, @leader:TOPIC-PARTITION, @rack:RACK
-  ]
-
-  def "nu-complete kr dev partition output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
-  }
-
-  # Cut the network between nodes; clients still reach all of them
-  export extern "kr dev partition" [
-    --name: string            # Name of the cluster [default: $KR_DEV_NAME, or the cluster of the current context, or dev]
-    --output(-o): string@"nu-complete kr dev partition output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
-    --columns: string         # Only show these columns, in this order; table headings and field names both work
-    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
-    --no-headers              # Omit the header row
-    --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
-    ...groups: string         # Nodes that can still reach each other, separated by commas, such as 1,2 or @leader:orders-0. A single group is cut off from all other nodes
-  ]
-
-  def "nu-complete kr dev heal output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
-  }
-
-  # Undo all faults: restore links, resume and start nodes
-  export extern "kr dev heal" [
-    --name: string            # Name of the cluster [default: $KR_DEV_NAME, or the cluster of the current context, or dev]
-    --wait: string            # Wait until the cluster is ready again with the remaining nodes [default: 60s]
-    --output(-o): string@"nu-complete kr dev heal output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
-    --columns: string         # Only show these columns, in this order; table headings and field names both work
-    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
-    --no-headers              # Omit the header row
-    --output-schema           # Print the JSON Schema of the `-o json` document and exit
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
-    --no-color                # Disable colors
-    --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
-  ]
-
-  def "nu-complete kr dev supervise roles" [] {
-    [ "combined" "separate" ]
-  }
-
-  def "nu-complete kr dev supervise profile" [] {
-    [ "fast" "real" ]
-  }
-
-  # Runs the cluster that `up -d` starts
-  export extern "kr dev supervise" [
-    --name: string            # Name of the cluster [default: $KR_DEV_NAME, or dev]
-    --nodes(-n): string       # Number of brokers [default: 3]
-    --controllers: string     # Number of controllers [default: 3, or 1 with fewer than 3 brokers]
-    --roles: string@"nu-complete kr dev supervise roles" # Run controllers in the broker nodes, or in nodes of their own [default: combined]
-    --log-dirs: string        # Number of log directories of each broker [default: 1]
-    --racks: string           # Rack names, assigned to the brokers in turn
-    --listen: string          # Listen on this address too, for clients in containers and on other machines; 0.0.0.0 is every address. The cluster has no authentication: anyone who can reach it has full access
-    --advertise: string       # Address that clients from elsewhere connect to. A port is that of the first broker; the others follow [default: the address that the client connected to]
-    --profile: string@"nu-complete kr dev supervise profile" # Timers: `fast` reacts to failures within milliseconds, `real` uses Kafka's defaults [default: fast]
-    --set: string             # Set a Kafka property on every node; may be repeated
-    --topic: string           # Create this topic if it does not exist; may be repeated
-    --port: string            # Port of the first broker; the others follow; 0 selects free ports [default: 9092]
-    --metadata: path          # Start a new cluster with the brokers, racks, topics, configs, users, ACLs and quotas of a metadata snapshot, such as `kr migrate dry-run --out` writes
-    --ephemeral               # Delete the cluster when it stops
-    --fresh                   # Delete the data of an earlier cluster with this name first
-    --detach(-d)              # Run the cluster in the background
-    --wait: string            # Maximum time to wait until the cluster is ready [default: 60s]
-    --ready-fd: string        # Write one line of JSON to this file descriptor when the cluster is ready
-    --context(-c): string     # Context to use, see `kr context list`
-    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
-    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
-    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
-    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
-    --property(-X): string    # Set a Kafka client property; may be repeated
-    --sasl-password-stdin     # Read the SASL password from the first line of standard input
-    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
-    --utc                     # Read and print times in UTC instead of the local time zone
-    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
-    --quiet(-q)               # Print only errors to stderr
-    --no-color                # Disable colors
-    --help(-h)                # Print help (see more with '--help')
   ]
 
   def "nu-complete kr completion shell" [] {
