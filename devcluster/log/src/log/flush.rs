@@ -112,6 +112,16 @@ impl Log {
             return Ok(());
         }
         self.complete()?;
+        // A flush leaves out the indexes of the active segment, which are written only now.
+        let mut files: Vec<Arc<dyn DiskFile>> = Vec::new();
+        if let Some(active) = self.segments.last().filter(|_| self.made && self.changed) {
+            for kind in [FileKind::OffsetIndex, FileKind::TimeIndex, FileKind::TransactionIndex] {
+                self.dir.push_existing(active.base, kind, &mut files);
+            }
+        }
+        for file in &files {
+            file.sync().at("sync", &self.dir.path)?;
+        }
         self.flush_now()
     }
 
