@@ -10,7 +10,7 @@ use bytes::Bytes;
 use crate::ids::{LeaderEpoch, Offset, ProducerId};
 use crate::primitives::Writer;
 
-use super::batch::{Attributes, HEADER_BYTES, LENGTH_END, MAGIC, TimestampType};
+use super::batch_header::{Attributes, HEADER_BYTES, LENGTH_END, MAGIC, TimestampType};
 use super::compression::{self, Codec};
 
 /// Header of a record to write: key and nullable value.

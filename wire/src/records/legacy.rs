@@ -15,8 +15,8 @@ use std::borrow::Cow;
 use crate::ids::Offset;
 use crate::primitives::{DecodeError, Decoded, Reader, Writer};
 
-use super::batch::{Attributes, BatchError, BatchHeader, LENGTH_END, MAGIC_AT};
 use super::batch_builder::write_record;
+use super::batch_header::{Attributes, BatchError, BatchHeader, LENGTH_END, MAGIC_AT};
 use super::compression::{self, Codec, Limit};
 
 /// Bits of the attributes that the old formats define: codec and timestamp type. Format 2 uses the same bits.

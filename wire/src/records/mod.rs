@@ -5,6 +5,7 @@
 
 pub mod batch;
 mod batch_builder;
+mod batch_header;
 pub mod compression;
 pub mod control;
 mod coordinator;

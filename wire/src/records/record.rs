@@ -9,7 +9,7 @@ use std::borrow::Cow;
 use crate::ids::Offset;
 use crate::primitives::{DecodeError, Decoded, Reader};
 
-use super::batch::{BatchError, BatchHeader, TimestampType};
+use super::batch_header::{BatchError, BatchHeader, TimestampType};
 use super::compression::{self, Codec};
 use super::legacy;
 
