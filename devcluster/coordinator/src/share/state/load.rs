@@ -6,8 +6,8 @@ use kr_wire::primitives::DecodeError;
 use kr_wire::share_records::{SharePartitionKey, ShareRecord};
 use kr_wire::time::Now;
 
+use super::partition_state::PartitionState;
 use super::shard::{ShareStateShard, key_of};
-use super::state::PartitionState;
 use crate::shard::{Lifecycle, Replayed};
 
 impl ShareStateShard {

@@ -10,10 +10,10 @@ mod batches;
 mod config;
 mod load;
 mod maintenance;
+mod partition_state;
 mod request;
 mod rules;
 mod shard;
-mod state;
 
 #[cfg(test)]
 mod tests;

@@ -5,10 +5,10 @@ use kr_wire::ids::{LeaderEpoch, Offset};
 use kr_wire::share_records::{SharePartitionKey, ShareRecord, ShareSnapshotValue, ShareUpdateValue};
 
 use super::batches;
+use super::partition_state::PartitionState;
 use super::request::{
     ShareState, ShareStateAction, ShareStateRequest, ShareStateResponse, ShareStateSummary,
 };
-use super::state::PartitionState;
 
 /// Response to a request, and the record that must be replicated before it is sent.
 pub(super) type Decision = (ShareStateResponse, Option<ShareRecord>);

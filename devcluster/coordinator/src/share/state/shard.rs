@@ -10,9 +10,9 @@ use kr_wire::share_records::{SharePartitionKey, ShareRecord};
 use kr_wire::time::{Mono, Now};
 
 use super::config::ShareStateConfig;
+use super::partition_state::PartitionState;
 use super::request::{ShareStateRequest, ShareStateResponse, ShareStateResult};
 use super::rules::{self, Facts};
-use super::state::PartitionState;
 use crate::shard::{AppendId, Lifecycle, Token, append_error};
 use crate::timers::Timers;
 
