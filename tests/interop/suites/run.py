@@ -12,12 +12,14 @@ from versions import SHORT
 HERE = pathlib.Path(__file__).parent
 # Suites that `--short` leaves out: they use old brokers or run for a long time, and rarely fail.
 LONG = {
+    "admin_secure",
     "admin_zookeeper",
     "agreement",
     "bank",
     "faults",
     "group_members",
     "groups",
+    "partial_rights",
     "recovery",
     "share_groups",
     "share_state",

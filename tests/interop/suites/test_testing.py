@@ -1,4 +1,4 @@
-"""The examples in docs/testing.md, run as a reader copies them.
+"""The examples in docs/testing.md and docs/dev.md, run as a reader copies them.
 
 Each section is a project: the first line of a code block names its file, and the shell blocks are typed in order.
 """
@@ -14,15 +14,15 @@ import unittest
 from cluster import KR
 from waiting import run
 
-PAGE = pathlib.Path(__file__).parents[3] / "docs" / "testing.md"
+DOCS = pathlib.Path(__file__).parents[3] / "docs"
 BLOCK = re.compile(r"^```(\w+)\n(.*?)^```$", re.MULTILINE | re.DOTALL)
 # The comment that names a file, in the languages of the page.
 FILE_NAME = re.compile(r"(?:#|//|<!--) (\S+\.\w+)(?: -->)?\n")
 
 
-def section(title):
+def section(title, page="testing.md"):
     """The files and the shell commands of a section."""
-    text = PAGE.read_text().split(f"\n## {title}\n")[1].split("\n## ")[0]
+    text = (DOCS / page).read_text().split(f"\n## {title}\n")[1].split("\n## ")[0]
     files, commands = {}, []
     for language, code in BLOCK.findall(text):
         if language == "sh":
@@ -95,5 +95,5 @@ class Examples(unittest.TestCase):
 
     def test_compacted_topic(self):
         self.project.mkdir()
-        _, commands = section("Compacted topics")
+        _, commands = section("Compacted topics", "dev.md")
         self.assertRegex(self.type(*commands), r"written\n1 tea=2\n2 milk=3\n$")
