@@ -19,6 +19,7 @@ LONG = {
     "faults",
     "group_members",
     "groups",
+    "migration",
     "partial_rights",
     "recovery",
     "share_groups",
