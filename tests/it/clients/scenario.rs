@@ -131,11 +131,12 @@ async fn write<C: Client>(client: &Arc<C>, cluster: &DevCluster, topic: &str, co
     }
 }
 
+/// Counts the records that were read. A producer without idempotence may have written one at several offsets.
 fn distinct(members: &[Arc<Member>; 2]) -> usize {
     let mut keys = BTreeSet::new();
     for member in members {
         let read = member.read.lock().expect("no reader panicked");
-        keys.extend(read.iter().map(|read| (read.partition, read.offset)));
+        keys.extend(read.iter().map(|read| read.record.number()));
     }
     keys.len()
 }
