@@ -108,8 +108,9 @@ class FaultTests:
         try:
             until("brokers name another leader", lambda: self.leader()[0] not in (lost, None), 90)
             is_leader = lambda row: row["event"] == "leader" and (row["topic"], row["partition"]) == (_TOPIC, 0)
-            # On a busy machine, the broker may have lost the lead before, in an earlier epoch.
-            is_new = lambda detail: detail["from"] == lost and detail["to_epoch"] > epoch
+            # On a busy machine, the broker may have lost the lead before, in an earlier epoch. If it was also the
+            # controller of a cluster with ZooKeeper, the partition first has no leader in the same epoch.
+            is_new = lambda detail: detail["from"] == lost and (detail["to_epoch"] > epoch or detail["to"] is None)
             self.wait_for_event("the leader", lambda row: is_leader(row) and is_new(row["detail"]))
             self.wait_for_event("its fencing", lambda row: row["event"] == "fence" and row["detail"]["broker"] == lost)
             # Another broker may answer this time, and learn of the fencing later.
