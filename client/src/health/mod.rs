@@ -1,5 +1,5 @@
 //! Health of partitions, groups and the metadata quorum, and the causes of problems. All commands and the screen use
-//! this module, so that they report the same results in the same words. Only [`survey`] does I/O.
+//! this module, so that they report the same results in the same words. Only [`survey`] and [`readiness`] do I/O.
 //!
 //! - [`partition`]: under-replicated, below min ISR, offline
 //! - [`finding`]: causes of missing leaders and of replicas that are not in sync
@@ -7,11 +7,13 @@
 //! - [`group`]: stuck rebalances, and groups that fall behind
 //! - [`transaction`]: transactions that hang
 //! - [`survey`]: requests that find stuck rebalances and hanging transactions
+//! - [`readiness`]: requests that confirm a full ISR and a full quorum
 
 mod finding;
 mod group;
 mod partition;
 mod quorum;
+mod readiness;
 mod survey;
 mod transaction;
 

@@ -12,7 +12,6 @@ use kr_wire::ids::NodeId;
 use super::run::{ReassignmentRow, undo_data};
 use super::{status, throttle};
 use crate::commands::prelude::*;
-use crate::commands::topic::health::added_replicas;
 use crate::output::page::comma_separated;
 use crate::plan::{Move, PlanCluster, RequestedReplicas};
 use crate::progress::Progress;
@@ -235,7 +234,7 @@ impl PlanExecution<'_> {
         let mut reported = 0;
         loop {
             let topics = self.client.list_topics().await?;
-            let added = added_replicas(self.client, &topics).await;
+            let added = self.client.added_replicas(&topics).await;
             let sick = topics.iter().flat_map(|topic| {
                 let is_sick =
                     |p: &&Partition| Replication::of(p, added.of(&topic.name, p.id)).is_under_replicated();

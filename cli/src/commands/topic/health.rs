@@ -3,19 +3,14 @@
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
-use std::time::Duration;
 
 use kr_client::admin::{ConfigDetail, ConfigTarget, Hidden, TopicPartition};
 use kr_client::cluster_view::{Partition, Topic};
 use kr_client::health::{AddedReplicas, MinIsr, Replication};
 use kr_wire::ids::NodeId;
-use tokio::time::timeout;
 
 use super::measure;
 use crate::commands::prelude::*;
-
-/// Maximum time for the controller to list reassignments.
-const REASSIGNMENTS_WAIT: Duration = Duration::from_secs(3);
 
 /// Kinds of ill partitions to select.
 #[derive(Clone, Copy, Debug, Default, Args)]
@@ -86,7 +81,7 @@ impl HealthFacts {
         let is_unknown = |topic: &&&Topic| needs_min_isr && !min_isr.contains_key(&topic.name);
         let unknown: Vec<&str> = topics.iter().filter(is_unknown).map(|topic| topic.name.as_str()).collect();
         let unjudged = unknown_min_isr(client, &unknown).await;
-        Self { min_isr, added: added_replicas(client, topics.iter().copied()).await, unjudged }
+        Self { min_isr, added: client.added_replicas(topics.iter().copied()).await, unjudged }
     }
 
     /// Returns the health of a partition.
@@ -136,20 +131,6 @@ pub fn led_by_answering(topics: &[Topic], answers: impl Fn(NodeId) -> bool) -> V
         places.extend(led.map(|partition| TopicPartition::new(Arc::clone(&name), partition.id)));
     }
     places
-}
-
-/// Returns the replicas that reassignments are adding. The controller is asked only if replicas are out of sync. If it
-/// does not respond, all of them count as missing.
-pub async fn added_replicas<'a>(
-    client: &Client,
-    topics: impl IntoIterator<Item = &'a Topic>,
-) -> AddedReplicas {
-    let mut partitions = topics.into_iter().flat_map(|topic| &topic.partitions);
-    if partitions.all(|partition| partition.isr.len() >= partition.replicas.len()) {
-        return AddedReplicas::default();
-    }
-    let under_way = timeout(client.patience(REASSIGNMENTS_WAIT), client.list_reassignments(None)).await;
-    under_way.ok().and_then(Result::ok).as_ref().map(AddedReplicas::from).unwrap_or_default()
 }
 
 #[cfg(test)]

@@ -10,7 +10,6 @@ use kr_wire::ids::{NodeId, PartitionId};
 
 use super::cluster::TestCluster;
 use crate::commands::prelude::*;
-use crate::commands::wait::Condition;
 
 /// Topic with the partitions whose leaders are killed.
 const TOPIC: &str = "recovery";
@@ -107,15 +106,13 @@ impl Probe {
     }
 
     async fn missing(&self) -> Result<Option<String>, CliError> {
-        let mut conditions = vec![Condition::IsrFull(Some(TOPIC.to_owned()))];
-        if self.has_quorum().await? {
-            conditions.push(Condition::Quorum);
+        if let (false, seen) = self.client.is_isr_full(Some(TOPIC)).await? {
+            return Ok(Some(seen));
         }
-        for condition in conditions {
-            let (holds, seen) = condition.check(&self.client).await?;
-            if !holds {
-                return Ok(Some(seen));
-            }
+        if self.has_quorum().await?
+            && let (false, seen) = self.client.is_quorum_full().await?
+        {
+            return Ok(Some(seen));
         }
         let topic = self.topic().await?;
         if topic.partitions.iter().all(|partition| partition.leader == partition.replicas.first().copied()) {

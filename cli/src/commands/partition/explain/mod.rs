@@ -19,7 +19,7 @@ use super::describe::table as replica_table;
 use super::observe::{self, ReplicaRow, Replicas};
 use super::places::{PartitionSelection, SelectedPartitions};
 use crate::commands::prelude::*;
-use crate::commands::topic::health::{added_replicas, hidden_failure, led_by_answering};
+use crate::commands::topic::health::{hidden_failure, led_by_answering};
 use crate::commands::topic::measure::config_values;
 use crate::commands::unconfirmed;
 use crate::error::with_causes;
@@ -94,7 +94,7 @@ pub async fn run(args: &ExplainArgs, context: &mut Context) -> Result<Exit, CliE
     let client = context.client().await?;
     let mut report = Report::default();
     let all = client.list_topics().await?;
-    let added = added_replicas(&client, &all).await;
+    let added = client.added_replicas(&all).await;
     let silence = unconfirmed::find_unconfirmed_state(&client).await;
     let named = match args.places.is_empty() {
         true => unhealthy_partitions(&all, &added, &silence.brokers, context),
