@@ -89,6 +89,16 @@ pub struct Difference {
 }
 
 impl Difference {
+    /// Returns true for the state of a partition, such as its leader and ISR, which changes with each restart.
+    pub fn is_partition_state(&self) -> bool {
+        self.kind == PARTITION && !["", REPLICAS].contains(&self.field.as_str())
+    }
+
+    /// Returns true for the next block of producer ids, which advances while a cluster runs.
+    pub fn is_producer_id_block(&self) -> bool {
+        self.kind == PRODUCER_IDS
+    }
+
     fn new((kind, name, field): Key, other: Option<String>, kraft: Option<String>) -> Self {
         Self { kind, name, field, other, kraft }
     }
@@ -231,6 +241,12 @@ fn mechanism(number: i8) -> &'static str {
     if number == 1 { "SCRAM-SHA-256" } else { "SCRAM-SHA-512" }
 }
 
+/// Kind of a difference in a partition.
+const PARTITION: &str = "partition";
+/// Field of a partition that lists its replicas.
+const REPLICAS: &str = "replicas";
+/// Kind of a difference in the block of producer ids.
+const PRODUCER_IDS: &str = "producer ids";
 /// The kind whose values are secret.
 const CREDENTIAL: &str = "scram credential";
 
@@ -281,7 +297,7 @@ impl Comparison {
             let of = |image: &Image| image.topic_by_name(name).map(|topic| topic.partitions.clone());
             let (left, right) = (of(zookeeper).unwrap_or_default(), of(kraft).unwrap_or_default());
             let numbers: BTreeSet<_> = left.keys().chain(right.keys()).collect();
-            *self.compared.entry("partition").or_default() += numbers.len();
+            *self.compared.entry(PARTITION).or_default() += numbers.len();
             for number in numbers {
                 let (left, right) = (left.get(number), right.get(number));
                 self.partition(&format!("{name}-{number}"), left.map(|p| &**p), right.map(|p| &**p));
@@ -290,7 +306,7 @@ impl Comparison {
     }
 
     fn partition(&mut self, name: &str, zookeeper: Option<&Partition>, kraft: Option<&Partition>) {
-        let key = |field: &str| ("partition", name.to_owned(), field.to_owned());
+        let key = |field: &str| (PARTITION, name.to_owned(), field.to_owned());
         let (Some(left), Some(right)) = (zookeeper, kraft) else {
             let there = |side: Option<&Partition>| side.map(|_| "there".to_owned());
             self.differences.insert(Difference::new(key(""), there(zookeeper), there(kraft)));
@@ -307,13 +323,13 @@ impl Comparison {
     fn producer_ids(&mut self, model: &Model, kraft: &Image) {
         let next = kraft.next_producer_id().0;
         let block = model.producer_ids.as_ref().and_then(|block| block.as_ref().ok());
-        self.compared.insert("producer ids", 1);
+        self.compared.insert(PRODUCER_IDS, 1);
         let is_equal = match block {
             Some(block) => next == block.start || next == block.end.saturating_add(1),
             None => next == 0,
         };
         if !is_equal {
-            let key = ("producer ids", "/latest_producer_id_block".to_owned(), "next".to_owned());
+            let key = (PRODUCER_IDS, "/latest_producer_id_block".to_owned(), "next".to_owned());
             let expected = block.map(|block| format!("{} or {}", block.start, block.end.saturating_add(1)));
             self.differences.insert(Difference::new(key, expected, Some(next.to_string())));
         }
@@ -329,7 +345,7 @@ fn fields(partition: &Partition) -> [(&'static str, String); 7] {
         list(&nodes)
     };
     [
-        ("replicas", list(&partition.replicas)),
+        (REPLICAS, list(&partition.replicas)),
         ("adding", set(&partition.adding)),
         ("removing", set(&partition.removing)),
         ("isr", set(&partition.isr)),

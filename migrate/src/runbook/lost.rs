@@ -36,9 +36,9 @@ pub fn only_in_kraft(log: &MetadataLog, model: &Model, settings: &Settings) -> L
             _ => None,
         };
         // Leaders and ISRs are determined again after a rollback. A new topic is listed once, without its details.
-        let is_passing =
-            difference.kind == "partition" && !["", "replicas"].contains(&difference.field.as_str());
-        difference.kraft.is_some() && !is_passing && topic.is_none_or(|topic| !new_topics.contains(topic))
+        difference.kraft.is_some()
+            && !difference.is_partition_state()
+            && topic.is_none_or(|topic| !new_topics.contains(topic))
     };
     let mut found: Vec<String> = comparison.differences.iter().filter(is_counted).map(describe).collect();
     for (kind, name) in

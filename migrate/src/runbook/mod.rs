@@ -21,7 +21,6 @@ mod plan;
 mod playbook;
 mod post;
 mod rollback;
-pub mod site;
 pub mod text;
 
 pub use lost::{Lost, only_in_kraft};

@@ -5,7 +5,6 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 pub mod certificates;
-pub mod complaints;
 pub mod disks;
 pub mod dump;
 mod jute;

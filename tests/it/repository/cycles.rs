@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use crate::tree;
 
 /// Maximum number of files in a cycle, by crate. Lower it when a cycle shrinks.
-const LARGEST_CYCLES: [(&str, usize); 13] = [
+const LARGEST_CYCLES: [(&str, usize); 14] = [
     ("cli", 9),
     ("client", 9),
     ("devcluster/cluster", 2),
@@ -20,6 +20,7 @@ const LARGEST_CYCLES: [(&str, usize); 13] = [
     ("devcluster/server", 2),
     ("migrate", 25),
     ("records", 2),
+    ("rehearsal", 1),
     ("tui", 3),
     ("wire", 1),
 ];

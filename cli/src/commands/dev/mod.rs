@@ -26,7 +26,7 @@ use kr_devcluster::Action;
 use crate::commands::prelude::*;
 
 use clusters::NameArgs;
-pub use clusters::{READY_TIMEOUT, supervisor, up_error};
+pub use clusters::{supervisor, up_error};
 use fault::FaultArgs;
 pub use run::start_temporary;
 pub use up::{RolesArg, ShapeArgs};

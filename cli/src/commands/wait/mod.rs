@@ -11,7 +11,7 @@ use kr_client::options::Deadline;
 use crate::commands::prelude::*;
 use crate::spans::parse_duration;
 
-pub use condition::Condition;
+use condition::Condition;
 
 const HELP: &str = "Conditions:
   isr-full             all replicas of every partition are in sync

@@ -3,11 +3,13 @@
 
 mod embedded;
 mod real;
-pub(super) mod site;
 
 use std::path::PathBuf;
 
+use kr_rehearsal::Error;
+
 use super::source::{SourceArgs, TargetArgs};
+use crate::commands::dev::up_error;
 use crate::commands::prelude::*;
 
 const HELP: &str = "Without --kafka, the migrated cluster starts on this machine: the same broker ids, racks, topics, configs, users, ACLs
@@ -57,5 +59,23 @@ pub async fn run(args: RehearseArgs, context: &mut Context) -> Result<Exit, CliE
     match args.kafka.clone() {
         Some(kafka) => real::run(&args, &kafka, context).await,
         None => embedded::run(args, context).await,
+    }
+}
+
+impl From<Error> for CliError {
+    fn from(error: Error) -> Self {
+        let message = error.to_string();
+        match error {
+            Error::NoDistribution(_) => Self::usage(message)
+                .hint("use the directory of an unpacked Kafka 3.9, which contains bin and libs"),
+            Error::Port { source, .. } => Self::failed(message)
+                .caused_by(source)
+                .hint("specify the first of some free ports with --port"),
+            Error::NotStarted(output) => Self::failed(message).hint(output),
+            Error::Unhealthy(_) => Self::new(Kind::Condition, message),
+            Error::Client(error) => error.into(),
+            Error::DevCluster(error) => up_error(error),
+            Error::Failed { source, .. } => Self { source: Some(source), ..Self::failed(message) },
+        }
     }
 }

@@ -10,22 +10,22 @@ const MAX_CHARS: usize = 200;
 
 /// Readers of growing logs.
 #[derive(Debug, Default)]
-pub struct Complaints {
+pub(crate) struct LogErrors {
     read: BTreeMap<PathBuf, u64>,
 }
 
-impl Complaints {
+impl LogErrors {
     /// Reads the new lines of the logs and returns each error with its count.
     ///
     /// # Errors
     /// A log cannot be read.
-    pub fn new_in(&mut self, logs: &[PathBuf]) -> io::Result<BTreeMap<String, usize>> {
+    pub(crate) fn read_new(&mut self, logs: &[PathBuf]) -> io::Result<BTreeMap<String, usize>> {
         let mut found = BTreeMap::new();
         for path in logs {
             let text = self.added(path)?;
             let mut lines = text.lines().peekable();
             while let Some(line) = lines.next() {
-                let Some(mut what) = complaint(line) else { continue };
+                let Some(mut what) = error_message(line) else { continue };
                 // The cause of an error is on the next line.
                 if let Some(cause) = lines.peek().filter(|next| is_cause(next)) {
                     what = format!("{what}: {}", cause.trim());
@@ -48,7 +48,7 @@ impl Complaints {
 }
 
 /// Returns the message of an error line, without time, node and logger.
-fn complaint(line: &str) -> Option<String> {
+fn error_message(line: &str) -> Option<String> {
     let waits = || {
         line.split_once("Still waiting for ZK brokers")
             .map(|(_, rest)| format!("Still waiting for ZK brokers{rest}"))
@@ -85,14 +85,14 @@ mod tests {
             \tat kafka.server.IpConfigHandler.processConfigChanges(ConfigHandler.scala:1)\n\
             [2026-01-01 00:00:00,000] INFO [D id=3001] Still waiting for ZK brokers [42] to register with KRaft. (o.a.K)\n";
         std::fs::write(&log, text).expect("it is writable");
-        let mut complaints = Complaints::default();
-        let found = complaints.new_in(std::slice::from_ref(&log)).expect("readable");
+        let mut errors = LogErrors::default();
+        let found = errors.read_new(std::slice::from_ref(&log)).expect("readable");
         let found: Vec<&str> = found.keys().map(String::as_str).collect();
         let expected = [
             "Fatal error during startup.: java.lang.IllegalArgumentException: Unable to resolve address gone",
             "Still waiting for ZK brokers [42] to register with KRaft.",
         ];
         assert_eq!(found, expected);
-        assert_eq!(complaints.new_in(&[log]).expect("readable").len(), 0);
+        assert_eq!(errors.read_new(&[log]).expect("readable").len(), 0);
     }
 }

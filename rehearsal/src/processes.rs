@@ -2,24 +2,24 @@
 //! its own shell.
 
 use std::fs::{self, OpenOptions};
-use std::io::{self, Read, Seek, SeekFrom};
+use std::io::{self, Read, Seek, SeekFrom, Write};
 use std::net::TcpListener;
+use std::os::unix::fs::OpenOptionsExt;
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
 use std::time::{Duration, Instant};
 
-use kr_migrate::config::{ConfigOptions, Files, files};
+use kr_migrate::config::{ConfigOptions, File, Files, files};
 use kr_migrate::model::Model;
-use kr_migrate::runbook::site::Site;
 use kr_migrate::secrets::Mask;
 use kr_migrate::source::properties::Properties;
 use kr_migrate::source::zk_files::write;
 use kr_migrate::tree::Tree;
+use tempfile::TempDir;
 use tokio::process::Command;
 
-use crate::commands::migrate::config::write_files;
-use crate::config::secrets;
-use crate::error::CliError;
+use crate::error::Error;
+use crate::layout::Layout;
 
 /// File with the output of all steps.
 const STEPS: &str = "steps.log";
@@ -27,63 +27,68 @@ const STEPS: &str = "steps.log";
 const LAST_LINES: usize = 4;
 
 /// Default first port, below the kernel's ephemeral port range.
-pub(in crate::commands::migrate) const FIRST_PORT: u16 = 23_100;
+pub const FIRST_PORT: u16 = 23_100;
 
-/// Rejects a directory without the programs of Kafka and ZooKeeper.
-pub(in crate::commands::migrate) fn check_distribution(kafka: &Path) -> Result<(), CliError> {
-    if kafka.join("bin/zookeeper-server-start.sh").is_file() {
-        return Ok(());
+/// Directory of an unpacked Apache Kafka that includes ZooKeeper.
+#[derive(Clone, Debug)]
+pub struct Distribution(pub(crate) String);
+
+impl Distribution {
+    /// Opens a directory.
+    ///
+    /// # Errors
+    /// It does not contain the programs of Kafka and ZooKeeper.
+    pub fn open(directory: &Path) -> Result<Self, Error> {
+        if !directory.join("bin/zookeeper-server-start.sh").is_file() {
+            return Err(Error::NoDistribution(directory.to_owned()));
+        }
+        absolute(directory).map(Self)
     }
-    Err(CliError::usage(format!("there is no Kafka with ZooKeeper in {}", kafka.display()))
-        .hint("use the directory of an unpacked Kafka 3.9, which contains bin and libs"))
 }
 
 /// Returns a path that scripts can use from every directory.
-pub(in crate::commands::migrate) fn absolute(path: &Path) -> Result<String, CliError> {
-    let path = std::path::absolute(path);
-    path.map(|path| path.display().to_string())
-        .map_err(|error| CliError::failed("cannot find the current directory").caused_by(error))
+pub(crate) fn absolute(path: &Path) -> Result<String, Error> {
+    let path = std::path::absolute(path).map_err(Error::failed("cannot find the current directory"))?;
+    Ok(path.display().to_string())
+}
+
+/// Creates a directory that is deleted when the result is dropped.
+pub(crate) fn temporary_directory() -> Result<TempDir, Error> {
+    tempfile::tempdir().map_err(Error::failed("cannot create a temporary directory"))
 }
 
 /// Rejects ports that are in use: the nodes would exit, and the first step would time out.
-fn check_ports(site: &Site) -> Result<(), CliError> {
-    for port in (site.first_port..).take(site.ports()) {
-        if let Err(error) = TcpListener::bind(("127.0.0.1", port)) {
-            return Err(CliError::failed(format!("cannot use port {port}"))
-                .caused_by(error)
-                .hint("specify the first of some free ports with --port"));
-        }
+fn check_ports(layout: &Layout) -> Result<(), Error> {
+    for port in (layout.first_port..).take(layout.ports()) {
+        TcpListener::bind(("127.0.0.1", port)).map_err(|source| Error::Port { port, source })?;
     }
     Ok(())
 }
 
-/// Creates the files of all phases for the nodes of a site, as `kr migrate config` does.
-pub(in crate::commands::migrate) fn phase_files(
-    site: &Site,
-    model: Option<&Model>,
-) -> Result<Files, CliError> {
+/// Creates the files of all phases for the nodes of a layout, as `kr migrate config` does.
+pub(crate) fn phase_files(layout: &Layout, model: Option<&Model>) -> Result<Files, Error> {
     let broker = |id: &i32| {
-        Properties::parse(format!("before/broker-{id}.properties"), site.broker_properties(*id).as_bytes())
+        Properties::parse(format!("before/broker-{id}.properties"), layout.broker_properties(*id).as_bytes())
     };
-    let brokers: Vec<Properties> = site.brokers.keys().map(broker).collect();
+    let brokers: Vec<Properties> = layout.brokers.keys().map(broker).collect();
     let options = ConfigOptions {
-        controllers: site.voters(),
-        directory: Some(format!("{}/controller-{{id}}/data", site.home)),
+        controllers: layout.voters(),
+        directory: Some(format!("{}/controller-{{id}}/data", layout.home)),
         version: "3.9".to_owned(),
         model,
     };
     files(&brokers, &options, &Mask::default())
-        .map_err(|error| CliError::failed("cannot create the files for the migration").caused_by(error))
+        .map_err(Error::failed("cannot create the files for the migration"))
 }
 
-/// The nodes of a site, with their files on disk.
-pub(in crate::commands::migrate) struct Stage {
-    site: Site,
+/// Nodes of Kafka with their files. Dropping this kills them.
+pub(crate) struct Processes {
+    layout: Layout,
     home: PathBuf,
 }
 
 /// Result of a step.
-pub(in crate::commands::migrate) struct StepResult {
+pub(crate) struct StepResult {
     /// Duration of the step.
     pub took: Duration,
     /// True if every command succeeded.
@@ -92,52 +97,57 @@ pub(in crate::commands::migrate) struct StepResult {
     pub output: String,
 }
 
-impl Stage {
+impl Processes {
     /// Writes the files that the nodes need to start.
-    pub(in crate::commands::migrate) fn set(site: Site, tree: &Tree, zxid: i64) -> Result<Self, CliError> {
-        check_ports(&site)?;
-        let home = PathBuf::from(&site.home);
-        let stage = Self { site, home };
-        stage.write(tree, zxid).map_err(|error| failed(&stage.home, error))?;
-        Ok(stage)
+    pub(crate) fn prepare(layout: Layout, tree: &Tree, zxid: i64) -> Result<Self, Error> {
+        check_ports(&layout)?;
+        let home = PathBuf::from(&layout.home);
+        let processes = Self { layout, home };
+        processes.write_start_files(tree, zxid).map_err(|error| failed(&processes.home, error))?;
+        Ok(processes)
     }
 
-    fn write(&self, tree: &Tree, zxid: i64) -> io::Result<()> {
+    fn write_start_files(&self, tree: &Tree, zxid: i64) -> io::Result<()> {
         let data = self.home.join("zookeeper/version-2");
         for directory in [&data, &self.home.join("before"), &self.home.join("bin")] {
             fs::create_dir_all(directory)?;
         }
         let snapshot = io::BufWriter::new(fs::File::create(data.join(write::file_name(zxid.max(1))))?);
-        write::write(tree, &self.site.chroot, snapshot)?;
-        self.put("zookeeper.properties", self.site.zookeeper_properties().as_bytes())?;
-        self.put("site.sh", self.site.functions().as_bytes())?;
-        self.put("config.toml", b"")?;
-        self.put("start.sh", self.site.start().as_bytes())?;
-        for id in self.site.brokers.keys() {
-            self.put(&format!("before/broker-{id}.properties"), self.site.broker_properties(*id).as_bytes())?;
+        write::write(tree, &self.layout.chroot, snapshot)?;
+        self.write_private("zookeeper.properties", self.layout.zookeeper_properties().as_bytes())?;
+        self.write_private("functions.sh", self.layout.functions().as_bytes())?;
+        self.write_private("config.toml", b"")?;
+        self.write_private("start.sh", self.layout.start().as_bytes())?;
+        for id in self.layout.brokers.keys() {
+            self.write_private(
+                &format!("before/broker-{id}.properties"),
+                self.layout.broker_properties(*id).as_bytes(),
+            )?;
         }
         // The scripts call `kr` by its name.
-        #[cfg(unix)]
         std::os::unix::fs::symlink(std::env::current_exe()?, self.home.join("bin/kr"))?;
         Ok(())
     }
 
     /// Writes the files of all phases.
-    pub(in crate::commands::migrate) fn put_files(&self, files: &Files) -> Result<(), CliError> {
-        write_files(&self.home.join("migration"), files)
+    pub(crate) fn write_phase_files(&self, files: &Files) -> Result<(), Error> {
+        let write = |file: &File| self.write(&format!("migration/{}", file.path()), &file.properties.text());
+        files.files.iter().try_for_each(write)
     }
 
     /// Writes a file that only its owner can read.
-    pub(in crate::commands::migrate) fn put(&self, name: &str, bytes: &[u8]) -> io::Result<()> {
-        secrets::write_private(&self.home.join(name), bytes)
+    pub(crate) fn write(&self, name: &str, content: &impl AsRef<[u8]>) -> Result<(), Error> {
+        self.write_private(name, content.as_ref()).map_err(|error| failed(&self.home, error))
+    }
+
+    fn write_private(&self, name: &str, bytes: &[u8]) -> io::Result<()> {
+        let path = self.home.join(name);
+        fs::create_dir_all(path.parent().unwrap_or(&self.home))?;
+        OpenOptions::new().write(true).create(true).truncate(true).mode(0o600).open(path)?.write_all(bytes)
     }
 
     /// Runs a script, or one step of it, and waits until it ends.
-    pub(in crate::commands::migrate) async fn run(
-        &self,
-        script: &str,
-        step: &str,
-    ) -> Result<StepResult, CliError> {
+    pub(crate) async fn run(&self, script: &str, step: &str) -> Result<StepResult, Error> {
         let began = Instant::now();
         let path = std::env::var_os("PATH").unwrap_or_default();
         let bin = self.home.join("bin");
@@ -150,7 +160,7 @@ impl Stage {
                 .arg(self.home.join(script))
                 .args((!step.is_empty()).then_some(step))
                 .env("PATH", path.map_err(io::Error::other)?)
-                .env("FUNCTIONS", self.home.join("site.sh"))
+                .env("FUNCTIONS", self.home.join("functions.sh"))
                 .env("LOGS", "")
                 // The contexts of the user must not select another cluster.
                 .env("KR_CONFIG", self.home.join("config.toml"))
@@ -175,7 +185,7 @@ impl Stage {
     }
 
     /// Returns the log files of the nodes.
-    pub(in crate::commands::migrate) fn logs(&self) -> Vec<PathBuf> {
+    pub(crate) fn logs(&self) -> Vec<PathBuf> {
         let entries = fs::read_dir(&self.home).into_iter().flatten().flatten();
         let mut logs: Vec<PathBuf> = entries.map(|entry| entry.path().join("server.log")).collect();
         logs.retain(|path| path.is_file());
@@ -184,12 +194,12 @@ impl Stage {
     }
 
     /// Directory that contains all files.
-    pub(in crate::commands::migrate) fn home(&self) -> &Path {
+    pub(crate) fn home(&self) -> &Path {
         &self.home
     }
 
     /// Kills a node, such as `broker-1`, without a shutdown.
-    pub(in crate::commands::migrate) fn kill(&self, node: &str) {
+    pub(crate) fn kill(&self, node: &str) {
         if let Ok(pid) = kr_text::file::read(&self.home.join(node).join("pid")) {
             let _ =
                 std::process::Command::new("kill").args(["-9", pid.trim()]).stderr(Stdio::null()).status();
@@ -197,18 +207,18 @@ impl Stage {
     }
 
     /// Kills all processes of the nodes.
-    fn end(&self) {
+    fn kill_all(&self) {
         let entries = fs::read_dir(&self.home).into_iter().flatten().flatten();
         entries.for_each(|entry| self.kill(&entry.file_name().to_string_lossy()));
     }
 }
 
-impl Drop for Stage {
+impl Drop for Processes {
     fn drop(&mut self) {
-        self.end();
+        self.kill_all();
     }
 }
 
-fn failed(path: &Path, error: io::Error) -> CliError {
-    CliError::failed(format!("cannot rehearse in {}", path.display())).caused_by(error)
+fn failed(path: &Path, error: io::Error) -> Error {
+    Error::failed(format!("cannot rehearse in {}", path.display()))(error)
 }

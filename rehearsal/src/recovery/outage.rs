@@ -5,11 +5,13 @@ use std::time::{Duration, Instant};
 
 use kr_client::admin::{Election, NewTopic};
 use kr_client::cluster_view::Topic;
-use kr_client::{Error, ErrorCode, NewRecord, Options, Producer, ProducerOptions};
+use kr_client::{Client, ErrorCode, NewRecord, Options, Producer, ProducerOptions};
 use kr_wire::ids::{NodeId, PartitionId};
+use schemars::JsonSchema;
+use serde::Serialize;
 
 use super::cluster::TestCluster;
-use crate::commands::prelude::*;
+use crate::error::Error;
 
 /// Topic with the partitions whose leaders are killed.
 const TOPIC: &str = "recovery";
@@ -23,7 +25,7 @@ const BROKERS: [NodeId; 3] = [NodeId(1), NodeId(2), NodeId(3)];
 /// Role of the killed node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
-pub(super) enum Killed {
+pub enum Killed {
     /// The active controller.
     Controller,
     /// The leader of a partition, on a broker that is not the active controller.
@@ -31,7 +33,8 @@ pub(super) enum Killed {
 }
 
 impl Killed {
-    pub(super) fn name(self) -> &'static str {
+    /// Returns the name of the role in reports.
+    pub fn name(self) -> &'static str {
         match self {
             Self::Controller => "controller",
             Self::Leader => "leader",
@@ -57,7 +60,7 @@ pub(super) struct Probe {
 
 impl Probe {
     /// Connects to a cluster and creates the partitions, whose leaders are spread over all brokers.
-    pub(super) async fn start(bootstrap: &str, partitions: usize) -> Result<Self, CliError> {
+    pub(super) async fn start(bootstrap: &str, partitions: usize) -> Result<Self, Error> {
         // Short pauses between retries, so that the client notices a recovery at once.
         let mut options = Options {
             client_id: "kr-migrate-recovery".to_owned(),
@@ -68,7 +71,9 @@ impl Probe {
             retry_backoff_max: Duration::from_millis(50),
             ..Options::default()
         };
-        options.set_bootstrap(&[bootstrap]).map_err(|error| CliError::internal(error.to_string()))?;
+        options
+            .set_bootstrap(&[bootstrap])
+            .map_err(Error::failed("cannot use the addresses of the brokers"))?;
         let client = Client::connect(options).await?;
         let producer = Producer::new(
             &client,
@@ -86,7 +91,7 @@ impl Probe {
     }
 
     /// Waits until all nodes are back: controllers follow, replicas are in sync, and preferred replicas lead.
-    pub(super) async fn settle(&self) -> Result<(), CliError> {
+    pub(super) async fn settle(&self) -> Result<(), Error> {
         let began = Instant::now();
         loop {
             let missing = match self.missing().await {
@@ -99,13 +104,13 @@ impl Probe {
                     "the cluster has not recovered after {} s: {missing}",
                     RECOVERY_TIMEOUT.as_secs()
                 );
-                return Err(CliError::new(Kind::Condition, message));
+                return Err(Error::Unhealthy(message));
             }
             tokio::time::sleep(POLL).await;
         }
     }
 
-    async fn missing(&self) -> Result<Option<String>, CliError> {
+    async fn missing(&self) -> Result<Option<String>, Error> {
         if let (false, seen) = self.client.is_isr_full(Some(TOPIC)).await? {
             return Ok(Some(seen));
         }
@@ -123,14 +128,14 @@ impl Probe {
     }
 
     /// Finds the node to kill.
-    pub(super) async fn find(&self, killed: Killed) -> Result<Outage, CliError> {
+    pub(super) async fn find(&self, killed: Killed) -> Result<Outage, Error> {
         let controller = if self.has_quorum().await? {
             self.client.describe_quorum().await?.leader
         } else {
             self.client.describe_cluster().await?.controller
         };
         let controller =
-            controller.ok_or_else(|| CliError::new(Kind::Condition, "the cluster has no controller"))?;
+            controller.ok_or_else(|| Error::Unhealthy("the cluster has no controller".to_owned()))?;
         if killed == Killed::Controller {
             return Ok(Outage { node: controller, partition: None });
         }
@@ -139,16 +144,12 @@ impl Probe {
         let (node, partition) = leaders
             .into_iter()
             .find(|(leader, _)| *leader != controller)
-            .ok_or_else(|| CliError::new(Kind::Condition, "no broker leads a partition"))?;
+            .ok_or_else(|| Error::Unhealthy("no broker leads a partition".to_owned()))?;
         Ok(Outage { node, partition: Some(partition) })
     }
 
     /// Kills the node and returns the time until its successor works.
-    pub(super) async fn outage(
-        &mut self,
-        outage: Outage,
-        cluster: &TestCluster,
-    ) -> Result<Duration, CliError> {
+    pub(super) async fn outage(&mut self, outage: Outage, cluster: &TestCluster) -> Result<Duration, Error> {
         self.operate(outage).await?;
         let last = Instant::now();
         cluster.kill(outage.node).await?;
@@ -157,17 +158,17 @@ impl Probe {
     }
 
     /// Performs an operation that needs the node or its successor, and retries it until it succeeds.
-    async fn operate(&mut self, outage: Outage) -> Result<(), CliError> {
+    async fn operate(&mut self, outage: Outage) -> Result<(), Error> {
         let Some(partition) = outage.partition else { return self.request_topic(outage.node).await };
         let value = Some("recovery".into());
         let record =
             NewRecord { topic: Arc::from(TOPIC), partition: Some(partition), value, ..NewRecord::default() };
         let delivery = self.producer.send(record).await?;
-        delivery.await.map(drop).map_err(|error| CliError::failed(error.to_string()))
+        delivery.await.map(drop).map_err(Error::failed("cannot write a record"))
     }
 
     /// Creates a topic whose only replica is not on the killed node. The request succeeds when it has a leader.
-    async fn request_topic(&mut self, killed: NodeId) -> Result<(), CliError> {
+    async fn request_topic(&mut self, killed: NodeId) -> Result<(), Error> {
         let replica = BROKERS.into_iter().find(|broker| *broker != killed).expect("there are three brokers");
         let began = Instant::now();
         loop {
@@ -183,23 +184,23 @@ impl Probe {
         }
     }
 
-    async fn create(&self, topic: NewTopic) -> Result<(), Error> {
+    async fn create(&self, topic: NewTopic) -> Result<(), kr_client::Error> {
         let results = self.client.create_topics(&[topic], false).await?;
         results.into_iter().try_for_each(|(_, result)| result.map(drop))
     }
 
     /// Returns true if the controllers are a quorum, false if the cluster uses ZooKeeper.
-    async fn has_quorum(&self) -> Result<bool, CliError> {
+    async fn has_quorum(&self) -> Result<bool, Error> {
         match self.client.describe_quorum().await {
             Ok(_) => Ok(true),
-            Err(Error::Unsupported { .. }) => Ok(false),
+            Err(kr_client::Error::Unsupported { .. }) => Ok(false),
             Err(error) => Err(error.into()),
         }
     }
 
-    async fn topic(&self) -> Result<Topic, CliError> {
+    async fn topic(&self) -> Result<Topic, Error> {
         let topic = self.client.describe_topics(&[TOPIC]).await?.pop();
-        let (_, topic) = topic.ok_or_else(|| CliError::internal("the response has no topic"))?;
+        let (_, topic) = topic.ok_or_else(|| Error::Unhealthy("the response has no topic".to_owned()))?;
         Ok(topic?)
     }
 }

@@ -1,23 +1,22 @@
-//! A site on one machine for a rehearsal: Apache Kafka's own programs, with stand-ins for the brokers of a cluster.
+//! Ports, files and shell functions of Apache Kafka on one machine, with stand-ins for the brokers of a cluster.
 //!
-//! The scripts of [`plan`](super::plan) and [`rollback`](super::rollback) run here unchanged except for the gates: a
+//! The scripts of `plan` and `rollback` run here unchanged except for the gates: a
 //! rehearsal shows what Kafka does, regardless of the findings of `kr`.
 
 use std::collections::BTreeMap;
 
+use kr_migrate::config::{Files, Stage, Voter};
+use kr_migrate::runbook::Runbook;
 use kr_text::shell::quoted;
-
-use super::Runbook;
-use crate::config::{Files, Stage, Voter};
 
 /// Number of controllers.
 const CONTROLLERS: usize = 3;
 /// First id of a controller that is tried.
 const FIRST_CONTROLLER: i32 = 3001;
 
-/// The site.
+/// Nodes of a cluster on this machine.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Site {
+pub struct Layout {
     /// Directory of the Kafka distribution.
     pub kafka: String,
     /// Directory of all files of the rehearsal.
@@ -34,7 +33,7 @@ pub struct Site {
     pub password_secret: Option<String>,
 }
 
-impl Site {
+impl Layout {
     /// `zookeeper.connect` of all nodes.
     pub fn zookeeper(&self) -> String {
         format!("127.0.0.1:{}{}", self.first_port, self.chroot.trim_end_matches('/'))
@@ -99,16 +98,17 @@ impl Site {
     pub fn functions(&self) -> String {
         let (kafka, home, zookeeper) = (quoted(&self.kafka), quoted(&self.home), quoted(&self.zookeeper()));
         format!(
-            "KAFKA={kafka}\nSITE={home}\n{FUNCTIONS}zk()      {{ \"$KAFKA/bin/zookeeper-shell.sh\" {zookeeper} \"$@\"; }}\n"
+            "KAFKA={kafka}\nREHEARSAL={home}\n{FUNCTIONS}zk()      {{ \"$KAFKA/bin/zookeeper-shell.sh\" {zookeeper} \"$@\"; }}\n"
         )
     }
 
     /// Commands that start ZooKeeper and the brokers as they are before the migration.
     pub fn start(&self) -> String {
-        let mut text = format!("set -eu\n. {}\nstart_zookeeper\n", quoted(&format!("{}/site.sh", self.home)));
+        let mut text =
+            format!("set -eu\n. {}\nstart_zookeeper\n", quoted(&format!("{}/functions.sh", self.home)));
         for id in self.brokers.keys() {
             text.push_str(&format!(
-                "put broker-{id} - \"$SITE/before/broker-{id}.properties\"\nstart broker-{id}\n"
+                "put broker-{id} - \"$REHEARSAL/before/broker-{id}.properties\"\nstart broker-{id}\n"
             ));
         }
         let topic = self.topic.iter().map(|topic| format!("--for {} ", quoted(&format!("topic={topic}"))));
@@ -117,9 +117,9 @@ impl Site {
     }
 
     /// Commands that start a new KRaft cluster with the files that nodes have at the end of a migration. `directory` is
-    /// the place of the files.
+    /// the directory of the files.
     pub fn start_kraft(&self, files: &Files, directory: &str, cluster_id: &str) -> String {
-        let mut text = format!("set -eu\n. {}\n", quoted(&format!("{}/site.sh", self.home)));
+        let mut text = format!("set -eu\n. {}\n", quoted(&format!("{}/functions.sh", self.home)));
         for file in files.files.iter().filter(|file| matches!(file.stage, Stage::Kraft | Stage::Finalize)) {
             let role = if file.is_controller { "controller" } else { "broker" };
             let (node, path) =
@@ -135,7 +135,7 @@ impl Site {
 
     /// Commands that start a node, whose name is the argument of the script.
     pub fn start_node(&self) -> String {
-        format!("set -eu\n. {}\nstart \"$1\"\n", quoted(&format!("{}/site.sh", self.home)))
+        format!("set -eu\n. {}\nstart \"$1\"\n", quoted(&format!("{}/functions.sh", self.home)))
     }
 
     /// The command that waits until all brokers are up and any additional conditions hold.
@@ -152,15 +152,15 @@ const WAIT_TIMEOUT: &str = "3m";
 /// Shell functions that run small nodes, each in its own directory.
 const FUNCTIONS: &str = r#"export KAFKA_HEAP_OPTS='-Xms64m -Xmx384m'
 export KAFKA_JVM_PERFORMANCE_OPTS='-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Djava.awt.headless=true'
-put()     { mkdir -p "$SITE/$1" && cp "$3" "$SITE/$1/server.properties"; }
+put()     { mkdir -p "$REHEARSAL/$1" && cp "$3" "$REHEARSAL/$1/server.properties"; }
 run()     {
-  LOG_DIR="$SITE/$1/logs" "$KAFKA/bin/$2" "$3" >>"$SITE/$1/server.log" 2>&1 </dev/null &
-  echo $! >"$SITE/$1/pid"
+  LOG_DIR="$REHEARSAL/$1/logs" "$KAFKA/bin/$2" "$3" >>"$REHEARSAL/$1/server.log" 2>&1 </dev/null &
+  echo $! >"$REHEARSAL/$1/pid"
 }
-start_zookeeper() { run zookeeper zookeeper-server-start.sh "$SITE/zookeeper.properties"; }
-start()   { run "$1" kafka-server-start.sh "$SITE/$1/server.properties"; }
+start_zookeeper() { run zookeeper zookeeper-server-start.sh "$REHEARSAL/zookeeper.properties"; }
+start()   { run "$1" kafka-server-start.sh "$REHEARSAL/$1/server.properties"; }
 stop()    {
-  pid=$(cat "$SITE/$1/pid") && kill "$pid" 2>/dev/null || return 0
+  pid=$(cat "$REHEARSAL/$1/pid") && kill "$pid" 2>/dev/null || return 0
   tries=0
   while kill -0 "$pid" 2>/dev/null; do
     tries=$((tries + 1))
@@ -170,8 +170,8 @@ stop()    {
 }
 restart() { stop "$1" && start "$1"; }
 format()  {
-  rm -rf "$SITE/$1/data"
-  "$KAFKA/bin/kafka-storage.sh" format --cluster-id="$3" --release-version "$4" -c "$SITE/$1/server.properties"
+  rm -rf "$REHEARSAL/$1/data"
+  "$KAFKA/bin/kafka-storage.sh" format --cluster-id="$3" --release-version "$4" -c "$REHEARSAL/$1/server.properties"
 }
 "#;
 
@@ -199,7 +199,7 @@ mod tests {
 
     #[test]
     fn controllers_and_brokers_have_ids_and_ports_of_their_own() {
-        let site = Site {
+        let layout = Layout {
             kafka: "/opt/kafka".to_owned(),
             home: "/tmp/x y".to_owned(),
             first_port: 23000,
@@ -208,14 +208,14 @@ mod tests {
             topic: Some("orders".to_owned()),
             password_secret: None,
         };
-        let voters = crate::config::list(&site.voters());
+        let voters = kr_migrate::config::list(&layout.voters());
         assert_eq!(voters, "3002@127.0.0.1:23003,3003@127.0.0.1:23004,3004@127.0.0.1:23005");
-        assert_eq!((site.bootstrap().as_str(), site.ports()), ("127.0.0.1:23001,127.0.0.1:23002", 6));
-        let broker = site.broker_properties(3001);
+        assert_eq!((layout.bootstrap().as_str(), layout.ports()), ("127.0.0.1:23001,127.0.0.1:23002", 6));
+        let broker = layout.broker_properties(3001);
         assert!(
             broker.contains("listeners=PLAINTEXT://127.0.0.1:23002\n") && broker.contains("broker.rack=b\n")
         );
-        assert!(site.start().contains("--for broker=3001:unfenced --for topic=orders --for isr-full"));
-        assert!(site.functions().contains("SITE='/tmp/x y'\n"));
+        assert!(layout.start().contains("--for broker=3001:unfenced --for topic=orders --for isr-full"));
+        assert!(layout.functions().contains("REHEARSAL='/tmp/x y'\n"));
     }
 }

@@ -1,19 +1,16 @@
 //! `kr migrate recovery`: measures the time without a controller and without a partition leader after a node is killed,
 //! with ZooKeeper, with KRaft and for `kr dev`.
 
-mod cluster;
-mod outage;
-
 use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::builder::RangedU64ValueParser;
+use kr_rehearsal::recovery::{Killed, Options, TestCluster, measure};
+use kr_rehearsal::{Distribution, FIRST_PORT};
 
-use super::rehearse::site::{FIRST_PORT, check_distribution};
+use crate::commands::dev::{RolesArg, ShapeArgs, start_temporary};
 use crate::commands::prelude::*;
 use crate::signals::Signals;
-use cluster::TestCluster;
-use outage::{Killed, Probe};
 
 const HELP: &str = "Three brokers run on this machine for each kind of cluster, one cluster after the other. In each round, the active
 controller is killed, then a partition leader. The time without a controller ends when a new topic gets a leader, the
@@ -145,63 +142,34 @@ fn seconds(ms: u64) -> String {
 pub async fn run(args: &RecoveryArgs, context: &mut Context) -> Result<Exit, CliError> {
     // The quickest cluster is first, so that a mistake shows early.
     let mut systems = vec![System::KrDev];
-    if let Some(kafka) = &args.kafka {
-        check_distribution(kafka)?;
+    let kafka = args.kafka.as_deref().map(Distribution::open).transpose()?;
+    if kafka.is_some() {
         systems.extend([System::Kraft, System::ZooKeeper]);
     }
     let mut signals =
         Signals::take().map_err(|error| CliError::internal("cannot handle signals").caused_by(error))?;
     let mut rows = Vec::new();
     for system in systems {
-        let cluster = TestCluster::create(system, args, context).await?;
+        let cluster = match kafka.as_ref().filter(|_| system != System::KrDev) {
+            Some(kafka) => TestCluster::kafka(kafka, system == System::Kraft, args.port)?,
+            None => {
+                let shape = ShapeArgs { roles: Some(RolesArg::Separate), ..ShapeArgs::default() };
+                TestCluster::Dev(start_temporary(&shape, context).await?)
+            }
+        };
+        let options = Options { name: system.name(), rounds: args.rounds, partitions: args.partitions };
         let measured = tokio::select! {
-            measured = measure(&cluster, system, args, context) => measured,
+            measured = measure(&cluster, options, |progress| context.note(progress)) => measured.map_err(CliError::from),
             () = signals.next() => Err(CliError::new(Kind::Interrupted, "interrupted")),
         };
         cluster.end().await;
-        rows.splice(0..0, measured?);
+        rows.splice(0..0, measured?.map(|(killed, rounds)| Recovery::of(system, killed, &rounds)));
     }
     let exit = context.show(&Report::of(rows))?;
     if args.kafka.is_none() {
         context.note("to measure Kafka with ZooKeeper and KRaft too, specify a Kafka 3.9 distribution with --kafka DIR");
     }
     Ok(exit)
-}
-
-/// Kills nodes of a cluster in turn and measures each recovery.
-async fn measure(
-    cluster: &TestCluster,
-    system: System,
-    args: &RecoveryArgs,
-    context: &mut Context,
-) -> Result<[Recovery; 2], CliError> {
-    let name = system.name();
-    context.note(&format!("{name}: starting 3 brokers"));
-    cluster.ready().await?;
-    let mut probe = Probe::start(&cluster.bootstrap(), args.partitions).await?;
-    let [mut without_controller, mut without_leader] = [Vec::new(), Vec::new()];
-    for round in 1..=args.rounds {
-        for (killed, times) in
-            [(Killed::Controller, &mut without_controller), (Killed::Leader, &mut without_leader)]
-        {
-            probe.settle().await?;
-            let target = probe.find(killed).await?;
-            let time = probe.outage(target, cluster).await?;
-            context.note(&format!(
-                "{name}, round {round} of {}: killed node {}, no {} for {:.2} s",
-                args.rounds,
-                target.node,
-                killed.name(),
-                time.as_secs_f64()
-            ));
-            times.push(time);
-            cluster.start(target.node).await?;
-        }
-    }
-    Ok([
-        Recovery::of(system, Killed::Controller, &without_controller),
-        Recovery::of(system, Killed::Leader, &without_leader),
-    ])
 }
 
 #[cfg(test)]
