@@ -12,7 +12,19 @@ use others::{level, log, state};
 use trees::tree;
 
 use super::*;
-use crate::tree::Acl;
+use crate::convert::Settings;
+use crate::model::Model;
+use crate::release::Release;
+use crate::source::certificates::Certificate;
+use crate::source::disks::Disk;
+use crate::source::kafka::KafkaNode;
+use crate::source::logs::Logs;
+use crate::source::metadata_log::MetadataLog;
+use crate::source::names::Lookup;
+use crate::source::properties::Properties;
+use crate::source::texts::Text;
+use crate::source::zk_servers::ZkServer;
+use crate::tree::{Acl, Tree};
 
 const NOW_MS: i64 = 5000;
 
