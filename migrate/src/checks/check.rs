@@ -1,6 +1,7 @@
-//! A check, its observations, and their severity.
+//! A check, its observations, their severity, and the waivers that accept them.
 
 use clap::ValueEnum;
+use glob::Pattern;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -98,15 +99,21 @@ pub struct Symptom {
     pub evidence: String,
     /// Severity, if it differs from the default.
     pub severity: Option<Severity>,
+    /// Remedy, if this cause needs another one than the default.
+    pub fix: Option<&'static str>,
 }
 
 impl Symptom {
     pub(super) fn of(subject: impl Into<String>, evidence: impl Into<String>) -> Self {
-        Self { subject: subject.into(), evidence: evidence.into(), severity: None }
+        Self { subject: subject.into(), evidence: evidence.into(), severity: None, fix: None }
     }
 
     pub(super) fn at(self, severity: Severity) -> Self {
         Self { severity: Some(severity), ..self }
+    }
+
+    pub(super) fn with_fix(self, fix: &'static str) -> Self {
+        Self { fix: Some(fix), ..self }
     }
 }
 
@@ -124,5 +131,23 @@ impl Check {
     pub fn run(&self, facts: &Facts<'_>) -> Answer {
         let missing: Vec<Input> = self.needs.iter().copied().filter(|input| !facts.has(*input)).collect();
         if missing.is_empty() { Answer::Checked((self.judge)(facts)) } else { Answer::Missing(missing) }
+    }
+}
+
+/// Acceptance of the findings of one check.
+#[derive(Clone, Debug)]
+pub struct Waiver {
+    /// Number of the check.
+    pub check: &'static str,
+    /// Pattern of the subjects; `None` for all.
+    pub subject: Option<Pattern>,
+    /// Reason for accepting the findings.
+    pub reason: String,
+}
+
+impl Waiver {
+    pub(super) fn accepts(&self, check: &Check, symptom: &Symptom) -> bool {
+        self.check == check.id
+            && self.subject.as_ref().is_none_or(|pattern| pattern.matches(&symptom.subject))
     }
 }

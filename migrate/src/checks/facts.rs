@@ -1,6 +1,6 @@
 //! Everything that was read about a cluster, as the checks see it.
 
-use super::{Input, disks};
+use super::{Input, Waiver, disks};
 use crate::convert::Settings;
 use crate::model::Model;
 use crate::release::Release;
@@ -40,6 +40,8 @@ pub struct Facts<'a> {
     pub certificates: &'a [Certificate],
     /// The release that all nodes run, if specified.
     pub release: Option<Release>,
+    /// Waivers that are in effect.
+    pub waivers: &'a [Waiver],
     /// The target `metadata.version`, and the driver's settings.
     pub settings: &'a Settings,
     /// Looks up a host name, as brokers would.
@@ -63,6 +65,7 @@ impl<'a> Facts<'a> {
             texts: &[],
             certificates: &[],
             release: None,
+            waivers: &[],
             settings,
             look_up,
             now_ms,

@@ -1,7 +1,7 @@
 //! Numbered checks that find obstacles to a migration and report the evidence.
 //!
 //! A check is a row of a table and a pure function of [`Facts`]. If an input is missing, the check reports that instead
-//! of running. Numbers never change their meaning.
+//! of running. Numbers never change their meaning. [`Verdict`] runs all checks.
 
 mod check;
 mod configs;
@@ -20,61 +20,15 @@ mod security;
 mod settings;
 mod topic_configs;
 mod topics;
+mod verdict;
 mod versions;
 
-pub use check::{Answer, Check, Severity, Step, Symptom};
+pub use check::{Answer, Check, Severity, Step, Symptom, Waiver};
 pub(crate) use evidence::{is_copied, registered, some, time};
 pub use facts::Facts;
 pub use input::Input;
 pub(crate) use settings::{is_known, is_removed};
-
-/// Something that a check found.
-#[derive(Clone)]
-pub struct Finding {
-    /// The check.
-    pub check: &'static Check,
-    /// Its observation.
-    pub symptom: Symptom,
-}
-
-impl Finding {
-    /// Severity of the observation.
-    pub fn severity(&self) -> Severity {
-        self.symptom.severity.unwrap_or(self.check.severity)
-    }
-}
-
-impl std::fmt::Debug for Finding {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(f, "{self}")
-    }
-}
-
-impl std::fmt::Display for Finding {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        let Self { check, symptom } = self;
-        write!(f, "{} {}: {}: {}", check.id, check.title, symptom.subject, symptom.evidence)
-    }
-}
-
-/// Returns the findings that block the migration up to and including a step. The dry run, the status, the plan and the
-/// gates judge a cluster by this list, as `kr migrate check` does.
-pub fn blockers(facts: &Facts<'_>, last: Step) -> Vec<Finding> {
-    let mut found = findings(facts, last);
-    found.retain(|finding| finding.severity() == Severity::Blocker);
-    found
-}
-
-/// Runs all checks whose input was given and that matter up to a step.
-pub fn findings(facts: &Facts<'_>, last: Step) -> Vec<Finding> {
-    let mut found = Vec::new();
-    for check in all().filter(|check| check.step <= last) {
-        if let Answer::Checked(symptoms) = check.run(facts) {
-            found.extend(symptoms.into_iter().map(|symptom| Finding { check, symptom }));
-        }
-    }
-    found
-}
+pub use verdict::{Finding, Skipped, Verdict, blockers, version_in_use};
 
 /// Groups of checks by their letter, in the order in which they are shown.
 pub const GROUPS: [(&str, &str); 8] = [

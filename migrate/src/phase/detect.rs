@@ -7,6 +7,7 @@ use std::collections::BTreeSet;
 use std::fmt::Write as _;
 
 use super::{DualWrite, Facts, Migration, Phase, ZooKeeper, list};
+use crate::checks::Step;
 use crate::source::kafka::{KafkaNode, Mode};
 
 /// Time without a write after which dual write counts as stopped. It normally writes to ZooKeeper twice per second,
@@ -198,7 +199,7 @@ pub(super) fn next(facts: &Facts, phase: Option<Phase>, pending_brokers: &BTreeS
     let brokers = list(pending_brokers);
     match phase {
         None => String::new(),
-        Some(Phase::ZooKeeper) if facts.blockers.as_ref().is_some_and(|blockers| !blockers.is_empty()) => {
+        Some(Phase::ZooKeeper) if facts.verdict.iter().any(|verdict| verdict.blockers(Step::Kraft).next().is_some()) => {
             "solve the problems below before you start any controller; `kr migrate check` shows all of them".to_owned()
         }
         Some(Phase::ZooKeeper) => {

@@ -49,10 +49,10 @@ pub fn events(before: Option<(&Facts, &Assessment)>, now: (&Facts, &Assessment))
     };
     for trouble in new.iter().filter(|trouble| !is_in(old, trouble)) {
         let text = format!("{}; {}", trouble.what, trouble.remedy);
-        found.push(MigrationEvent::new(trouble.urgency.name(), trouble.check.map(str::to_owned), text));
+        found.push(MigrationEvent::new(trouble.urgency.name(), Some(trouble.check.to_owned()), text));
     }
     for trouble in old.iter().filter(|trouble| !is_in(new, trouble)) {
-        found.push(MigrationEvent::new("over", trouble.check.map(str::to_owned), trouble.what.clone()));
+        found.push(MigrationEvent::new("over", Some(trouble.check.to_owned()), trouble.what.clone()));
     }
     found
 }

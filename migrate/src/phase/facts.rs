@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::LogFacts;
-use crate::checks::Finding;
+use crate::checks::Verdict;
 use crate::java;
 use crate::model::{Controller, MigrationNode, Model, Read};
 use crate::source::kafka::KafkaNode;
@@ -14,8 +14,8 @@ use crate::tree::Tree;
 pub struct Facts {
     /// The ensemble.
     pub zookeeper: Option<ZooKeeper>,
-    /// Findings that block the migration; `None` unless the whole tree was read.
-    pub blockers: Option<Vec<Finding>>,
+    /// Result of the checks; `None` if only the phase was read.
+    pub verdict: Option<Verdict>,
     /// Reason why the ensemble does not respond, as a sentence; `None` if it responds or was not queried.
     pub outage: Option<String>,
     /// Brokers and controllers that were asked; empty when none were.

@@ -1,11 +1,16 @@
 //! Conditions for proceeding to the next phase. Unchecked conditions count as failed.
 
+use std::collections::BTreeSet;
+
 use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::detect::{MAX_IDLE_MS, controllers, in_zookeeper_mode};
+use super::progress_checks::{
+    ALARM, BROKER_DOWN, DUAL_WRITE_BEHIND, NO_QUORUM, OPEN_FINDINGS, SIDES_DIFFER, WRONG_PHASE,
+};
 use super::{Assessment, Facts, Phase, Urgency, list, wait};
-use crate::checks::{Finding, Step};
+use crate::checks::{Input, Severity, Step};
 use crate::source::kafka::Mode;
 
 /// Phase that a step leads to. The copy and the hybrid phase follow by themselves.
@@ -33,11 +38,10 @@ impl Goal {
     }
 
     /// Findings of checks matter if they belong to this step or an earlier one.
-    fn last_step(self) -> Step {
+    pub fn last_step(self) -> Step {
         match self {
-            // Starting the controllers is pointless if the copy would fail.
-            Self::Controllers | Self::Brokers => Step::Migrate,
-            Self::DualWrite => Step::Kraft,
+            // A migration should not begin if it would have to stop in the hybrid phase.
+            Self::Controllers | Self::Brokers | Self::DualWrite => Step::Kraft,
             Self::Final => Step::Finalize,
         }
     }
@@ -86,11 +90,16 @@ impl Condition {
     fn new(check: &'static str, what: &'static str, holds: Option<bool>, seen: impl Into<String>) -> Self {
         Self { check, what, holds, seen: seen.into() }
     }
+
+    /// Creates the condition that ZooKeeper, the metadata log and the brokers agree.
+    pub fn sides_are_equal(holds: Option<bool>, seen: String) -> Self {
+        Self::new(SIDES_DIFFER.id, "`kr migrate verify` finds no differences", holds, seen)
+    }
 }
 
-/// Evaluates all conditions of a step.
-pub fn gate(facts: &Facts, assessment: &Assessment, goal: Goal) -> Vec<Condition> {
-    let mut all = vec![phase(assessment, goal), findings(facts, goal)];
+/// Evaluates all conditions of a step. Findings with at least the severity `fail_on` close the gate.
+pub fn gate(facts: &Facts, assessment: &Assessment, goal: Goal, fail_on: Severity) -> Vec<Condition> {
+    let mut all = vec![phase(assessment, goal), findings(facts, goal, fail_on)];
     if goal == Goal::Final {
         all.extend([registrations(facts), ephemerals(facts), nodes(facts)]);
     }
@@ -107,35 +116,39 @@ pub fn gate(facts: &Facts, assessment: &Assessment, goal: Goal) -> Vec<Condition
 fn phase(assessment: &Assessment, goal: Goal) -> Condition {
     let (phases, what) = goal.begins_in();
     let seen = assessment.phase.map_or_else(|| "it is unknown".to_owned(), |phase| phase.to_string());
-    Condition::new("O01", what, assessment.phase.map(|phase| phases.contains(&phase)), seen)
+    Condition::new(WRONG_PHASE.id, what, assessment.phase.map(|phase| phases.contains(&phase)), seen)
 }
 
-fn findings(facts: &Facts, goal: Goal) -> Condition {
-    const WHAT: &str = "`kr migrate check` finds no blocker of this step";
-    let Some(blockers) = &facts.blockers else { return Condition::new("V05", WHAT, None, "needs ZooKeeper") };
-    let blockers: Vec<&Finding> =
-        blockers.iter().filter(|finding| finding.check.step <= goal.last_step()).collect();
-    let seen = match &blockers[..] {
-        [] => "none".to_owned(),
-        some => some.iter().map(ToString::to_string).collect::<Vec<_>>().join("; "),
+fn findings(facts: &Facts, goal: Goal, fail_on: Severity) -> Condition {
+    let what = match fail_on {
+        Severity::Blocker => "`kr migrate check` finds no blocker of this step",
+        _ => "`kr migrate check` finds nothing with the severity of --fail-on",
     };
-    Condition::new(
-        blockers.first().map_or("V05", |first| first.check.id),
-        WHAT,
-        Some(blockers.is_empty()),
-        seen,
-    )
+    let condition = |holds, seen: String| Condition::new(OPEN_FINDINGS.id, what, holds, seen);
+    let needs_zookeeper = || condition(None, "needs ZooKeeper".to_owned());
+    let Some(verdict) = &facts.verdict else { return needs_zookeeper() };
+    let open = verdict.at_least(fail_on, goal.last_step());
+    let open = list(open.map(|finding| format!("{} {}", finding.check.id, finding.symptom.subject)));
+    if !open.is_empty() {
+        condition(Some(false), open)
+    } else if verdict.lacks(Input::ZooKeeper) {
+        needs_zookeeper()
+    } else if !verdict.unread.is_empty() {
+        condition(None, format!("no permission to read {}", list(&verdict.unread)))
+    } else {
+        condition(Some(true), "none".to_owned())
+    }
 }
 
 fn quorum(facts: &Facts) -> Condition {
     const WHAT: &str = "the controllers have a leader, and all of them follow";
     let Some(leader) = facts.quorum.as_ref().map(|quorum| quorum.leader) else {
-        return Condition::new("Q07", WHAT, None, "needs the controllers: use --controllers");
+        return Condition::new(NO_QUORUM.id, WHAT, None, "needs the controllers: use --controllers");
     };
     match (wait::quorum(facts), leader) {
-        (Some(unmet_condition), _) => Condition::new("Q07", WHAT, Some(false), unmet_condition),
-        (None, Some(leader)) => Condition::new("Q07", WHAT, Some(true), format!("{leader} leads")),
-        (None, None) => Condition::new("Q07", WHAT, Some(false), "there is no leader"),
+        (Some(unmet_condition), _) => Condition::new(NO_QUORUM.id, WHAT, Some(false), unmet_condition),
+        (None, Some(leader)) => Condition::new(NO_QUORUM.id, WHAT, Some(true), format!("{leader} leads")),
+        (None, None) => Condition::new(NO_QUORUM.id, WHAT, Some(false), "there is no leader"),
     }
 }
 
@@ -183,12 +196,14 @@ fn nodes(facts: &Facts) -> Condition {
 
 fn in_service(facts: &Facts) -> Condition {
     const WHAT: &str = "no broker is fenced";
-    let Some(log) = &facts.log else { return Condition::new("O08", WHAT, None, "needs the metadata log") };
+    let Some(log) = &facts.log else {
+        return Condition::new(BROKER_DOWN.id, WHAT, None, "needs the metadata log");
+    };
     let fenced: Vec<&i32> =
         log.brokers.iter().filter(|(_, broker)| broker.is_fenced).map(|(id, _)| id).collect();
     let seen =
         if fenced.is_empty() { "none is fenced".to_owned() } else { format!("fenced: {}", list(&fenced)) };
-    Condition::new("O08", WHAT, Some(fenced.is_empty()), seen)
+    Condition::new(BROKER_DOWN.id, WHAT, Some(fenced.is_empty()), seen)
 }
 
 fn flags(facts: &Facts) -> Condition {
@@ -209,15 +224,20 @@ fn flags(facts: &Facts) -> Condition {
 fn dual_write(facts: &Facts, assessment: &Assessment) -> Condition {
     const WHAT: &str = "ZooKeeper contains everything that the controllers have";
     let Some((dual, behind)) = assessment.dual_write.and_then(|dual| Some((dual, dual.behind?))) else {
-        return Condition::new("S03", WHAT, None, "needs ZooKeeper and the metadata log, in phase F");
+        return Condition::new(
+            DUAL_WRITE_BEHIND.id,
+            WHAT,
+            None,
+            "needs ZooKeeper and the metadata log, in phase F",
+        );
     };
     if let Some(old) = old_log(facts) {
-        return Condition::new("S03", WHAT, Some(false), old);
+        return Condition::new(DUAL_WRITE_BEHIND.id, WHAT, Some(false), old);
     }
     let seen = format!("written {} s ago, the log is {behind} offsets ahead", dual.idle_ms / 1000);
     // Old copies taken together match each other, but prove nothing about the current state.
     let is_current = dual.idle_ms <= MAX_IDLE_MS;
-    Condition::new("S03", WHAT, Some(is_current && behind <= BEHIND_MAX), seen)
+    Condition::new(DUAL_WRITE_BEHIND.id, WHAT, Some(is_current && behind <= BEHIND_MAX), seen)
 }
 
 /// Returns a message if the log that was read is an outdated copy of the controllers' log.
@@ -238,22 +258,29 @@ fn partitions(facts: &Facts) -> Condition {
     let Some(health) = &facts.health else {
         return Condition::new("T08", WHAT, None, "needs the brokers: use -b HOST:PORT");
     };
-    let bad: Vec<&String> = health.offline.iter().chain(&health.under_replicated).collect();
+    let findings = facts.verdict.iter().flat_map(|verdict| &verdict.findings);
+    let waived = findings.filter(|finding| finding.check.id == "T08" && finding.waived.is_some());
+    let waived: BTreeSet<&String> = waived.map(|finding| &finding.symptom.subject).collect();
+    let (accepted, bad): (Vec<&String>, Vec<&String>) =
+        health.offline.iter().chain(&health.under_replicated).partition(|name| waived.contains(name));
     if let Some(hidden) = health.hidden.as_deref().filter(|_| bad.is_empty()) {
         return Condition::new("T08", WHAT, None, hidden);
     }
-    let seen =
-        if bad.is_empty() { "all are in sync".to_owned() } else { format!("not in sync: {}", list(&bad)) };
+    let seen = match (bad.is_empty(), accepted.is_empty()) {
+        (true, true) => "all are in sync".to_owned(),
+        (true, false) => format!("not in sync, but waived: {}", list(&accepted)),
+        (false, _) => format!("not in sync: {}", list(&bad)),
+    };
     Condition::new("T08", WHAT, Some(bad.is_empty()), seen)
 }
 
 fn troubles(assessment: &Assessment) -> Condition {
-    let bad: Vec<&str> = assessment
+    let bad: Vec<String> = assessment
         .troubles
         .iter()
         .filter(|trouble| trouble.urgency < Urgency::Notice)
-        .map(|trouble| trouble.what.as_str())
+        .map(|trouble| format!("{} {}", trouble.check, trouble.what))
         .collect();
     let seen = if bad.is_empty() { "none".to_owned() } else { bad.join("; ") };
-    Condition::new("V05", "there is no alarm, and the migration is not stuck", Some(bad.is_empty()), seen)
+    Condition::new(ALARM.id, "there is no alarm, and the migration is not stuck", Some(bad.is_empty()), seen)
 }

@@ -48,8 +48,17 @@ pub struct Registration {
     pub is_migrating: bool,
     /// True if it may not lead.
     pub is_fenced: bool,
+    /// True if it was unfenced at any time since it registered.
+    pub has_served: bool,
     /// When it registered or was last fenced or unfenced, milliseconds since 1970; 0 if it comes from a snapshot.
     pub since_ms: i64,
+}
+
+impl Registration {
+    /// Returns true for a KRaft broker that has registered and still recovers its logs.
+    pub(super) fn is_starting(&self) -> bool {
+        self.is_fenced && !self.has_served && !self.is_migrating && self.since_ms > 0
+    }
 }
 
 /// State derived from the metadata log. Batches can be added as they arrive.
@@ -135,6 +144,7 @@ impl LogFacts {
                 let registration = Registration {
                     is_migrating: broker.is_migrating_zk_broker,
                     is_fenced: broker.fenced,
+                    has_served: !broker.fenced,
                     since_ms: at_ms,
                 };
                 self.brokers.insert(broker.broker_id.0, registration);
@@ -156,6 +166,7 @@ impl LogFacts {
         };
         if let Some(broker) = self.brokers.get_mut(&id.0) {
             (broker.is_fenced, broker.since_ms) = (is_fenced, at_ms);
+            broker.has_served |= !is_fenced;
         }
     }
 

@@ -17,6 +17,7 @@ mod gate;
 mod log;
 mod mark;
 mod phase_nodes;
+mod progress_checks;
 mod trouble;
 mod wait;
 
@@ -36,6 +37,7 @@ pub use gate::{Condition, Goal, IMPOSSIBLE_AFTERWARDS, gate};
 pub use log::{LogFacts, Migration, Registration};
 pub(crate) use mark::Mark;
 pub use phase_nodes::PhaseNodes;
+pub use progress_checks::{PROGRESS_CHECKS, ProgressCheck};
 pub use trouble::{Trouble, Urgency};
 pub use wait::unmet_condition;
 
@@ -91,8 +93,9 @@ impl Phase {
     /// The last step that must still be possible in this phase; `None` when the migration is over.
     pub fn last_step(self) -> Option<Step> {
         match self {
-            Self::ZooKeeper | Self::Controllers | Self::Brokers | Self::Copy => Some(Step::Migrate),
-            Self::Hybrid => Some(Step::Kraft),
+            Self::ZooKeeper | Self::Controllers | Self::Brokers | Self::Copy | Self::Hybrid => {
+                Some(Step::Kraft)
+            }
             Self::DualWrite => Some(Step::Finalize),
             Self::Final => None,
         }
@@ -173,6 +176,8 @@ pub fn assess(facts: &Facts) -> Assessment {
     assessment.troubles = trouble::all(facts, &assessment);
     if assessment.troubles.first().is_some_and(|worst| worst.urgency == Urgency::Alarm) {
         "solve the alarm first".clone_into(&mut assessment.next);
+    } else if assessment.troubles.iter().any(Trouble::is_broker_down) && phase != Some(Phase::Final) {
+        "wait until all brokers are back in service".clone_into(&mut assessment.next);
     }
     assessment
 }

@@ -1,17 +1,25 @@
 //! Rules that detect problems in a migration. Each reports a cause, its consequence and a remedy. A rule is skipped if
 //! a fact that it needs was not read.
 
+use std::collections::BTreeSet;
+
 use kr_metadata::features::{version_level, version_name};
 use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::detect::{MAX_IDLE_MS, controllers, in_zookeeper_mode};
+use super::progress_checks::{
+    BROKER_DOWN, COPY_ABORTED, COPY_NOT_STARTED, DUAL_WRITE_BEHIND, NO_QUORUM, NOT_REGISTERED, ProgressCheck,
+};
 use super::{Assessment, Facts, Mark, Migration, Phase, ZooKeeper, list};
-use crate::checks::Finding;
+use crate::checks::{Finding, Severity, Step};
 use crate::source::kafka::{KafkaNode, Mode};
 
 /// Time without progress after which a migration counts as stuck. Kafka's driver retries at least once per minute.
 const STUCK_AFTER_MS: i64 = 90_000;
+
+/// Checks whose blockers keep the controllers from writing to ZooKeeper.
+const STOP_DUAL_WRITE: [&str; 3] = ["C01", "C16", "S03"];
 
 /// Urgency of a problem.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
@@ -44,7 +52,7 @@ pub struct Trouble {
     #[schemars(with = "String")]
     pub urgency: Urgency,
     /// Id of the related check; see `kr migrate check --list`.
-    pub check: Option<&'static str>,
+    pub check: &'static str,
     /// Observation and its consequence.
     pub what: String,
     /// Suggested fix.
@@ -53,7 +61,16 @@ pub struct Trouble {
 
 impl Trouble {
     fn new(urgency: Urgency, check: &'static str, what: impl Into<String>, remedy: &'static str) -> Self {
-        Self { check: Some(check), urgency, what: what.into(), remedy }
+        Self { urgency, check, what: what.into(), remedy }
+    }
+
+    fn of(urgency: Urgency, check: &ProgressCheck, what: impl Into<String>) -> Self {
+        Self::new(urgency, check.id, what, check.fix)
+    }
+
+    /// Returns true if brokers are out of service, which a slow restart can also cause.
+    pub fn is_broker_down(&self) -> bool {
+        self.check == BROKER_DOWN.id
     }
 }
 
@@ -75,14 +92,21 @@ const RULES: &[Rule] = &[
     absent_brokers,
     not_registered,
     copy_not_started,
-    fenced,
+    brokers_down,
+    not_in_service,
 ];
 
 /// Returns all problems, most urgent first.
 pub(super) fn all(facts: &Facts, assessment: &Assessment) -> Vec<Trouble> {
     let mut found: Vec<Trouble> = RULES.iter().filter_map(|rule| rule(facts, assessment)).collect();
-    for trouble in blockers(facts, assessment) {
-        // A rule's result is more specific than the blocker of the same check and wins, unless it is only a notice.
+    // A waiver also covers the rule that reports the same fault, but never an alarm.
+    for trouble in found.iter_mut().filter(|trouble| trouble.urgency == Urgency::Stuck) {
+        if facts.verdict.iter().any(|verdict| verdict.is_waived(trouble.check)) {
+            trouble.urgency = Urgency::Notice;
+        }
+    }
+    for trouble in of_findings(facts, assessment) {
+        // A rule's result is more specific than the finding of the same check and wins, unless it is only a notice.
         found.retain(|other| other.check != trouble.check || other.urgency < Urgency::Notice);
         if found.iter().all(|other| other.check != trouble.check) {
             found.push(trouble);
@@ -92,19 +116,23 @@ pub(super) fn all(facts: &Facts, assessment: &Assessment) -> Vec<Trouble> {
     found
 }
 
-/// Returns the findings that block the remaining steps, as one problem per check.
-fn blockers(facts: &Facts, assessment: &Assessment) -> Vec<Trouble> {
-    let Some(last) = assessment.phase.and_then(Phase::last_step) else { return Vec::new() };
+/// Returns the blockers and errors of the remaining steps, as one problem per check, blockers first.
+fn of_findings(facts: &Facts, assessment: &Assessment) -> Vec<Trouble> {
+    // In an unknown phase, the migration may not have begun.
+    let last = assessment.phase.map_or(Some(Step::Kraft), Phase::last_step);
+    let (Some(verdict), Some(last)) = (&facts.verdict, last) else { return Vec::new() };
+    let mut findings: Vec<&Finding> = verdict.at_least(Severity::Error, last).collect();
+    findings.sort_by_key(|finding| std::cmp::Reverse(finding.severity()));
     let mut found: Vec<(Trouble, usize)> = Vec::new();
-    for finding in facts.blockers.iter().flatten().filter(|finding| finding.check.step <= last) {
-        let id = Some(finding.check.id);
-        if let Some((_, more)) = found.iter_mut().find(|(trouble, _)| trouble.check == id) {
+    for finding in findings {
+        let Finding { check, symptom, .. } = finding;
+        if let Some((_, more)) = found.iter_mut().find(|(trouble, _)| trouble.check == check.id) {
             *more += 1;
             continue;
         }
-        let Finding { check, symptom } = finding;
+        let urgency = if finding.severity() == Severity::Blocker { Urgency::Stuck } else { Urgency::Notice };
         let what = format!("{}: {} {}", check.title, symptom.subject, symptom.evidence);
-        found.push((Trouble::new(Urgency::Stuck, check.id, what, check.fix), 0));
+        found.push((Trouble::new(urgency, check.id, what, finding.fix()), 0));
     }
     let with_more = |(trouble, more): (Trouble, usize)| match more {
         0 => trouble,
@@ -207,7 +235,7 @@ fn leaderless(facts: &Facts, assessment: &Assessment) -> Option<Trouble> {
             "start a majority of the controllers before you restart anything else",
         ),
     };
-    Some(Trouble { check: None, urgency, what: what.to_owned(), remedy })
+    Some(Trouble::new(urgency, NO_QUORUM.id, what, remedy))
 }
 
 /// Returns true if all brokers that answer run in ZooKeeper mode, and all that hold replicas are in ZooKeeper.
@@ -258,7 +286,7 @@ fn flag_missing(facts: &Facts, assessment: &Assessment) -> Option<Trouble> {
     }
 }
 
-fn dual_write_stalled(_: &Facts, assessment: &Assessment) -> Option<Trouble> {
+fn dual_write_stalled(facts: &Facts, assessment: &Assessment) -> Option<Trouble> {
     let dual = assessment.dual_write.filter(|dual| dual.idle_ms > MAX_IDLE_MS && dual.behind != Some(0))?;
     let behind =
         dual.behind.map_or_else(String::new, |behind| format!(", the log is {behind} offsets ahead"));
@@ -266,9 +294,14 @@ fn dual_write_stalled(_: &Facts, assessment: &Assessment) -> Option<Trouble> {
     let what = format!(
         "no writes to ZooKeeper for {seconds} s{behind}: a rollback would lose the changes since then"
     );
-    let remedy =
-        "check the health of ZooKeeper and the log of the active controller; then restart that controller";
-    Some(Trouble::new(Urgency::Alarm, "S03", what, remedy))
+    let mut blockers = facts.verdict.iter().flat_map(|verdict| verdict.blockers(Step::Finalize));
+    Some(match blockers.find(|finding| STOP_DUAL_WRITE.contains(&finding.check.id)) {
+        Some(cause) => {
+            let what = format!("{what}; the cause is {} at {}", cause.check.id, cause.symptom.subject);
+            Trouble::new(Urgency::Alarm, DUAL_WRITE_BEHIND.id, what, cause.fix())
+        }
+        None => Trouble::of(Urgency::Alarm, &DUAL_WRITE_BEHIND, what),
+    })
 }
 
 fn started_without_flag(facts: &Facts, assessment: &Assessment) -> Option<Trouble> {
@@ -310,8 +343,7 @@ fn aborted(facts: &Facts, assessment: &Assessment) -> Option<Trouble> {
     let aborted = facts.log.as_ref()?.aborted_copies;
     (aborted > 0 && assessment.phase.is_some_and(|phase| phase <= Phase::Copy)).then(|| {
         let what = format!("the copy started and was rolled back {aborted} times so far");
-        let remedy = "`kr migrate dry-run` finds the node that stops it; repair that node";
-        Trouble { check: None, urgency: Urgency::Stuck, what, remedy }
+        Trouble::of(Urgency::Stuck, &COPY_ABORTED, what)
     })
 }
 
@@ -360,9 +392,7 @@ fn not_registered(facts: &Facts, _: &Assessment) -> Option<Trouble> {
     }
     (!waiting.is_empty()).then(|| {
         let what = format!("brokers {ids} are in migration mode, but the controllers do not know them");
-        let remedy = "look for rejected requests in the logs: the brokers' principal must be in the controllers' super.users, \
-        the controllers' port open, and the cluster id the same";
-        Trouble::new(Urgency::Stuck, "S01", what, remedy)
+        Trouble::of(Urgency::Stuck, &NOT_REGISTERED, what)
     })
 }
 
@@ -393,23 +423,56 @@ fn cause_of_waiting(zookeeper: &ZooKeeper) -> Trouble {
         return Trouble::new(Urgency::Stuck, "T01", what, remedy);
     }
     let what = "all brokers have been registered for more than a minute, but the copy does not start";
-    let remedy = "restart the active controller (KAFKA-16563, KAFKA-17506); its log shows the reason";
-    Trouble::new(Urgency::Stuck, "V05", what, remedy)
+    Trouble::of(Urgency::Stuck, &COPY_NOT_STARTED, what)
 }
 
-fn fenced(facts: &Facts, assessment: &Assessment) -> Option<Trouble> {
+/// Detects brokers that have stopped and not come back. A restart looks the same, so it gets some time.
+fn brokers_down(facts: &Facts, assessment: &Assessment) -> Option<Trouble> {
+    let phase = assessment.phase.filter(|phase| *phase != Phase::ZooKeeper)?;
+    let zookeeper = facts.zookeeper.as_ref();
+    let assigned = zookeeper.and_then(|zookeeper| zookeeper.assigned.as_ref());
+    let responding = facts.nodes.iter().filter(|node| !node.is_controller && node.seen.is_ok());
+    let mut running: BTreeSet<i32> = responding.filter_map(|node| node.id).collect();
+    let has_responses = !running.is_empty();
+    running.extend(zookeeper.iter().flat_map(|zookeeper| zookeeper.brokers.keys()));
+    // Each broker with the time at which it was fenced, or 0 if that is unknown.
+    let mut down: Vec<(i32, i64)> = match &facts.log {
+        Some(log) => {
+            let stopped = log.brokers.iter().filter(|(_, broker)| broker.is_fenced && !broker.is_starting());
+            stopped.map(|(id, broker)| (*id, broker.since_ms)).collect()
+        }
+        // Before the copy, ZooKeeper lists all running brokers, and `absent_brokers` reports the others.
+        None if has_responses && matches!(phase, Phase::Hybrid | Phase::DualWrite) => {
+            assigned?.iter().map(|id| (*id, 0)).collect()
+        }
+        None => return None,
+    };
+    down.retain(|(id, _)| !running.contains(id));
+    // A broker without replicas may have been decommissioned.
+    let is_alarm = |(id, since_ms): &(i32, i64)| {
+        facts.now_ms - since_ms > MAX_IDLE_MS && assigned.is_none_or(|assigned| assigned.contains(id))
+    };
+    let urgency =
+        if phase != Phase::Final && down.iter().any(is_alarm) { Urgency::Alarm } else { Urgency::Notice };
+    (!down.is_empty()).then(|| {
+        let ids = list(down.iter().map(|(id, _)| id));
+        Trouble::of(urgency, &BROKER_DOWN, format!("brokers {ids} are down: their replicas fall behind"))
+    })
+}
+
+/// Detects KRaft brokers that have registered, but do not finish their start.
+fn not_in_service(facts: &Facts, assessment: &Assessment) -> Option<Trouble> {
     let log = facts.log.as_ref()?;
-    let is_long = |since: i64| since > 0 && facts.now_ms - since > STUCK_AFTER_MS;
-    let of_kraft = log.brokers.iter().filter(|(_, broker)| !broker.is_migrating);
-    let fenced: Vec<&i32> = of_kraft
-        .filter(|(_, broker)| broker.is_fenced && is_long(broker.since_ms))
-        .map(|(id, _)| id)
-        .collect();
-    let urgency = if assessment.phase == Some(Phase::Hybrid) { Urgency::Stuck } else { Urgency::Notice };
+    let is_long = |since_ms: i64| facts.now_ms - since_ms > STUCK_AFTER_MS;
+    let starting = log.brokers.iter().filter(|(_, broker)| broker.is_starting() && is_long(broker.since_ms));
+    let fenced: Vec<&i32> = starting.map(|(id, _)| id).collect();
+    let is_migrating = matches!(assessment.phase, Some(Phase::Hybrid | Phase::DualWrite));
+    let urgency = if is_migrating { Urgency::Stuck } else { Urgency::Notice };
     (!fenced.is_empty()).then(|| {
-        let what = format!("KRaft brokers {} are fenced: they lead no partitions", list(fenced));
+        let what =
+            format!("KRaft brokers {} are fenced since their start: they lead no partitions", list(fenced));
         let remedy =
             "check whether they run; after a restart they first recover their logs, which may take long";
-        Trouble::new(urgency, "O08", what, remedy)
+        Trouble::new(urgency, BROKER_DOWN.id, what, remedy)
     })
 }

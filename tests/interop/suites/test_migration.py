@@ -169,7 +169,7 @@ class MigrationSuite(unittest.TestCase):
         self.cluster.zookeeper_shell(f"set /config/topics/orders '{config % 5}'")
         self.verify([("topic config", "orders", "retention.ms")])
         [gate] = self.cluster.migrate("gate", "finalize", code=3)
-        self.assertEqual(["S03"], [row["check"] for row in gate["conditions"] if not row["holds"]])
+        self.assertEqual(["M05"], [row["check"] for row in gate["conditions"] if not row["holds"]])
         self.cluster.zookeeper_shell(f"set /config/topics/orders '{config % 7200000}'")
         self.verify()
 

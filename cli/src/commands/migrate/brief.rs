@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use kr_migrate::checks::{Finding, Severity, Step};
 
+use super::inputs::InputArgs;
 use super::plan::planned;
 use super::runbook::RunbookArgs;
 use crate::commands::prelude::*;
@@ -20,6 +21,8 @@ Exit code 3 means that a problem must be solved first.";
 #[derive(Debug, Args)]
 #[command(after_help = HELP)]
 pub struct BriefArgs {
+    #[command(flatten)]
+    inputs: InputArgs,
     #[command(flatten)]
     runbook: RunbookArgs,
 }
@@ -109,7 +112,9 @@ published!(Brief, "migrate brief");
 
 /// Runs `kr migrate brief`.
 pub async fn run(args: &BriefArgs, context: &mut Context) -> Result<Exit, CliError> {
-    let (runbook, findings) = planned(&args.runbook, context).await?;
+    let inputs = args.inputs.read(context).await?;
+    let runbook = planned(&args.inputs, &args.runbook, &inputs, context).await?;
+    let findings: Vec<Finding> = inputs.verdict().open().cloned().collect();
     let is_measured = runbook.is_measured;
     let phases: Vec<Phase> = runbook
         .steps

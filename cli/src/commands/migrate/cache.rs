@@ -4,20 +4,17 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use clap::Args;
 use jiff::Timestamp;
 use kr_client::admin::Listing;
 use kr_client::{Client, Error};
-use kr_migrate::checks::{self, Finding, Step};
-use kr_migrate::convert::Settings;
 use kr_migrate::model::Model;
 use kr_migrate::phase::{Facts, Health, LogFacts, Node, Quorum, ZooKeeper};
+use kr_migrate::source::dump::Dump;
 use kr_migrate::source::kafka::{KafkaNode, Mode};
-use kr_migrate::source::logs::Logs;
 use kr_migrate::source::metadata_log::MetadataLog;
-use kr_migrate::tree::Tree;
 use kr_wire::ids::NodeId;
 
+use super::inputs::Inputs;
 use super::metadata::{CachedLog, MetadataArgs};
 use super::nodes::{self, NODE_WAIT};
 use super::source::{CachedSource, SourceArgs};
@@ -32,52 +29,58 @@ const PAUSE: Duration = Duration::from_millis(300);
 
 /// Amount of data to read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Depth {
+enum Depth {
     /// Only the ZooKeeper nodes that determine the phase, for frequent polling.
     PhaseOnly,
-    /// All of ZooKeeper and of the metadata log, with the findings of the checks.
-    Findings,
-    /// The state of every partition, too.
-    Partitions,
+    /// All of ZooKeeper and of the metadata log, the log directories of the brokers, and the state of every partition.
+    Everything,
 }
 
-/// Sources to read.
-#[derive(Debug, Args)]
-pub struct StateArgs {
-    #[command(flatten)]
-    pub(super) source: SourceArgs,
-    #[command(flatten)]
-    pub(super) metadata: MetadataArgs,
-}
-
-/// Results of earlier checks, so that only changes are read again.
-#[derive(Default)]
-pub struct CheckCache {
+/// Reader of the state. It remembers what it has read, so that a poll reads only the changes.
+pub(super) struct StateReader<'a> {
+    source: &'a SourceArgs,
+    metadata: &'a MetadataArgs,
     tree: CachedSource,
     log: CachedLog,
     /// Reason why ZooKeeper did not respond to the last request.
     pub(super) outage: Option<CliError>,
-    /// Logs of the nodes, for the checks.
-    pub(super) logs: Option<Logs>,
 }
 
-impl CheckCache {
+impl<'a> StateReader<'a> {
+    /// Creates a reader of these sources. It does not connect yet.
+    pub(super) fn new(source: &'a SourceArgs, metadata: &'a MetadataArgs) -> Self {
+        Self { source, metadata, tree: CachedSource::default(), log: CachedLog::default(), outage: None }
+    }
+
     /// Closes the session with ZooKeeper.
-    pub async fn close(self) {
+    pub(super) async fn close(self) {
         self.tree.close().await;
     }
-}
 
-impl StateArgs {
-    /// Reads all specified sources.
+    /// Reads the facts that determine the phase.
     ///
     /// Returns an error if nothing was specified or a source is invalid. Unresponsive servers are not an error.
-    pub async fn read(
-        &self,
-        cache: &mut CheckCache,
+    pub(super) async fn read_phase(&mut self, context: &mut Context) -> Result<Facts, CliError> {
+        self.read(context, Depth::PhaseOnly).await.map(|(facts, _)| facts)
+    }
+
+    /// Reads the whole state, adds it to the other inputs, and runs the checks.
+    ///
+    /// Returns the same errors as [`StateReader::read_phase`].
+    pub(super) async fn read_with_verdict(
+        &mut self,
+        inputs: &mut Inputs,
         context: &mut Context,
-        depth: Depth,
     ) -> Result<Facts, CliError> {
+        let (facts, whole) = self.read(context, Depth::Everything).await?;
+        let brokers = facts.nodes.iter().filter(|node| !node.is_controller);
+        inputs.nodes = brokers.filter_map(|node| node.seen.clone().ok()).collect();
+        (inputs.zookeeper, inputs.log) = (whole.zookeeper, whole.log);
+        inputs.adopt_version_in_use();
+        Ok(Facts { verdict: Some(inputs.verdict()), ..facts })
+    }
+
+    async fn read(&mut self, context: &mut Context, depth: Depth) -> Result<(Facts, CompleteData), CliError> {
         // The files may belong to a different cluster, so the current context is not used with them.
         let has_files = self.source.has_tree() && !self.source.is_live()
             || self.metadata.is_given() && !self.metadata.is_live();
@@ -91,7 +94,7 @@ impl StateArgs {
         let mut facts = Facts::default();
         // Read ZooKeeper first, so that the log is at least as recent.
         let mut whole = CompleteData {
-            tree: self.read_zookeeper(cache, context, depth, &mut facts).await?,
+            zookeeper: self.read_zookeeper(context, depth, &mut facts).await?,
             ..CompleteData::default()
         };
         let quorum = match self.metadata.client(context)? {
@@ -102,7 +105,7 @@ impl StateArgs {
         if self.metadata.is_live() && !is_led {
             context.warn("warning: the controllers report no leader, and their metadata log was not read");
         } else if self.metadata.is_given() {
-            whole.log = self.read_log(cache, context, depth, &mut facts).await?;
+            whole.log = self.read_log(context, depth, &mut facts).await?;
         }
         if has_brokers {
             self.query_brokers(context, &mut facts, whole.cluster(), depth).await?;
@@ -115,37 +118,37 @@ impl StateArgs {
             || self.metadata.is_live() && facts.log.is_some()
             || facts.nodes.iter().any(|node| node.seen.is_ok());
         facts.now_ms = if is_live { Timestamp::now().as_millisecond() } else { newest_ms(&facts) };
-        if depth > Depth::PhaseOnly {
-            facts.blockers = whole.blockers(self.source.settings()?, &facts, cache.logs.as_ref());
-        }
-        Ok(facts)
+        Ok((facts, whole))
     }
 
     async fn read_zookeeper(
-        &self,
-        cache: &mut CheckCache,
+        &mut self,
         context: &mut Context,
         depth: Depth,
         facts: &mut Facts,
-    ) -> Result<Option<(Tree, Model)>, CliError> {
-        cache.outage = None;
+    ) -> Result<Option<(Dump, Model)>, CliError> {
+        self.outage = None;
         if !self.source.has_tree() {
             return Ok(None);
         }
         let read = match depth {
-            Depth::PhaseOnly => self.source.phase_nodes(&mut cache.tree, context).await,
-            Depth::Findings | Depth::Partitions => self.source.tree(context).await.map(|source| source.tree),
+            Depth::PhaseOnly => self
+                .source
+                .phase_nodes(&mut self.tree, context)
+                .await
+                .map(|tree| Dump { tree, ..Dump::default() }),
+            Depth::Everything => self.source.tree(context).await,
         };
         match read {
-            Ok(tree) => {
-                let model = Model::read(&tree);
+            Ok(dump) => {
+                let model = Model::read(&dump.tree);
                 let is_copy = !self.source.is_live();
-                facts.zookeeper = Some(ZooKeeper { is_copy, ..ZooKeeper::of(&tree, &model) });
-                Ok(Some((tree, model)))
+                facts.zookeeper = Some(ZooKeeper { is_copy, ..ZooKeeper::of(&dump.tree, &model) });
+                Ok(Some((dump, model)))
             }
             Err(error) if error.kind == Kind::Unreachable => {
                 facts.outage = Some(with_causes(&error));
-                cache.outage = Some(error);
+                self.outage = Some(error);
                 Ok(None)
             }
             Err(error) => Err(error),
@@ -153,17 +156,16 @@ impl StateArgs {
     }
 
     async fn read_log(
-        &self,
-        cache: &mut CheckCache,
+        &mut self,
         context: &mut Context,
         depth: Depth,
         facts: &mut Facts,
     ) -> Result<Option<MetadataLog>, CliError> {
         let read = match depth {
             Depth::PhaseOnly => {
-                self.metadata.facts(&mut cache.log, context).await.map(|log_facts| (log_facts, None))
+                self.metadata.facts(&mut self.log, context).await.map(|log_facts| (log_facts, None))
             }
-            Depth::Findings | Depth::Partitions => {
+            Depth::Everything => {
                 self.metadata.read(None, context).await.map(|log| (LogFacts::of(&log), Some(log)))
             }
         };
@@ -189,7 +191,7 @@ impl StateArgs {
         depth: Depth,
     ) -> Result<(), CliError> {
         let responses = match context.client().await {
-            Ok(client) => brokers(&client, depth == Depth::Partitions).await.map_err(CliError::from),
+            Ok(client) => brokers(&client, depth, context).await.map_err(CliError::from),
             Err(error) => Err(error),
         };
         match responses {
@@ -221,33 +223,15 @@ impl StateArgs {
 /// Data that was read in full, as input for the checks.
 #[derive(Default)]
 struct CompleteData {
-    tree: Option<(Tree, Model)>,
+    zookeeper: Option<(Dump, Model)>,
     log: Option<MetadataLog>,
 }
 
 impl CompleteData {
     /// Id of the cluster in ZooKeeper.
     fn cluster(&self) -> Option<&str> {
-        let (_, model) = self.tree.as_ref()?;
+        let (_, model) = self.zookeeper.as_ref()?;
         model.cluster_id.as_ref()?.as_deref().ok()
-    }
-
-    /// Returns the findings that block the migration; `None` if ZooKeeper was not read.
-    fn blockers(&self, settings: Settings, facts: &Facts, logs: Option<&Logs>) -> Option<Vec<Finding>> {
-        let (tree, model) = self.tree.as_ref()?;
-        // Once the controllers are formatted, their actual version replaces the planned one.
-        let level = facts.log.as_ref().and_then(|log| log.metadata_version);
-        let settings = Settings { metadata_version: level.unwrap_or(settings.metadata_version), ..settings };
-        let brokers = facts.nodes.iter().filter(|node| !node.is_controller);
-        let nodes: Vec<KafkaNode> = brokers.filter_map(|node| node.seen.clone().ok()).collect();
-        let facts = checks::Facts {
-            zookeeper: Some((tree, model)),
-            metadata_log: self.log.as_ref(),
-            nodes: &nodes,
-            logs,
-            ..checks::Facts::new(&settings, facts.now_ms)
-        };
-        Some(checks::blockers(&facts, Step::Finalize))
     }
 }
 
@@ -259,7 +243,7 @@ struct BrokerResponses {
 }
 
 /// Sends requests to every broker.
-async fn brokers(client: &Client, health: bool) -> Result<BrokerResponses, Error> {
+async fn brokers(client: &Client, depth: Depth, context: &mut Context) -> Result<BrokerResponses, Error> {
     let mut cluster = client.describe_cluster().await?;
     for _ in 1..TRIES {
         if !cluster.brokers.is_empty() {
@@ -278,7 +262,12 @@ async fn brokers(client: &Client, health: bool) -> Result<BrokerResponses, Error
         node.cluster_id = cluster.cluster_id.clone();
         node.settings = node.id.and_then(|id| settings.remove(&id));
     }
-    let health = if health { Some(partitions(client).await?) } else { None };
+    let mut health = None;
+    if depth == Depth::Everything {
+        let responding = nodes.iter_mut().filter_map(|node| node.seen.as_mut().ok()).collect();
+        nodes::add_log_dirs(client, responding, context).await;
+        health = Some(partitions(client).await?);
+    }
     Ok(BrokerResponses { cluster: cluster.cluster_id, nodes, health })
 }
 

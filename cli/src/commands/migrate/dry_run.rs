@@ -4,31 +4,28 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::path::PathBuf;
 
-use jiff::Timestamp;
-use kr_migrate::checks::{self, Facts, Step, blockers};
+use kr_migrate::checks::{self, Step, Verdict};
 use kr_migrate::convert::{Conversion, Outcome, convert};
-use kr_migrate::model::{Model, NodeProblem};
+use kr_migrate::model::NodeProblem;
 
-use super::finding::Finding;
-use super::source::{SourceArgs, TargetArgs};
+use super::finding::{Finding, SkippedChecks, write_findings};
+use super::inputs::InputArgs;
 use crate::commands::prelude::*;
 
 const EXAMPLES: &str = "Examples:
-  kr migrate dry-run --zookeeper zk1:2181,zk2:2181/kafka
+  kr migrate dry-run --zookeeper zk1:2181,zk2:2181/kafka --properties 'nodes/*/server.properties'
   kr migrate dry-run --zk-data /var/lib/zookeeper
   kr migrate dry-run --zk-data /backup/zk1 --chroot /kafka -o json
   kr migrate dry-run --zk-data /backup/zk1 --out dry-run.checkpoint
 
-Exit code 3 means that the migration would fail.";
+Exit code 3 means that the migration would fail, 1 that some ZooKeeper nodes could not be read.";
 
 /// Arguments of `kr migrate dry-run`.
 #[derive(Debug, Args)]
 #[command(after_help = EXAMPLES)]
 pub struct DryRunArgs {
     #[command(flatten)]
-    source: SourceArgs,
-    #[command(flatten)]
-    target: TargetArgs,
+    inputs: InputArgs,
     /// Write the records to a file that kafka-metadata-shell can read
     #[arg(long, value_name = "FILE")]
     out: Option<PathBuf>,
@@ -48,6 +45,8 @@ enum End {
     Aborts,
     /// The metadata could be copied, but a problem that `kr migrate check` reports stops the migration.
     Blocked,
+    /// Nothing that was read stops the migration, but some nodes could not be read.
+    Unknown,
 }
 
 /// Result of a simulated migration.
@@ -71,15 +70,24 @@ struct DryRun {
     warnings: Vec<String>,
     /// Last ZooKeeper transaction that was read.
     zxid: i64,
-    /// Problems in ZooKeeper that stop the migration, as `kr migrate check` reports them.
+    /// Problems that stop the migration, as `kr migrate check` reports them.
     blockers: Vec<Finding>,
+    /// Checks whose input was not given.
+    skipped: Vec<SkippedChecks>,
 }
 
 impl DryRun {
-    fn of(conversion: &Conversion, blockers: Vec<checks::Finding>, zxid: i64) -> Self {
+    fn of(conversion: &Conversion, verdict: &Verdict, zxid: i64) -> Self {
+        let blockers: Vec<&checks::Finding> = verdict.blockers(Step::Kraft).collect();
         let (end, stop) = match (&conversion.outcome, blockers.first()) {
-            (Outcome::Complete, None) => (End::Complete, None),
-            (Outcome::Complete, Some(checks::Finding { check, symptom })) => {
+            (Outcome::Complete, None) => match verdict.unread.first() {
+                None => (End::Complete, None),
+                Some(path) => {
+                    let why = "cannot be read by this client".to_owned();
+                    (End::Unknown, Some(NodeProblem { path: path.clone(), why }))
+                }
+            },
+            (Outcome::Complete, Some(checks::Finding { check, symptom, .. })) => {
                 let why = format!("{} ({}: {})", symptom.evidence, check.id, check.title);
                 (End::Blocked, Some(NodeProblem { path: symptom.subject.clone(), why }))
             }
@@ -99,7 +107,8 @@ impl DryRun {
             brokers: conversion.brokers.iter().map(|id| id.0).collect(),
             warnings: conversion.warnings.iter().cloned().collect(),
             zxid,
-            blockers: blockers.into_iter().map(|found| Finding::of(found.check, found.symptom)).collect(),
+            blockers: blockers.into_iter().map(Finding::from).collect(),
+            skipped: SkippedChecks::of(verdict, Step::Kraft),
         }
     }
 
@@ -115,6 +124,7 @@ impl DryRun {
             End::Waits => format!("would never start: {}", stop()),
             End::Aborts => format!("would be aborted: {}", stop()),
             End::Blocked => format!("would not succeed: {}", stop()),
+            End::Unknown => format!("cannot be predicted: {}", stop()),
         }
     }
 }
@@ -138,19 +148,14 @@ impl Item for DryRun {
             );
             page.gap();
             page.table_or(&table, "no records");
-            if !run.blockers.is_empty() {
-                page.heading("Solve first");
-            }
-            for Finding { check, subject, evidence, fix, .. } in &run.blockers {
-                page.line(&format!("{check}  {subject}: {evidence}"));
-                page.line(&format!("     {fix}"));
-            }
+            write_findings("Solve first", run.blockers.iter(), page);
             if !run.warnings.is_empty() {
                 page.heading("Skipped or guessed");
             }
             for warning in &run.warnings {
                 page.line(warning);
             }
+            SkippedChecks::write(&run.skipped, page);
         }
     }
 
@@ -163,21 +168,20 @@ published!(DryRun, "migrate dry-run");
 
 /// Runs `kr migrate dry-run`.
 pub async fn run(args: &DryRunArgs, context: &mut Context) -> Result<Exit, CliError> {
-    let settings = args.target.settings(&args.source, context)?;
-    let source = args.source.tree(context).await?;
-    let model = Model::read(&source.tree);
-    let conversion = convert(&model, &settings);
-    let facts = Facts {
-        zookeeper: Some((&source.tree, &model)),
-        ..Facts::new(&settings, Timestamp::now().as_millisecond())
-    };
-    let run = DryRun::of(&conversion, blockers(&facts, Step::Migrate), source.zxid);
-    let gets_through = run.end == End::Complete;
+    let inputs = args.inputs.read(context).await?;
+    let (source, model) = inputs.require_zookeeper()?;
+    let conversion = convert(model, &inputs.settings);
+    let run = DryRun::of(&conversion, &inputs.verdict(), source.zxid);
+    let end = run.end;
     let exit = context.show(&Report::of(vec![run]))?;
     if let Some(path) = &args.out {
         let failed = |error| CliError::failed(format!("cannot write {}", path.display())).caused_by(error);
-        fs::write(path, conversion.checkpoint(&settings)).map_err(failed)?;
+        fs::write(path, conversion.checkpoint(&inputs.settings)).map_err(failed)?;
         context.note(&format!("records written to {}", path.display()));
     }
-    Ok(if gets_through { exit } else { Exit::CONDITION })
+    Ok(match end {
+        End::Complete => exit,
+        End::Unknown => Exit::FAILED,
+        End::SyncFails | End::Waits | End::Aborts | End::Blocked => Exit::CONDITION,
+    })
 }

@@ -1,4 +1,4 @@
-//! Inputs of `kr migrate check` other than the metadata: disks, servers, logs, texts, certificates and releases.
+//! Inputs of the checks other than the metadata: disks, servers, logs, texts, certificates and releases.
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -9,13 +9,11 @@ use kr_migrate::convert::Settings;
 use kr_migrate::release::Release;
 use kr_migrate::source::certificates::Certificate;
 use kr_migrate::source::disks::Disk;
-use kr_migrate::source::kafka::KafkaNode;
 use kr_migrate::source::logs::Logs;
 use kr_migrate::source::texts::Text;
 use kr_migrate::source::zk_servers::ZkServer;
 
 use super::files::expand;
-use super::nodes;
 use crate::context::Context;
 use crate::error::{CliError, with_causes};
 
@@ -57,7 +55,6 @@ pub(super) struct Evidence {
     logs: Option<Logs>,
     texts: Vec<Text>,
     certificates: Vec<Certificate>,
-    nodes: Vec<KafkaNode>,
     release: Option<Release>,
 }
 
@@ -67,8 +64,7 @@ impl Evidence {
     /// Returns an error if one cannot be read. An unresponsive ZooKeeper server is not an error but a finding.
     pub(super) async fn gather(args: &EvidenceArgs, context: &mut Context) -> Result<Self, CliError> {
         let failed = || CliError::failed("cannot read everything that was specified");
-        let nodes = nodes::request_nodes(context).await?;
-        let mut evidence = Self { release: args.kafka_release, nodes, ..Self::default() };
+        let mut evidence = Self { release: args.kafka_release, ..Self::default() };
         for directory in &args.disks {
             evidence.disks.push(Disk::open(directory).map_err(|error| failed().caused_by(error))?);
         }
@@ -95,7 +91,6 @@ impl Evidence {
             && self.logs.is_none()
             && self.texts.is_empty()
             && self.certificates.is_empty()
-            && self.nodes.is_empty()
             && self.release.is_none()
     }
 
@@ -108,7 +103,6 @@ impl Evidence {
             logs: self.logs.as_ref(),
             texts: &self.texts,
             certificates: &self.certificates,
-            nodes: &self.nodes,
             release: self.release,
             ..Facts::new(settings, now_ms)
         }

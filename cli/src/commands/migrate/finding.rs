@@ -1,8 +1,9 @@
-//! Output of `kr migrate check`: its findings and the list of checks.
+//! Output of a verdict: its findings, the skipped checks, and the list of all checks.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
-use kr_migrate::checks::{Check, Severity, Step, Symptom};
+use kr_migrate::checks::{self, Check, Input, Severity, Step, Verdict};
+use kr_migrate::phase::ProgressCheck;
 
 use crate::commands::prelude::*;
 
@@ -81,19 +82,20 @@ pub(super) struct Finding {
     pub(super) waived: Option<String>,
 }
 
-impl Finding {
-    pub(super) fn of(check: &Check, symptom: Symptom) -> Self {
+impl From<&checks::Finding> for Finding {
+    fn from(finding: &checks::Finding) -> Self {
+        let checks::Finding { check, symptom, waived } = finding;
         Self {
             check: check.id,
-            severity: symptom.severity.unwrap_or(check.severity),
+            severity: finding.severity(),
             step: check.step,
             phase: check.step.phase(),
             title: check.title,
-            subject: symptom.subject,
-            evidence: symptom.evidence,
-            fix: check.fix,
+            subject: symptom.subject.clone(),
+            evidence: symptom.evidence.clone(),
+            fix: finding.fix(),
             reference: check.reference,
-            waived: None,
+            waived: waived.clone(),
         }
     }
 }
@@ -103,10 +105,10 @@ impl Item for Finding {
 
     fn write(items: &[Self], page: &mut Page) {
         let mut shown = Vec::new();
-        let mut fixes: BTreeMap<&str, (&str, &str)> = BTreeMap::new();
+        let mut fixes: BTreeMap<(&str, &str), BTreeSet<&str>> = BTreeMap::new();
         let mut counts: BTreeMap<&str, usize> = BTreeMap::new();
         for finding in items.iter().filter(|finding| finding.waived.is_none()) {
-            fixes.insert(finding.check, (finding.title, finding.fix));
+            fixes.entry((finding.check, finding.title)).or_default().insert(finding.fix);
             let count = counts.entry(finding.check).or_default();
             *count += 1;
             if *count <= SHOWN {
@@ -134,9 +136,9 @@ impl Item for Finding {
         if !fixes.is_empty() {
             page.heading("What to do");
         }
-        for (check, (title, fix)) in fixes {
+        for ((check, title), fixes) in fixes {
             page.line(&format!("{check}  {title}"));
-            page.line(&format!("     {fix}"));
+            fixes.iter().for_each(|fix| page.line(&format!("     {fix}")));
         }
     }
 
@@ -146,6 +148,76 @@ impl Item for Finding {
 }
 
 published!(Finding, "migrate check");
+
+/// Writes findings with their remedies under a heading. Writes nothing if there are none.
+pub(super) fn write_findings<'a>(
+    heading: &str,
+    findings: impl Iterator<Item = &'a Finding>,
+    page: &mut Page,
+) {
+    let findings: Vec<&Finding> = findings.collect();
+    if !findings.is_empty() {
+        page.heading(heading);
+    }
+    for same_fix in findings.chunk_by(|one, other| (one.check, one.fix) == (other.check, other.fix)) {
+        for Finding { check, subject, evidence, .. } in same_fix.iter().take(SHOWN) {
+            page.line(&format!("{check}  {subject}: {evidence}"));
+        }
+        if same_fix.len() > SHOWN {
+            page.line(&format!("     and {} more; show them with -o json", same_fix.len() - SHOWN));
+        }
+        page.line(&format!("     {}", same_fix[0].fix));
+    }
+}
+
+/// Checks that could not run without an input.
+#[derive(Debug, Serialize, JsonSchema)]
+pub(super) struct SkippedChecks {
+    /// The missing input.
+    input: &'static str,
+    /// Options that provide it.
+    options: &'static str,
+    /// Numbers of the checks.
+    checks: Vec<&'static str>,
+}
+
+impl SkippedChecks {
+    /// Returns the skipped checks that matter up to a step, by missing input.
+    pub(super) fn of(verdict: &Verdict, last: Step) -> Vec<Self> {
+        let mut by_input: BTreeMap<Input, Vec<&str>> = BTreeMap::new();
+        for skipped in verdict.skipped.iter().filter(|skipped| skipped.check.step <= last) {
+            skipped
+                .missing
+                .iter()
+                .for_each(|input| by_input.entry(*input).or_default().push(skipped.check.id));
+        }
+        let row =
+            |(input, checks): (Input, _)| Self { input: input.name(), options: input.options(), checks };
+        by_input.into_iter().map(row).collect()
+    }
+
+    /// Writes one line per option that would let more checks run. Writes nothing if all checks ran.
+    pub(super) fn write(all: &[Self], page: &mut Page) {
+        let mut by_option: BTreeMap<&str, BTreeSet<&str>> = BTreeMap::new();
+        for Self { options, checks, .. } in all {
+            let first = options.split([',', ' ']).next().unwrap_or(options);
+            by_option.entry(first).or_default().extend(checks);
+        }
+        if !by_option.is_empty() {
+            page.heading("Skipped checks");
+        }
+        for (option, checks) in by_option {
+            page.line(&format!("without {option}: {}", Vec::from_iter(checks).join(", ")));
+        }
+    }
+}
+
+/// Names the skipped checks and their missing inputs on standard error.
+pub(super) fn note_skipped(verdict: &Verdict, context: &mut Context) {
+    for SkippedChecks { input, options, checks } in SkippedChecks::of(verdict, Step::Later) {
+        context.note(&format!("skipped without {input} ({options}): {}", checks.join(", ")));
+    }
+}
 
 /// Row in the list of checks.
 #[derive(Debug, Serialize, JsonSchema)]
@@ -171,6 +243,14 @@ impl From<&Check> for MigrationCheckRow {
             fix: check.fix,
             reference: check.reference,
         }
+    }
+}
+
+impl From<&ProgressCheck> for MigrationCheckRow {
+    fn from(check: &ProgressCheck) -> Self {
+        let ProgressCheck { id, severity, step, title, fix } = *check;
+        let needs = vec!["a running migration: `kr migrate status` or `kr migrate gate`"];
+        Self { check: id, severity, step, title, needs, fix, reference: "KIP-866" }
     }
 }
 

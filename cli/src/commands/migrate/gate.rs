@@ -1,21 +1,23 @@
 //! `kr migrate gate`: checks whether the migration can proceed to the next phase.
 
+use kr_migrate::checks::{Input, Severity};
 use kr_migrate::phase::{self, Condition, Facts, Goal, IMPOSSIBLE_AFTERWARDS, assess};
 
-use super::cache::{CheckCache, Depth, StateArgs};
-use super::evidence::logs;
-use super::source::{HEADING, TargetArgs};
+use super::cache::StateReader;
+use super::finding::{Finding, SkippedChecks, write_findings};
+use super::inputs::InputArgs;
 use super::verify::{ComparisonArgs, verify};
 use crate::commands::prelude::*;
 use crate::error::with_causes;
 
 const HELP: &str =
     "A condition that cannot be checked counts as failed. The check needs ZooKeeper, a broker and the controllers, and for
-the last two phases the metadata log. With --logs, it also finds the faults that Kafka writes only to the logs of its
-nodes.
+the last two phases the metadata log. It takes the same inputs as `kr migrate check` and names the checks that it had to
+skip. With --properties, it checks the configuration of the nodes. With --logs, it also finds the faults that Kafka
+writes only to the logs of its nodes.
 
 Examples:
-  kr migrate gate brokers --zookeeper zk1:2181/kafka -b b1:9092 --controllers c1:9093
+  kr migrate gate brokers --zookeeper zk1:2181/kafka -b b1:9092 --controllers c1:9093 --properties 'brokers/*'
   kr migrate gate finalize --zk-data /data/zk --metadata-dir /data/meta -b b1:9092 --controllers c1:9093 --logs 'logs/*'
 
 Exit code 0 means go, 3 means no-go.";
@@ -50,12 +52,10 @@ impl GateCommand {
 #[command(after_help = HELP)]
 pub struct GateArgs {
     #[command(flatten)]
-    state: StateArgs,
-    #[command(flatten)]
-    target: TargetArgs,
-    /// server.log files of nodes, to find faults that Kafka reports nowhere else
-    #[arg(long, value_name = "FILES", num_args = 1.., help_heading = HEADING)]
-    logs: Vec<String>,
+    inputs: InputArgs,
+    /// Close the gate if a finding has at least this severity
+    #[arg(long, value_enum, value_name = "SEVERITY", default_value = "blocker")]
+    fail_on: Severity,
 }
 
 /// Result of a gate.
@@ -70,6 +70,15 @@ struct Gate {
     active_controller: Option<i32>,
     /// Actions that are impossible afterwards.
     impossible_afterwards: Vec<&'static str>,
+    /// Findings of the checks that close the gate, and all errors.
+    findings: Vec<Finding>,
+    /// Checks whose input was not given.
+    skipped: Vec<SkippedChecks>,
+    #[serde(skip)]
+    fail_on: Severity,
+    /// True if the files of the nodes were read.
+    #[serde(skip)]
+    has_properties: bool,
 }
 
 impl Item for Gate {
@@ -91,11 +100,20 @@ impl Item for Gate {
                 ],
             );
             page.table(&table);
+            let closing = |closes: bool| {
+                gate.findings.iter().filter(move |row| (row.severity >= gate.fail_on) == closes)
+            };
+            write_findings("Solve first", closing(true), page);
+            write_findings("Errors, which close the gate only with --fail-on error", closing(false), page);
+            SkippedChecks::write(&gate.skipped, page);
             if !gate.impossible_afterwards.is_empty() {
                 page.heading("Impossible after the first controller without this flag becomes active");
                 gate.impossible_afterwards.iter().for_each(|what| page.line(what));
             }
             page.gap();
+            if gate.is_go && !gate.has_properties {
+                page.line("The configuration of the nodes was not checked: add --properties.");
+            }
             page.line(&gate.verdict());
         }
     }
@@ -138,15 +156,17 @@ published!(
 /// Runs a subcommand of `kr migrate gate`.
 pub async fn run(command: &GateCommand, context: &mut Context) -> Result<Exit, CliError> {
     let (goal, args) = command.parts();
-    let mut cache = CheckCache::default();
-    cache.logs = logs(&args.logs)?;
-    let facts = args.state.read(&mut cache, context, Depth::Partitions).await?;
-    let outage = cache.outage.take();
-    cache.close().await;
+    let mut inputs = args.inputs.read_without_cluster_state(context).await?;
+    let mut reader = StateReader::new(&args.inputs.source, &args.inputs.metadata);
+    let facts = reader.read_with_verdict(&mut inputs, context).await?;
+    // The comparison reads both sides again.
+    drop(inputs);
+    let outage = reader.outage.take();
+    reader.close().await;
     if let Some(outage) = outage {
         return Err(outage);
     }
-    let mut conditions = phase::gate(&facts, &assess(&facts), goal);
+    let mut conditions = phase::gate(&facts, &assess(&facts), goal, args.fail_on);
     // Before the copy there is nothing to compare.
     if matches!(goal, Goal::DualWrite | Goal::Final) {
         conditions.push(sides_are_equal(args, &facts, context).await);
@@ -156,8 +176,19 @@ pub async fn run(command: &GateCommand, context: &mut Context) -> Result<Exit, C
     let active_controller =
         controller.filter(|controller| controller.is_kraft()).map(|controller| controller.id);
     let impossible_afterwards = if goal == Goal::Final { IMPOSSIBLE_AFTERWARDS.to_vec() } else { Vec::new() };
-    let phase = goal.phase().name();
-    let gate = Gate { is_go, phase, conditions, active_controller, impossible_afterwards };
+    let verdict = facts.verdict.as_ref().expect("the state was read with the verdict");
+    let findings = verdict.at_least(args.fail_on.min(Severity::Error), goal.last_step());
+    let gate = Gate {
+        is_go,
+        phase: goal.phase().name(),
+        conditions,
+        active_controller,
+        impossible_afterwards,
+        findings: findings.map(Finding::from).collect(),
+        skipped: SkippedChecks::of(verdict, goal.last_step()),
+        fail_on: args.fail_on,
+        has_properties: !verdict.lacks(Input::Properties),
+    };
     let exit = context.show(&Report::of(vec![gate]))?;
     Ok(if is_go { exit } else { Exit::CONDITION })
 }
@@ -167,11 +198,11 @@ async fn sides_are_equal(args: &GateArgs, facts: &Facts, context: &mut Context) 
     let (holds, seen) = if facts.zookeeper.is_none() || facts.log.is_none() {
         (None, "needs ZooKeeper and the metadata log".to_owned())
     } else {
-        let StateArgs { source, metadata } = &args.state;
-        match verify(&ComparisonArgs { source, target: &args.target, metadata }, context).await {
+        let InputArgs { source, target, metadata, .. } = &args.inputs;
+        match verify(&ComparisonArgs { source, target, metadata }, context).await {
             Ok(verification) => (Some(verification.is_equal()), verification.summary()),
             Err(error) => (Some(false), with_causes(&error)),
         }
     };
-    Condition { check: "S03", what: "`kr migrate verify` finds no differences", holds, seen }
+    Condition::sides_are_equal(holds, seen)
 }

@@ -12,6 +12,7 @@ mod export;
 mod files;
 mod finding;
 mod gate;
+mod inputs;
 mod metadata;
 mod nightly;
 mod nodes;

@@ -5,14 +5,14 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use jiff::Timestamp;
-use kr_migrate::checks::{self, Severity};
+use kr_migrate::checks::{self, Finding, Severity};
 use kr_migrate::source::dump::Dump;
 use serde::Deserialize;
 
-use super::check::InputArgs;
-use super::finding::{Finding, severity_cell};
-use super::report::{self, Form, Target};
-use super::{export, waivers};
+use super::export;
+use super::finding::{note_skipped, severity_cell};
+use super::inputs::InputArgs;
+use super::report::{self, CheckResult, Form, Target};
 use crate::commands::prelude::*;
 
 const HELP: &str = "Each run creates a folder in DIR, named after the time in UTC:
@@ -37,16 +37,13 @@ const FINDINGS: &str = "findings.json";
 #[command(after_help = HELP)]
 pub struct NightlyArgs {
     #[command(flatten)]
-    input: InputArgs,
+    inputs: InputArgs,
     /// Directory for the results of all runs
     #[arg(long, value_name = "DIR")]
     dir: PathBuf,
     /// Exit with code 3 if a finding has at least this severity
     #[arg(long, value_enum, value_name = "SEVERITY", default_value = "blocker")]
     fail_on: Severity,
-    /// TOML file with accepted findings
-    #[arg(long, value_name = "FILE")]
-    waivers: Option<PathBuf>,
 }
 
 /// Change of a finding since the last run.
@@ -81,10 +78,10 @@ struct SavedFinding {
 impl From<&Finding> for SavedFinding {
     fn from(finding: &Finding) -> Self {
         Self {
-            check: finding.check.to_owned(),
-            severity: finding.severity,
-            subject: finding.subject.clone(),
-            evidence: finding.evidence.clone(),
+            check: finding.check.id.to_owned(),
+            severity: finding.severity(),
+            subject: finding.symptom.subject.clone(),
+            evidence: finding.symptom.evidence.clone(),
         }
     }
 }
@@ -126,31 +123,31 @@ published!(FindingChange, "migrate nightly");
 
 /// Runs `kr migrate nightly`.
 pub async fn run(args: &NightlyArgs, context: &mut Context) -> Result<Exit, CliError> {
-    let waivers = args.waivers.as_deref().map(waivers::read).transpose()?;
-    let before = findings_of_last_run(&args.dir)?;
-    let (mut asked, source) = args.input.ask(checks::all(), context).await?;
-    if let Some(waivers) = waivers {
-        waivers.apply(asked.iter_mut().flat_map(|asked| &mut asked.findings), context);
-    }
+    let mut before = findings_of_last_run(&args.dir)?.unwrap_or_default();
+    let inputs = args.inputs.read(context).await?;
+    let verdict = inputs.verdict();
+    // The findings of a check that did not run are unknown, not gone.
+    before.retain(|finding| verdict.skipped.iter().all(|skipped| skipped.check.id != finding.check));
     let folder = args.dir.join(Timestamp::now().strftime("%Y-%m-%dT%H%M%SZ").to_string());
     let failed = |error| CliError::failed(format!("cannot write to {}", folder.display())).caused_by(error);
     fs::create_dir_all(&folder).map_err(failed)?;
-    if let Some(source) = source {
+    if let Some((source, _)) = inputs.zookeeper {
         let dump = Dump { taken_ms: Timestamp::now().as_millisecond(), ..source };
         export::write(&dump, &folder.join("zookeeper.json.gz"))?;
     }
+    let results = CheckResult::all(checks::all(), &verdict);
     let reports =
-        [(Form::Junit, report::junit(&asked, args.fail_on)), (Form::Markdown, report::markdown(&asked))];
+        [(Form::Junit, report::junit(&results, args.fail_on)), (Form::Markdown, report::markdown(&results))];
     for (form, text) in reports {
         Target::of(folder.join("check"), form).write(&text)?;
     }
-    let open = asked.iter().flat_map(|asked| &asked.findings).filter(|finding| finding.waived.is_none());
-    let now: Vec<SavedFinding> = open.map(SavedFinding::from).collect();
+    let now: Vec<SavedFinding> = verdict.open().map(SavedFinding::from).collect();
     // Written last, so that an interrupted run is never used for comparison.
     let text = serde_json::to_string_pretty(&now).map_err(|error| failed(error.into()))?;
     fs::write(folder.join(FINDINGS), text).map_err(failed)?;
     let is_bad = now.iter().any(|finding| finding.severity >= args.fail_on);
-    let exit = context.show(&Report::of(changes(before.as_deref().unwrap_or_default(), now)))?;
+    let exit = context.show(&Report::of(changes(&before, now)))?;
+    note_skipped(&verdict, context);
     context.note(&format!("written to {}", folder.display()));
     Ok(if is_bad { Exit::CONDITION } else { exit })
 }

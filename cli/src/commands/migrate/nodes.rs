@@ -98,10 +98,20 @@ pub(super) async fn request_nodes(context: &mut Context) -> Result<Vec<KafkaNode
     let is_broker = |node: &&KafkaNode| node.mode() != Mode::Controller;
     let brokers: Vec<NodeId> = nodes.iter().filter(is_broker).filter_map(|node| node.id).collect();
     let mut settings = settings(&client, &brokers).await;
-    let mut log_dirs = client.describe_log_dirs(&brokers, None).await;
     for node in &mut nodes {
+        node.settings = node.id.and_then(|id| settings.remove(&id));
+    }
+    add_log_dirs(&client, nodes.iter_mut().collect(), context).await;
+    Ok(nodes)
+}
+
+/// Requests the log directories of the brokers among these nodes. A broker that does not report them causes a warning.
+pub(super) async fn add_log_dirs(client: &Client, nodes: Vec<&mut KafkaNode>, context: &mut Context) {
+    let brokers = nodes.iter().filter(|node| node.mode() != Mode::Controller);
+    let brokers: Vec<NodeId> = brokers.filter_map(|node| node.id).collect();
+    let mut log_dirs = client.describe_log_dirs(&brokers, None).await;
+    for node in nodes {
         let Some(id) = node.id else { continue };
-        node.settings = settings.remove(&id);
         node.log_dirs = match log_dirs.remove(&id) {
             Some(Ok(directories)) => Some(directories.iter().map(directory).collect()),
             Some(Err(error)) => {
@@ -111,7 +121,6 @@ pub(super) async fn request_nodes(context: &mut Context) -> Result<Vec<KafkaNode
             None => None,
         };
     }
-    Ok(nodes)
 }
 
 fn directory(directory: &LogDir) -> KafkaLogDir {

@@ -1,16 +1,14 @@
 //! `kr migrate plan`: lists the steps of the migration of this cluster.
 
-use jiff::Timestamp;
-use kr_migrate::checks::{Facts, Finding, Severity, Step, findings};
+use kr_migrate::checks::{Facts, Step, Verdict};
 use kr_migrate::config::{Files, Stage};
-use kr_migrate::model::Model;
 use kr_migrate::runbook::{Cluster, Runbook, plan};
 use kr_migrate::secrets::Mask;
 use kr_migrate::source::logs::Logs;
 use kr_migrate::source::properties::Properties;
 
 use super::config::create_files;
-use super::evidence::logs;
+use super::inputs::{InputArgs, Inputs};
 use super::runbook::{RunbookArgs, ShowArgs, show};
 use crate::commands::prelude::*;
 
@@ -26,6 +24,8 @@ Exit code 3 means that a problem must be solved first.";
 #[command(after_help = EXAMPLES)]
 pub struct PlanArgs {
     #[command(flatten)]
+    inputs: InputArgs,
+    #[command(flatten)]
     runbook: RunbookArgs,
     #[command(flatten)]
     show: ShowArgs,
@@ -33,46 +33,37 @@ pub struct PlanArgs {
 
 /// Runs `kr migrate plan`.
 pub async fn run(args: &PlanArgs, context: &mut Context) -> Result<Exit, CliError> {
-    let (runbook, findings) = planned(&args.runbook, context).await?;
+    let inputs = args.inputs.read(context).await?;
+    let runbook = planned(&args.inputs, &args.runbook, &inputs, context).await?;
     let exit = show(&runbook, &args.show, context)?;
-    let is_blocked = findings.iter().any(|finding| finding.severity() == Severity::Blocker);
+    let is_blocked = runbook.steps.iter().any(|step| !step.blockers.is_empty());
     Ok(if is_blocked { Exit::CONDITION } else { exit })
 }
 
-/// Returns the steps for a cluster and the findings of the checks.
+/// Returns the steps for a cluster.
 pub(super) async fn planned(
+    input_args: &InputArgs,
     args: &RunbookArgs,
+    inputs: &Inputs,
     context: &mut Context,
-) -> Result<(Runbook, Vec<Finding>), CliError> {
-    let source = if args.source.has_tree() { Some(args.source.tree(context).await?) } else { None };
-    let model = source.as_ref().map(|source| Model::read(&source.tree));
-    let log = args.metadata.read_if_given(context).await?;
-    let (voters, mask) = (args.controllers(context).await?, Mask::default());
-    let files = create_files(&args.properties, &args.target, &args.layout, voters, model.as_ref(), &mask)?;
-    let settings = args.target.settings(&args.source, context)?;
-    let (nodes, logs) = (settings_of_copy(&files), logs(&args.logs)?);
-    let facts = Facts {
-        zookeeper: source.as_ref().map(|source| &source.tree).zip(model.as_ref()),
-        metadata_log: log.as_ref(),
-        properties: &nodes,
-        logs: logs.as_ref(),
-        ..Facts::new(&settings, Timestamp::now().as_millisecond())
-    };
-    let findings = findings(&facts, Step::Later);
-    let blockers: Vec<_> = findings
-        .iter()
-        .filter(|finding| finding.severity() == Severity::Blocker)
-        .map(|finding| (finding.check.step, finding.to_string()))
-        .collect();
+) -> Result<Runbook, CliError> {
+    let InputArgs { properties, target, metadata, .. } = input_args;
+    let (voters, mask) = (args.controllers(metadata, context).await?, Mask::default());
+    let files = create_files(properties, target, &args.layout, voters, inputs.model(), &mask)?;
+    let nodes = settings_of_copy(&files);
+    let facts = Facts { properties: &nodes, ..inputs.facts() };
+    let verdict = Verdict::of(&facts);
+    let blockers: Vec<_> =
+        verdict.blockers(Step::Later).map(|finding| (finding.check.step, finding.to_string())).collect();
     let cluster = Cluster {
         files: &files,
         directory: &args.files,
-        model: model.as_ref(),
+        model: inputs.model(),
         blockers: &blockers,
         has_old_names: args.has_old_names(),
-        restart_seconds: logs.as_ref().and_then(Logs::restart_seconds),
+        restart_seconds: facts.logs.and_then(Logs::restart_seconds),
     };
-    Ok((plan(&cluster), findings))
+    Ok(plan(&cluster))
 }
 
 /// Returns the settings in effect during the copy, so that problems that the generated files fix are not blockers.

@@ -9,6 +9,7 @@ use kr_migrate::runbook::{CleanupStep, left};
 use super::evidence::{Evidence, EvidenceArgs};
 use super::finding::severity_cell;
 use super::metadata::MetadataArgs;
+use super::nodes::request_nodes;
 use super::properties::PropertiesArgs;
 use super::source::SourceArgs;
 use crate::commands::prelude::*;
@@ -54,7 +55,9 @@ pub async fn run(args: &PostArgs, context: &mut Context) -> Result<Exit, CliErro
     let settings = Settings::default();
     let properties = args.properties.read()?;
     let evidence = Evidence::gather(&args.evidence, context).await?;
-    let is_alone = !args.metadata.is_given() && properties.is_empty() && evidence.is_empty();
+    let nodes = request_nodes(context).await?;
+    let is_alone =
+        !args.metadata.is_given() && properties.is_empty() && evidence.is_empty() && nodes.is_empty();
     let source =
         if args.source.has_tree() || is_alone { Some(args.source.tree(context).await?) } else { None };
     let log = args.metadata.read_if_given(context).await?;
@@ -63,6 +66,7 @@ pub async fn run(args: &PostArgs, context: &mut Context) -> Result<Exit, CliErro
         zookeeper: source.as_ref().map(|source| &source.tree).zip(model.as_ref()),
         metadata_log: log.as_ref(),
         properties: &properties,
+        nodes: &nodes,
         ..evidence.facts(&settings, Timestamp::now().as_millisecond())
     };
     let mut rows = left(&facts);

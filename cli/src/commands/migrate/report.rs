@@ -5,7 +5,7 @@ use std::io::Write as _;
 use std::path::PathBuf;
 
 use clap::builder::{StringValueParser, TypedValueParser};
-use kr_migrate::checks::{Check, GROUPS, Input, Severity};
+use kr_migrate::checks::{Check, GROUPS, Input, Severity, Verdict};
 use kr_migrate::runbook::text::plain;
 
 use super::finding::Finding;
@@ -75,51 +75,64 @@ impl Target {
 
 /// Check with its findings.
 pub(super) struct CheckResult {
-    pub(super) check: &'static Check,
+    check: &'static Check,
     /// Missing input of a skipped check.
-    pub(super) missing: Vec<Input>,
-    pub(super) findings: Vec<Finding>,
+    missing: Vec<Input>,
+    findings: Vec<Finding>,
 }
 
-fn groups(asked: &[CheckResult]) -> impl Iterator<Item = (&'static str, Vec<&CheckResult>)> {
+impl CheckResult {
+    /// Returns the result of each of these checks.
+    pub(super) fn all(checks: impl Iterator<Item = &'static Check>, verdict: &Verdict) -> Vec<Self> {
+        let result = |check: &'static Check| {
+            let skipped = verdict.skipped.iter().find(|skipped| skipped.check.id == check.id);
+            let findings = verdict.findings.iter().filter(|finding| finding.check.id == check.id);
+            let missing = skipped.map(|skipped| skipped.missing.clone()).unwrap_or_default();
+            Self { check, missing, findings: findings.map(Finding::from).collect() }
+        };
+        checks.map(result).collect()
+    }
+}
+
+fn groups(results: &[CheckResult]) -> impl Iterator<Item = (&'static str, Vec<&CheckResult>)> {
     GROUPS.into_iter().filter_map(|(letter, name)| {
         let of_group: Vec<&CheckResult> =
-            asked.iter().filter(|asked| asked.check.id.starts_with(letter)).collect();
+            results.iter().filter(|result| result.check.id.starts_with(letter)).collect();
         (!of_group.is_empty()).then_some((name, of_group))
     })
 }
 
 /// Formats the checks as JUnit XML with a suite per category and a case per check. Findings of at least severity
 /// `fail_on` are failures, others are text. Checks without their input are skipped.
-pub(super) fn junit(asked: &[CheckResult], fail_on: Severity) -> String {
-    let fails = |asked: &CheckResult| {
-        asked.findings.iter().any(|finding| finding.waived.is_none() && finding.severity >= fail_on)
+pub(super) fn junit(results: &[CheckResult], fail_on: Severity) -> String {
+    let fails = |result: &CheckResult| {
+        result.findings.iter().any(|finding| finding.waived.is_none() && finding.severity >= fail_on)
     };
     let mut text =
         String::from("<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<testsuites name=\"kr migrate check\">\n");
-    for (name, of_group) in groups(asked) {
-        let failures = of_group.iter().filter(|asked| fails(asked)).count();
-        let skipped = of_group.iter().filter(|asked| !asked.missing.is_empty()).count();
+    for (name, of_group) in groups(results) {
+        let failures = of_group.iter().filter(|result| fails(result)).count();
+        let skipped = of_group.iter().filter(|result| !result.missing.is_empty()).count();
         let _ = writeln!(
             text,
             "  <testsuite name=\"{}\" tests=\"{}\" failures=\"{failures}\" errors=\"0\" skipped=\"{skipped}\">",
             xml(name),
             of_group.len()
         );
-        for asked in of_group {
-            let check = asked.check;
+        for result in of_group {
+            let check = result.check;
             let _ = write!(text, "    <testcase classname=\"{}\" name=\"{}\"", check.id, xml(check.title));
-            if !asked.missing.is_empty() {
-                let inputs: Vec<&str> = asked.missing.iter().map(|input| input.name()).collect();
+            if !result.missing.is_empty() {
+                let inputs: Vec<&str> = result.missing.iter().map(|input| input.name()).collect();
                 let why = xml(&format!("needs {}", inputs.join(", ")));
                 let _ = writeln!(text, ">\n      <skipped message=\"{why}\"/>\n    </testcase>");
-            } else if asked.findings.is_empty() {
+            } else if result.findings.is_empty() {
                 text.push_str("/>\n");
             } else {
-                let lines: Vec<String> = asked.findings.iter().map(line).collect();
+                let lines: Vec<String> = result.findings.iter().map(line).collect();
                 let body = xml(&lines.join("\n"));
-                let inner = if fails(asked) {
-                    format!("<failure message=\"{}\">{body}</failure>", xml(check.fix))
+                let inner = if fails(result) {
+                    format!("<failure message=\"{}\">{body}</failure>", xml(result.findings[0].fix))
                 } else {
                     format!("<system-out>{body}</system-out>")
                 };
@@ -155,32 +168,32 @@ fn xml(text: &str) -> String {
 }
 
 /// Formats findings by group, then skipped checks, as Markdown.
-pub(super) fn markdown(asked: &[CheckResult]) -> String {
+pub(super) fn markdown(results: &[CheckResult]) -> String {
     let mut text = String::from("# Checks before a migration to KRaft\n");
-    for (name, of_group) in groups(asked) {
+    for (name, of_group) in groups(results) {
         let found: Vec<(&CheckResult, &Finding)> = of_group
             .iter()
-            .flat_map(|asked| asked.findings.iter().map(|finding| (*asked, finding)))
+            .flat_map(|result| result.findings.iter().map(|finding| (*result, finding)))
             .collect();
-        let ran = of_group.iter().filter(|asked| asked.missing.is_empty()).count();
+        let ran = of_group.iter().filter(|result| result.missing.is_empty()).count();
         let _ = write!(text, "\n## {name}\n\n{ran} of {} checks ran", of_group.len());
         if found.is_empty() {
             text.push_str(if ran > 0 { " and found nothing.\n" } else { ".\n" });
         } else {
             text.push_str(".\n\n| check | severity | where | seen | what to do |\n|---|---|---|---|---|\n");
         }
-        for (asked, finding) in found {
+        for (result, finding) in found {
             let severity = match &finding.waived {
                 Some(reason) => format!("accepted: {reason}"),
                 None => finding.severity.name().to_owned(),
             };
-            let cells = [asked.check.id, &severity, &finding.subject, &finding.evidence, finding.fix];
+            let cells = [result.check.id, &severity, &finding.subject, &finding.evidence, finding.fix];
             let _ = writeln!(text, "| {} |", cells.map(plain).join(" | "));
         }
-        let skipped = of_group.iter().filter(|asked| !asked.missing.is_empty());
-        for asked in skipped {
-            let inputs: Vec<&str> = asked.missing.iter().map(|input| input.name()).collect();
-            let _ = writeln!(text, "\nSkipped: {} (needs {})", asked.check.id, inputs.join(", "));
+        let skipped = of_group.iter().filter(|result| !result.missing.is_empty());
+        for result in skipped {
+            let inputs: Vec<&str> = result.missing.iter().map(|input| input.name()).collect();
+            let _ = writeln!(text, "\nSkipped: {} (needs {})", result.check.id, inputs.join(", "));
         }
     }
     text

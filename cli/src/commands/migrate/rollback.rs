@@ -7,8 +7,10 @@ use kr_migrate::secrets::Mask;
 
 use super::config::create_files;
 use super::evidence::logs;
+use super::metadata::MetadataArgs;
+use super::properties::PropertiesArgs;
 use super::runbook::{RunbookArgs, ShowArgs, show};
-use super::source::SourceArgs;
+use super::source::{SourceArgs, TargetArgs};
 use crate::commands::prelude::*;
 
 const EXAMPLES: &str = "Examples:
@@ -84,7 +86,18 @@ pub struct RollbackArgs {
     #[arg(long, value_enum, value_name = "PHASE")]
     from: Option<From>,
     #[command(flatten)]
+    properties: PropertiesArgs,
+    #[command(flatten)]
+    source: SourceArgs,
+    #[command(flatten)]
+    target: TargetArgs,
+    #[command(flatten)]
+    metadata: MetadataArgs,
+    #[command(flatten)]
     runbook: RunbookArgs,
+    /// Logs of the brokers: estimate times from the restarts in them; may be repeated; `*` matches any names
+    #[arg(long, value_name = "FILE")]
+    logs: Vec<String>,
     #[command(flatten)]
     show: ShowArgs,
 }
@@ -130,7 +143,7 @@ pub async fn run(command: &RollbackCommand, context: &mut Context) -> Result<Exi
 }
 
 async fn plan(args: &RollbackArgs, context: &mut Context) -> Result<Exit, CliError> {
-    let RollbackArgs { from, runbook: args, show: shown } = args;
+    let RollbackArgs { from, runbook: options, show: shown, .. } = args;
     let source = if args.source.has_tree() { Some(args.source.tree(context).await?) } else { None };
     let model = source.as_ref().map(|source| Model::read(&source.tree));
     let log = args.metadata.read_if_given(context).await?;
@@ -146,8 +159,8 @@ async fn plan(args: &RollbackArgs, context: &mut Context) -> Result<Exit, CliErr
             );
         }
     };
-    let (voters, mask) = (args.controllers(context).await?, Mask::default());
-    let files = create_files(&args.properties, &args.target, &args.layout, voters, model.as_ref(), &mask)?;
+    let (voters, mask) = (options.controllers(&args.metadata, context).await?, Mask::default());
+    let files = create_files(&args.properties, &args.target, &options.layout, voters, model.as_ref(), &mask)?;
     if files.is_proposed && from != Stage::Finalize {
         return Err(CliError::usage("cannot determine the hosts of the controllers").hint(
             "specify them with --voters ID@HOST:PORT,..., the directory of their files with --files DIR, or running ones \
@@ -156,10 +169,10 @@ async fn plan(args: &RollbackArgs, context: &mut Context) -> Result<Exit, CliErr
     }
     let cluster = Cluster {
         files: &files,
-        directory: &args.files,
+        directory: &options.files,
         model: model.as_ref(),
         blockers: &[],
-        has_old_names: args.has_old_names(),
+        has_old_names: options.has_old_names(),
         restart_seconds: logs(&args.logs)?.and_then(|logs| logs.restart_seconds()),
     };
     let mut runbook = rollback(&cluster, from).map_err(|impossible| {

@@ -10,30 +10,18 @@ use kr_migrate::source::properties::Properties;
 use super::config::ControllerLayoutArgs;
 use super::metadata::MetadataArgs;
 use super::nodes::NODE_WAIT;
-use super::properties::PropertiesArgs;
 use super::report::{self, Form};
-use super::source::{SourceArgs, TargetArgs};
 use crate::commands::prelude::*;
 
-/// Input of a runbook. Without `--controllers`, the controllers of the files or of the running cluster are used.
+/// Controllers and files of a runbook. Without `--voters`, the controllers of the files or of the running cluster are
+/// used.
 #[derive(Debug, Args)]
 pub struct RunbookArgs {
-    #[command(flatten)]
-    pub(super) properties: PropertiesArgs,
-    #[command(flatten)]
-    pub(super) source: SourceArgs,
-    #[command(flatten)]
-    pub(super) target: TargetArgs,
-    #[command(flatten)]
-    pub(super) metadata: MetadataArgs,
     #[command(flatten)]
     pub(super) layout: ControllerLayoutArgs,
     /// Directory that `kr migrate config --out` wrote
     #[arg(long, value_name = "DIR", default_value = "migration")]
     pub(super) files: String,
-    /// Logs of the brokers: estimate times from the restarts in them; may be repeated; `*` matches any names
-    #[arg(long, value_name = "FILE")]
-    pub(super) logs: Vec<String>,
 }
 
 /// Output options for a runbook.
@@ -54,7 +42,11 @@ impl RunbookArgs {
     /// Returns the specified controllers, or else those in the generated files, or else the running ones.
     ///
     /// Returns an error if the options for a connection are invalid. Unresponsive controllers are not an error.
-    pub(super) async fn controllers(&self, context: &mut Context) -> Result<Vec<Voter>, CliError> {
+    pub(super) async fn controllers(
+        &self,
+        metadata: &MetadataArgs,
+        context: &mut Context,
+    ) -> Result<Vec<Voter>, CliError> {
         if !self.layout.voters.is_empty() {
             return Ok(self.layout.voters.clone());
         }
@@ -71,7 +63,7 @@ impl RunbookArgs {
         if let Some(voters) = lists.into_iter().find(|voters| !voters.is_empty()) {
             return Ok(voters);
         }
-        let Some(client) = self.metadata.client(context)? else { return Ok(Vec::new()) };
+        let Some(client) = metadata.client(context)? else { return Ok(Vec::new()) };
         let quorum =
             tokio::time::timeout(NODE_WAIT, client.describe_quorum()).await.ok().and_then(Result::ok);
         let running = quorum.into_iter().flat_map(|quorum| quorum.nodes).filter_map(|node| {

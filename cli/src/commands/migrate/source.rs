@@ -100,8 +100,7 @@ impl SourceArgs {
         } else if let Some(path) = &self.zk_dump {
             (self.dump(path)?, Vec::new())
         } else if self.zk_data.is_empty() {
-            return Err(CliError::usage("specify the ZooKeeper data")
-                .hint("use --zookeeper HOST:PORT for a running ensemble, --zk-data DIR for the files of a server, or --zk-dump FILE"));
+            return Err(not_specified());
         } else {
             (self.files(context)?, Vec::new())
         };
@@ -232,14 +231,11 @@ impl SourceArgs {
     }
 }
 
-impl SourceArgs {
-    /// Returns the settings for checking a running migration. The password secret comes from `--zk-config`.
-    ///
-    /// # Errors
-    /// The secret cannot be read.
-    pub fn settings(&self) -> Result<Settings, CliError> {
-        Ok(Settings { password_secret: self.zookeeper.password_secret()?, ..Settings::default() })
-    }
+/// Returns the error for a command that needs the ZooKeeper data and got none.
+pub(super) fn not_specified() -> CliError {
+    CliError::usage("specify the ZooKeeper data").hint(
+        "use --zookeeper HOST:PORT for a running ensemble, --zk-data DIR for the files of a server, or --zk-dump FILE",
+    )
 }
 
 impl TargetArgs {

@@ -2,12 +2,15 @@
 
 use std::time::{Duration, Instant};
 
+use kr_migrate::checks::Step;
 use kr_migrate::phase::{
     self, Assessment, DualWrite, Facts, Phase, Trouble, Urgency, assess, unmet_condition,
 };
 use kr_migrate::source::kafka::Mode;
 
-use super::cache::{CheckCache, Depth, StateArgs};
+use super::cache::StateReader;
+use super::finding::SkippedChecks;
+use super::inputs::{InputArgs, Inputs};
 use crate::commands::prelude::*;
 use crate::output::page::comma_separated;
 use crate::spans::parse_duration;
@@ -28,7 +31,7 @@ Examples:
 Exit code 3 means that there is an alarm, that the migration is stuck, or that the phase of --wait was not reached in
 time (5 minutes, unless --timeout is given). The copy phase is very short, so --wait copy also accepts a later phase.
 With --controllers, --wait also requires an active controller and responsive followers. It continues through an outage
-of ZooKeeper.";
+of ZooKeeper and through the restart of a broker. If the wait fails, the checks run to find the cause.";
 
 /// Default time to wait for a phase.
 const DEFAULT_TIMEOUT: Duration = Duration::from_secs(300);
@@ -44,7 +47,7 @@ pub struct StatusArgs {
     #[arg(long, value_name = "DURATION", default_value = "1s", value_parser = parse_duration, requires = "wait")]
     interval: Duration,
     #[command(flatten)]
-    state: StateArgs,
+    inputs: InputArgs,
 }
 
 /// Migration state of a node.
@@ -84,8 +87,7 @@ impl NodeRow {
 }
 
 fn write_trouble(trouble: &Trouble, page: &mut Page) {
-    let check = trouble.check.map_or_else(String::new, |check| format!(" {check}"));
-    page.line(&format!("{}{check}: {}", trouble.urgency.name().to_uppercase(), trouble.what));
+    page.line(&format!("{} {}: {}", trouble.urgency.name().to_uppercase(), trouble.check, trouble.what));
     page.line(&format!("  {}", trouble.remedy));
 }
 
@@ -109,10 +111,15 @@ struct Status {
     nodes: Vec<NodeRow>,
     /// Observed values.
     evidence: Vec<String>,
+    /// Checks whose input was not given.
+    skipped: Vec<SkippedChecks>,
 }
 
 impl Status {
     fn of(facts: &Facts, assessment: &Assessment) -> Self {
+        let last_step = assessment.phase.map_or(Some(Step::Kraft), Phase::last_step);
+        let skipped =
+            facts.verdict.as_ref().zip(last_step).map(|(verdict, last)| SkippedChecks::of(verdict, last));
         Self {
             phase: assessment.phase.map(Phase::letter),
             name: assessment.phase.map(Phase::name),
@@ -123,6 +130,7 @@ impl Status {
             troubles: assessment.troubles.clone(),
             nodes: facts.nodes.iter().map(NodeRow::of).collect(),
             evidence: assessment.evidence.clone(),
+            skipped: skipped.unwrap_or_default(),
         }
     }
 
@@ -153,6 +161,7 @@ impl Status {
         }
         page.heading("Seen");
         self.evidence.iter().for_each(|line| page.line(line));
+        SkippedChecks::write(&self.skipped, page);
     }
 }
 
@@ -194,53 +203,70 @@ published!(Status, "migrate status");
 
 /// Runs `kr migrate status`.
 pub async fn run(args: &StatusArgs, context: &mut Context) -> Result<Exit, CliError> {
-    let mut cache = CheckCache::default();
-    let exit = wait_for_phase(args, &mut cache, context).await;
-    cache.close().await;
+    let mut inputs = args.inputs.read_without_cluster_state(context).await?;
+    let mut reader = StateReader::new(&args.inputs.source, &args.inputs.metadata);
+    let exit = match args.wait {
+        Some(wanted) => wait_for_phase(wanted, args.interval, &mut reader, &mut inputs, context).await,
+        None => show_once(&mut reader, &mut inputs, context).await,
+    };
+    reader.close().await;
     exit
 }
 
-/// Prints the status once, or waits until the requested phase is reached.
+/// Prints the status with the findings of the checks.
+async fn show_once(
+    reader: &mut StateReader<'_>,
+    inputs: &mut Inputs,
+    context: &mut Context,
+) -> Result<Exit, CliError> {
+    let facts = reader.read_with_verdict(inputs, context).await?;
+    let assessment = assess(&facts);
+    let exit = context.show(&Report::of(vec![Status::of(&facts, &assessment)]))?;
+    if let Some(outage) = reader.outage.take() {
+        return Err(outage);
+    }
+    let is_troubled = assessment.troubles.iter().any(|trouble| trouble.urgency < Urgency::Notice);
+    Ok(if is_troubled { Exit::CONDITION } else { exit })
+}
+
+/// Waits until the requested phase is reached, and prints the status.
 async fn wait_for_phase(
-    args: &StatusArgs,
-    cache: &mut CheckCache,
+    wanted: Phase,
+    interval: Duration,
+    reader: &mut StateReader<'_>,
+    inputs: &mut Inputs,
     context: &mut Context,
 ) -> Result<Exit, CliError> {
     let began = Instant::now();
     let wait_timeout = context.global.timeout.unwrap_or(DEFAULT_TIMEOUT);
     let mut was_alarm = false;
-    let depth = if args.wait.is_some() { Depth::PhaseOnly } else { Depth::Findings };
     loop {
         context.start_poll();
-        let facts = args.state.read(cache, context, depth).await?;
+        let facts = reader.read_phase(context).await?;
         let assessment = assess(&facts);
-        let worst = assessment.troubles.first().map(|trouble| trouble.urgency);
-        let is_troubled = worst == Some(Urgency::Alarm);
-        // There may be no controller for a moment during a failover. With `--wait`, an alarm must occur twice.
-        let is_alarm = is_troubled && (was_alarm || args.wait.is_none());
-        was_alarm = is_troubled;
-        let unmet_condition = args.wait.and_then(|wanted| unmet_condition(wanted, &facts));
-        let is_in_phase = args.wait.is_none_or(|wanted| is_phase_reached(wanted, assessment.phase));
-        let is_reached = is_in_phase && unmet_condition.is_none() && !is_troubled;
-        let is_late = args.wait.is_some() && began.elapsed() + args.interval > wait_timeout;
-        if is_reached || is_alarm || is_late {
-            let exit = context.show(&Report::of(vec![Status::of(&facts, &assessment)]))?;
-            return match args.wait {
-                Some(wanted) if !is_reached && !is_alarm => {
-                    Err(timeout_error(wanted, wait_timeout, unmet_condition.filter(|_| is_in_phase)))
-                }
-                Some(_) if is_reached => Ok(exit),
-                None if cache.outage.is_some() => {
-                    Err(cache.outage.take().expect("the outage was checked above"))
-                }
-                _ if worst.is_some_and(|worst| worst < Urgency::Notice) => Ok(Exit::CONDITION),
-                _ => Ok(exit),
-            };
+        let alarms = || assessment.troubles.iter().filter(|trouble| trouble.urgency == Urgency::Alarm);
+        let first_alarm = alarms().next().map(|alarm| alarm.what.clone());
+        let unmet_condition = unmet_condition(wanted, &facts).or(first_alarm);
+        let is_in_phase = is_phase_reached(wanted, assessment.phase);
+        if is_in_phase && unmet_condition.is_none() {
+            return context.show(&Report::of(vec![Status::of(&facts, &assessment)]));
         }
-        let next =
-            unmet_condition.filter(|_| is_in_phase || cache.outage.is_some()).unwrap_or(assessment.next);
+        // There may be no controller for a moment during a failover, so an alarm must occur twice.
+        let is_alarm = alarms().any(|alarm| !alarm.is_broker_down());
+        let is_aborted = std::mem::replace(&mut was_alarm, is_alarm) && is_alarm;
+        if is_aborted || began.elapsed() + interval > wait_timeout {
+            // The findings explain the failure. The last poll is shown if they cannot be read.
+            let facts = reader.read_with_verdict(inputs, context).await.unwrap_or(facts);
+            context.show(&Report::of(vec![Status::of(&facts, &assess(&facts))]))?;
+            if is_aborted {
+                return Ok(Exit::CONDITION);
+            }
+            return Err(timeout_error(wanted, wait_timeout, unmet_condition.filter(|_| is_in_phase)));
+        }
+        let explains = is_in_phase || reader.outage.is_some() || alarms().next().is_some();
+        let next = unmet_condition.filter(|_| explains).unwrap_or_else(|| assessment.next.clone());
         context.note(&format!("{}; {next}", name(assessment.phase)));
-        tokio::time::sleep(args.interval).await;
+        tokio::time::sleep(interval).await;
     }
 }
 

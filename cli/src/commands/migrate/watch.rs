@@ -5,7 +5,9 @@ use std::time::{Duration, Instant};
 use jiff::Timestamp;
 use kr_migrate::phase::{Assessment, Facts, MigrationEvent, Phase, assess, events};
 
-use super::cache::{CheckCache, Depth, StateArgs};
+use super::cache::StateReader;
+use super::metadata::MetadataArgs;
+use super::source::SourceArgs;
 use crate::commands::prelude::*;
 use crate::output::escape::escape;
 use crate::output::json;
@@ -33,7 +35,9 @@ pub struct WatchArgs {
     #[arg(short = 'o', long = "output", value_name = "FORM", value_enum, default_value_t = Form::Lines)]
     form: Form,
     #[command(flatten)]
-    state: StateArgs,
+    source: SourceArgs,
+    #[command(flatten)]
+    metadata: MetadataArgs,
 }
 
 /// Output formats of changes.
@@ -65,10 +69,11 @@ struct MigrationEventRow<'a> {
 /// Runs `kr migrate watch`.
 pub async fn run(args: &WatchArgs, context: &mut Context) -> Result<Exit, CliError> {
     let end = args.span.map(|span| Instant::now() + span);
-    let (mut before, mut cache): (Option<(Facts, Assessment)>, _) = (None, CheckCache::default());
+    let mut before: Option<(Facts, Assessment)> = None;
+    let mut reader = StateReader::new(&args.source, &args.metadata);
     loop {
         context.start_poll();
-        let facts = args.state.read(&mut cache, context, Depth::PhaseOnly).await?;
+        let facts = reader.read_phase(context).await?;
         let assessment = assess(&facts);
         let changed =
             events(before.as_ref().map(|(facts, assessment)| (facts, assessment)), (&facts, &assessment));
@@ -83,7 +88,7 @@ pub async fn run(args: &WatchArgs, context: &mut Context) -> Result<Exit, CliErr
         context.io.flush()?;
         before = Some((facts, assessment));
         if end.is_some_and(|end| Instant::now() + args.interval > end) {
-            cache.close().await;
+            reader.close().await;
             return Ok(Exit::DONE);
         }
         tokio::time::sleep(args.interval).await;

@@ -20,7 +20,6 @@ use crate::source::disks::Disk;
 use crate::source::kafka::KafkaNode;
 use crate::source::logs::Logs;
 use crate::source::metadata_log::MetadataLog;
-use crate::source::names::Lookup;
 use crate::source::properties::Properties;
 use crate::source::texts::Text;
 use crate::source::zk_servers::ZkServer;
@@ -263,14 +262,14 @@ fn open_nodes_among_secured_ones_are_reported() {
     assert_eq!(world.ask("S04").len(), 2, "and an open node");
 }
 
-/// `kr migrate dry-run`, `status`, `plan` and the gates take their verdict from [`blockers`].
+/// `kr migrate dry-run`, `status`, `plan` and the gates take their verdict from [`Verdict`].
 #[test]
 fn metadata_that_kafka_accepts_is_not_a_blocker() {
     let blockers = |changes: &[(&str, &str)]| {
         let (tree, settings) = (tree(changes), Settings::default());
         let model = Model::read(&tree);
         let facts = Facts { zookeeper: Some((&tree, &model)), ..Facts::new(&settings, NOW_MS) };
-        super::blockers(&facts, Step::Migrate).iter().map(|finding| finding.check.id).collect::<Vec<_>>()
+        Verdict::of(&facts).blockers(Step::Migrate).map(|finding| finding.check.id).collect::<Vec<_>>()
     };
     let broker_3 = r#"{"version":3,"partitions":{"0":[3]}}"#;
     for changes in [
@@ -296,4 +295,22 @@ fn a_migration_node_without_data_stops_old_controllers_only() {
     assert_eq!(world.ask("Q11"), []);
     world.release = Some(Release::new(3, 9, 1));
     assert_eq!(world.ask("Q11").len(), 1);
+}
+
+#[test]
+fn waiver_accepts_only_findings_of_its_check_and_subject() {
+    let without_id = r#"{"version":2,"partitions":{"0":[1]}}"#;
+    let tree = tree(&[("/brokers/topics/scratch-1", without_id), ("/brokers/topics/orders", without_id)]);
+    let (model, settings) = (Model::read(&tree), Settings::default());
+    let blockers = |check, subject: Option<&str>| {
+        let subject = subject.map(|subject| glob::Pattern::new(subject).expect("a valid pattern"));
+        let waivers = [Waiver { check, subject, reason: "accepted".to_owned() }];
+        let facts =
+            Facts { zookeeper: Some((&tree, &model)), waivers: &waivers, ..Facts::new(&settings, NOW_MS) };
+        let verdict = Verdict::of(&facts);
+        verdict.blockers(Step::Later).map(|finding| finding.symptom.subject.clone()).collect::<Vec<_>>()
+    };
+    assert_eq!(blockers("T02", None), ["orders", "scratch-1"]);
+    assert_eq!(blockers("T01", Some("scratch-*")), ["orders"]);
+    assert_eq!(blockers("T01", None), [""; 0]);
 }

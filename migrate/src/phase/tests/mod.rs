@@ -1,6 +1,9 @@
 //! Tests of phase detection, next steps, alarms and gates, with typical facts for each phase.
 
+mod verdicts;
+
 use super::*;
+use crate::checks::{Severity, Verdict};
 use crate::model::{Controller, MigrationNode, NodeProblem};
 use crate::source::kafka::{KafkaNode, Mode};
 
@@ -39,7 +42,12 @@ fn zookeeper(controller: Option<Controller>, offset: Option<i64>, brokers: &[i32
 
 /// A log in epoch 2 that ends at 100, with these brokers in ZooKeeper mode and those in KRaft mode.
 fn log(state: Migration, migrating: &[i32], kraft: &[i32]) -> Option<LogFacts> {
-    let registration = |is_migrating| Registration { is_migrating, is_fenced: false, since_ms: NOW - 5000 };
+    let registration = |is_migrating| Registration {
+        is_migrating,
+        is_fenced: false,
+        has_served: true,
+        since_ms: NOW - 5000,
+    };
     let old = migrating.iter().map(|id| (*id, registration(true)));
     Some(LogFacts {
         migration: Some(state),
@@ -95,8 +103,14 @@ fn healthy(phase: Phase) -> Facts {
     }
 }
 
-fn causes(facts: &Facts) -> Vec<(Urgency, Option<&'static str>)> {
-    assess(facts).troubles.iter().map(|trouble| (trouble.urgency, trouble.check)).collect()
+fn causes(facts: &Facts) -> Vec<(Urgency, &'static str)> {
+    let troubles = assess(facts).troubles;
+    troubles.iter().for_each(|trouble| verdicts::assert_meaning(trouble.check, &trouble.what));
+    troubles.iter().map(|trouble| (trouble.urgency, trouble.check)).collect()
+}
+
+fn conditions(facts: &Facts, goal: Goal) -> Vec<Condition> {
+    gate(facts, &assess(facts), goal, Severity::Blocker)
 }
 
 #[test]
@@ -177,10 +191,10 @@ fn unregistered_brokers_are_pending_if_they_run_or_have_replicas() {
     let assessment = assess(&waiting);
     assert_eq!(assessment.brokers_to_come, [1, 3, 9].into());
     assert!(assessment.next.contains("1, 3, 9"), "{}", assessment.next);
-    assert_eq!(causes(&waiting), [(Urgency::Notice, Some("T04"))]);
+    assert_eq!(causes(&waiting), [(Urgency::Notice, "T04")]);
     waiting.log = log(Migration::Pre, &[1, 2, 3], &[]);
     waiting.now_ms += 200_000;
-    assert_eq!(causes(&waiting), [(Urgency::Stuck, Some("T04"))]);
+    assert_eq!(causes(&waiting), [(Urgency::Stuck, "T04")]);
     assert_eq!(assess(&healthy(Phase::Hybrid)).brokers_to_come, [2, 3].into());
 }
 
@@ -192,16 +206,16 @@ fn a_stale_migration_node_with_new_controllers_is_the_first_alarm() {
         stale.zookeeper = zookeeper(active, Some(5000), &[1, 2, 3]);
         let assessment = assess(&stale);
         let first = &assessment.troubles[0];
-        assert_eq!((first.urgency, first.check), (Urgency::Alarm, Some("Q10")));
+        assert_eq!((first.urgency, first.check), (Urgency::Alarm, "Q10"));
         assert!(first.remedy.starts_with("stop all controllers NOW"));
     }
     // Without their log it is enough that controllers answer while a broker is in charge.
     let stale =
         facts(zookeeper(by_broker(1), Some(5000), &[1]), None, vec![node(3001, Mode::Controller, true)]);
-    assert_eq!(causes(&stale), [(Urgency::Alarm, Some("Q10"))]);
+    assert_eq!(causes(&stale), [(Urgency::Alarm, "Q10")]);
     // No controller is running yet that could delete metadata.
     let left = facts(zookeeper(by_broker(1), Some(5000), &[1]), None, vec![]);
-    assert_eq!(causes(&left), [(Urgency::Stuck, Some("Q10"))]);
+    assert_eq!(causes(&left), [(Urgency::Stuck, "Q10")]);
 }
 
 #[test]
@@ -210,14 +224,14 @@ fn slightly_outdated_log_is_not_a_stale_migration() {
     early.log.as_mut().unwrap().end = 90;
     assert_eq!(causes(&early), []);
     early.now_ms += 60_000;
-    assert!(causes(&early).contains(&(Urgency::Alarm, Some("Q10"))));
+    assert!(causes(&early).contains(&(Urgency::Alarm, "Q10")));
 }
 
 #[test]
 fn brokers_in_zookeeper_mode_after_finalizing_are_an_alarm() {
     let mut cut = healthy(Phase::Final);
     cut.zookeeper.as_mut().unwrap().brokers.insert(3, NOW);
-    assert_eq!(causes(&cut), [(Urgency::Alarm, Some("O01"))]);
+    assert_eq!(causes(&cut), [(Urgency::Alarm, "O01")]);
 }
 
 /// A broker that is restarted now cannot register.
@@ -232,7 +246,7 @@ fn missing_quorum_leader_takes_priority_over_the_next_step() {
         facts.quorum = led();
         assert_eq!(causes(&facts), []);
         facts.quorum = Some(Quorum::default());
-        assert_eq!(causes(&facts), [(urgency, None)]);
+        assert_eq!(causes(&facts), [(urgency, "M06")]);
         assert_eq!(assess(&facts).next.starts_with("solve the alarm first"), urgency == Urgency::Alarm);
     }
 }
@@ -245,11 +259,11 @@ fn stopped_controllers_during_a_rollback_are_not_an_alarm() {
     back.nodes = [1, 2, 3].map(|id| node(id, Mode::ZooKeeper, true)).into();
     back.nodes
         .push(Node { seen: Err("connection refused".to_owned()), ..node(3001, Mode::Controller, true) });
-    assert_eq!(causes(&back), [(Urgency::Stuck, None)]);
+    assert_eq!(causes(&back), [(Urgency::Stuck, "M06")]);
     assert!(assess(&back).troubles[0].remedy.contains("in a rollback, delete /controller now"));
     // A KRaft broker cannot work without the controllers.
     back.nodes[2] = node(3, Mode::Broker, false);
-    assert_eq!(causes(&back), [(Urgency::Alarm, None)]);
+    assert_eq!(causes(&back), [(Urgency::Alarm, "M06")]);
 }
 
 #[test]
@@ -257,7 +271,7 @@ fn registrations_without_a_broker_are_not_waited_for_but_reported() {
     for phase in [Phase::ZooKeeper, Phase::Controllers, Phase::Brokers] {
         let mut left = healthy(phase);
         left.zookeeper.as_mut().unwrap().leftover_brokers.push("42".to_owned());
-        assert_eq!(causes(&left), [(Urgency::Stuck, Some("B27"))], "{phase}");
+        assert_eq!(causes(&left), [(Urgency::Stuck, "B27")], "{phase}");
         assert!(!assess(&left).brokers_to_come.contains(&42));
     }
 }
@@ -297,7 +311,7 @@ fn zookeeper_outage_keeps_the_phase_but_blocks_the_next_step() {
         (assessment.phase, &*assessment.evidence[0]),
         (Some(Phase::DualWrite), "cannot read ZooKeeper")
     );
-    assert_eq!(causes(&facts), [(Urgency::Stuck, Some("O02"))]);
+    assert_eq!(causes(&facts), [(Urgency::Stuck, "O02")]);
     assert_eq!(unmet_condition(Phase::DualWrite, &facts).as_deref(), Some("cannot read ZooKeeper"));
     assert_eq!(unmet_condition(Phase::Final, &facts), None, "ZooKeeper is no longer needed");
     let (before, now) = (healthy(Phase::DualWrite), assess(&healthy(Phase::DualWrite)));
@@ -309,9 +323,9 @@ fn zookeeper_outage_keeps_the_phase_but_blocks_the_next_step() {
 #[test]
 fn urgency_of_a_missing_migration_flag_depends_on_the_phase() {
     for (phase, expected) in [
-        (Phase::Brokers, vec![(Urgency::Stuck, Some("Q07"))]),
-        (Phase::Hybrid, vec![(Urgency::Alarm, Some("Q07"))]),
-        (Phase::DualWrite, vec![(Urgency::Notice, Some("Q07"))]),
+        (Phase::Brokers, vec![(Urgency::Stuck, "Q07")]),
+        (Phase::Hybrid, vec![(Urgency::Alarm, "Q07")]),
+        (Phase::DualWrite, vec![(Urgency::Notice, "Q07")]),
         (Phase::Final, vec![]),
     ] {
         let mut facts = healthy(phase);
@@ -325,7 +339,7 @@ fn missing_controller_is_an_alarm_live_and_a_notice_in_a_copy() {
     let urgency = |is_copy| {
         let zookeeper = zookeeper(None, None, &[1, 2]).map(|zookeeper| ZooKeeper { is_copy, ..zookeeper });
         let found = causes(&facts(zookeeper, None, Vec::new()));
-        found.iter().find(|(_, id)| *id == Some("Q13")).map(|(urgency, _)| *urgency)
+        found.iter().find(|(_, id)| *id == "Q13").map(|(urgency, _)| *urgency)
     };
     assert_eq!(urgency(false), Some(Urgency::Alarm));
     assert_eq!(urgency(true), Some(Urgency::Notice));
@@ -335,7 +349,7 @@ fn missing_controller_is_an_alarm_live_and_a_notice_in_a_copy() {
 fn stalled_dual_write_is_an_alarm() {
     let mut still = healthy(Phase::DualWrite);
     still.now_ms += 60_000;
-    assert_eq!(causes(&still), [(Urgency::Alarm, Some("S03"))]);
+    assert_eq!(causes(&still), [(Urgency::Alarm, "M04")]);
     let dual = assess(&still).dual_write.unwrap();
     assert_eq!((dual.offset, dual.behind, dual.idle_ms), (98, Some(1), 60_400));
 }
@@ -349,8 +363,8 @@ fn cause_is_reported_if_the_copy_does_not_start() {
         change(&mut facts);
         causes(&facts)
     };
-    let stuck = |check| vec![(Urgency::Stuck, Some(check))];
-    assert_eq!(change(|_| {}), stuck("V05"));
+    let stuck = |check| vec![(Urgency::Stuck, check)];
+    assert_eq!(change(|_| {}), stuck("M09"));
     assert_eq!(change(|facts| facts.now_ms = NOW), []);
     assert_eq!(
         change(|facts| facts.zookeeper.as_mut().unwrap().topics_without_id.push("old".to_owned())),
@@ -362,7 +376,7 @@ fn cause_is_reported_if_the_copy_does_not_start() {
     };
     assert_eq!(change(unreadable), stuck("Q11"));
     assert_eq!(change(|facts| facts.zookeeper.as_mut().unwrap().migration = None)[0], stuck("Q09")[0]);
-    assert_eq!(change(|facts| facts.log.as_mut().unwrap().aborted_copies = 2)[0], (Urgency::Stuck, None));
+    assert_eq!(change(|facts| facts.log.as_mut().unwrap().aborted_copies = 2)[0], (Urgency::Stuck, "M10"));
     assert_eq!(
         change(|facts| facts.log.as_mut().unwrap().migration = Some(Migration::None))[0],
         stuck("Q06")[0]
@@ -373,14 +387,14 @@ fn cause_is_reported_if_the_copy_does_not_start() {
 fn cause_is_reported_if_a_broker_cannot_register() {
     let mut facts = healthy(Phase::Controllers);
     facts.nodes.push(node(2, Mode::ZooKeeper, true));
-    assert_eq!(causes(&facts), [(Urgency::Stuck, Some("S01"))]);
+    assert_eq!(causes(&facts), [(Urgency::Stuck, "M08")]);
     let tell = |facts: &mut Facts, version: &str| {
         let settings = [("inter.broker.protocol.version".to_owned(), version.to_owned())].into();
         facts.nodes[0].seen.as_mut().unwrap().settings = Some(settings);
         causes(facts)
     };
-    assert_eq!(tell(&mut facts, "3.8"), [(Urgency::Stuck, Some("V03"))]);
-    assert_eq!(tell(&mut facts, "3.9-IV0"), [(Urgency::Stuck, Some("S01"))]);
+    assert_eq!(tell(&mut facts, "3.8"), [(Urgency::Stuck, "V03")]);
+    assert_eq!(tell(&mut facts, "3.9-IV0"), [(Urgency::Stuck, "M08")]);
     // A broker that has just started gets a grace period.
     facts.zookeeper.as_mut().unwrap().brokers.insert(2, NOW - 3000);
     assert_eq!(causes(&facts), []);
@@ -406,7 +420,7 @@ fn aborted_copy_restores_the_previous_state() {
 #[test]
 fn gate_opens_only_if_all_conditions_were_checked_and_hold() {
     let closed = |facts: &Facts| {
-        let conditions = gate(facts, &assess(facts), Goal::Final);
+        let conditions = conditions(facts, Goal::Final);
         conditions
             .into_iter()
             .filter(|c| c.holds != Some(true))
@@ -418,7 +432,7 @@ fn gate_opens_only_if_all_conditions_were_checked_and_hold() {
     assert_eq!(unseen.len(), 4, "{unseen:?}");
     assert!(unseen.iter().all(|(_, holds)| holds.is_none()));
     facts.nodes.extend([1, 2, 3].map(|id| node(id, Mode::Broker, false)));
-    (facts.health, facts.quorum, facts.blockers) = (Some(Health::default()), led(), Some(Vec::new()));
+    (facts.health, facts.quorum, facts.verdict) = (Some(Health::default()), led(), Some(Verdict::default()));
     assert_eq!(closed(&facts), []);
 
     let mut one_left = facts.clone();
@@ -480,45 +494,4 @@ fn a_phase_is_read_by_letter_and_by_name() {
         assert_eq!(phase.letter().to_lowercase().to_string().parse(), Ok(phase));
     }
     assert!("H".parse::<Phase>().unwrap_err().contains("F=dual-write"));
-}
-
-/// The checks and the gates judge the same findings.
-#[test]
-fn a_gate_opens_in_its_phase_and_without_blockers() {
-    let facts_in = |phase: Phase| {
-        let nodes = [3001, 3002, 3003].map(|id| node(id, Mode::Controller, true)).into();
-        let (health, quorum, blockers) = (Some(Health::default()), led(), Some(Vec::new()));
-        Facts { nodes, health, quorum, blockers, ..healthy(phase) }
-    };
-    let is_open =
-        |facts: &Facts, goal| gate(facts, &assess(facts), goal).iter().all(|c| c.holds == Some(true));
-    for (goal, phases) in
-        [(Goal::Brokers, &[Phase::Controllers, Phase::Brokers][..]), (Goal::DualWrite, &[Phase::Hybrid])]
-    {
-        // Once controllers respond, the first phase is over.
-        for phase in &Phase::ALL[1..] {
-            let phase = *phase;
-            assert_eq!(is_open(&facts_in(phase), goal), phases.contains(&phase), "{goal:?} in {phase}");
-        }
-    }
-    let before = Facts { nodes: vec![], quorum: None, ..facts_in(Phase::ZooKeeper) };
-    assert!(is_open(&before, Goal::Controllers));
-    let check = crate::checks::all().find(|check| check.id == "C14").expect("it exists");
-    let symptom = crate::checks::Symptom {
-        subject: "/config/ips/gone".to_owned(),
-        evidence: "does not resolve".to_owned(),
-        severity: None,
-    };
-    let blocked = Facts { blockers: Some(vec![crate::checks::Finding { check, symptom }]), ..before };
-    assert!(!is_open(&blocked, Goal::Controllers));
-    assert_eq!(causes(&blocked), [(Urgency::Stuck, Some("C14"))]);
-    // Brokers in ZooKeeper mode block only the last step.
-    let check = crate::checks::all().find(|check| check.id == "O01").expect("it exists");
-    let symptom = crate::checks::Symptom {
-        subject: "/brokers/ids".to_owned(),
-        evidence: "1, 2, 3".to_owned(),
-        severity: None,
-    };
-    let blockers = Some(vec![crate::checks::Finding { check, symptom }]);
-    assert!(is_open(&Facts { blockers, ..facts_in(Phase::Controllers) }, Goal::Brokers));
 }
