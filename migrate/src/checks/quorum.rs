@@ -211,11 +211,13 @@ fn no_controller(facts: &Facts<'_>) -> Vec<Symptom> {
         // The node is briefly missing during a failover, and a KRaft controller creates it.
         found.push(Symptom::of("/controller", "does not exist").at(Severity::Error));
     }
-    match &model.controller_epoch {
-        None => found.push(Symptom::of(EPOCH, "does not exist: no KRaft controller can take over")),
-        Some(Err(unreadable)) => found.push(Symptom::of(EPOCH, &unreadable.why)),
-        Some(Ok(_)) => {}
-    }
+    let why = match &model.controller_epoch {
+        None => "does not exist: no KRaft controller can take over",
+        Some(Err(unreadable)) => &unreadable.why,
+        Some(Ok(_)) => return found,
+    };
+    let fix = "set the node to the highest controller_epoch in the states of the partitions, then delete /controller";
+    found.push(Symptom::of(EPOCH, why).with_fix(fix));
     found
 }
 
