@@ -3,9 +3,9 @@
 use kr_migrate::checks::{Input, Severity};
 use kr_migrate::phase::{self, Condition, Facts, Goal, IMPOSSIBLE_AFTERWARDS, assess};
 
-use super::cache::StateReader;
 use super::finding::{Finding, SkippedChecks, write_findings};
 use super::inputs::InputArgs;
+use super::state::StateReader;
 use super::verify::{ComparisonArgs, verify};
 use crate::commands::prelude::*;
 use crate::error::with_causes;

@@ -3,7 +3,6 @@
 
 mod brief;
 mod broker_data;
-mod cache;
 mod check;
 mod config;
 mod dry_run;
@@ -25,6 +24,7 @@ mod report;
 mod rollback;
 mod runbook;
 mod source;
+mod state;
 mod status;
 mod verify;
 mod waivers;

@@ -8,9 +8,9 @@ use kr_migrate::phase::{
 };
 use kr_migrate::source::kafka::Mode;
 
-use super::cache::StateReader;
 use super::finding::SkippedChecks;
 use super::inputs::{InputArgs, Inputs};
+use super::state::StateReader;
 use crate::commands::prelude::*;
 use crate::output::page::comma_separated;
 use crate::spans::parse_duration;

@@ -5,9 +5,9 @@ use std::time::{Duration, Instant};
 use jiff::Timestamp;
 use kr_migrate::phase::{Assessment, Facts, MigrationEvent, Phase, assess, events};
 
-use super::cache::StateReader;
 use super::metadata::MetadataArgs;
 use super::source::SourceArgs;
+use super::state::StateReader;
 use crate::commands::prelude::*;
 use crate::output::escape::escape;
 use crate::output::json;
