@@ -17,7 +17,7 @@ use proptest::collection::vec;
 use proptest::prelude::{Strategy, any, prop, prop_oneof, proptest};
 use proptest::prop_assert_eq;
 
-const SMALL: Limit = Limit { max_bytes: 1 << 20, max_ratio: 100 };
+const SMALL: Limit = Limit { max_bytes: 1 << 20 };
 
 /// Reads all batches and records in the data, as a log does when it is opened.
 fn walk(bytes: &[u8]) {
@@ -117,7 +117,7 @@ proptest! {
 #[test]
 fn payload_above_the_decompression_limit_is_rejected() {
     let bytes = valid_batch(Codec::Gzip);
-    let limit = Limit { max_bytes: 10, max_ratio: 1 };
+    let limit = Limit { max_bytes: 10 };
     let error = Batch::parse(&bytes).unwrap().payload(limit).unwrap_err();
     assert_eq!(error, BatchError::Compression(CompressionError::TooLarge { codec: Codec::Gzip, limit: 10 }));
 }
@@ -138,7 +138,7 @@ fn decompression_bombs_are_rejected_with_bounded_memory() {
     bombs.push((Codec::Zstd, zstd.finish().unwrap()));
     bombs.push((Codec::Gzip, gzip.finish().unwrap()));
     assert!(bombs[0].1.len() < 34 << 10, "{}", bombs[0].1.len());
-    let limit = Limit { max_bytes: 16 << 20, ..Limit::default() };
+    let limit = Limit { max_bytes: 16 << 20 };
     let before = peak_kib();
     for (codec, bomb) in &bombs {
         let error = compression::decompress(*codec, bomb, limit).unwrap_err();

@@ -83,7 +83,7 @@ impl StoredBatch {
         if !self.is_verified {
             batch.verify_crc().map_err(|error| self.unreadable(&error))?;
         }
-        let limit = Limit { max_bytes: self.max_bytes, ..Limit::default() };
+        let limit = Limit { max_bytes: self.max_bytes };
         let payload = batch.payload(limit).map_err(|error| self.unreadable(&error))?;
         let header = batch.header;
         let facts = BatchFacts {

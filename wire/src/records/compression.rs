@@ -107,25 +107,12 @@ impl FromStr for Codec {
 pub struct Limit {
     /// Maximum size in bytes.
     pub max_bytes: usize,
-    /// Maximum ratio of output to input size. Applies only to output above [`Limit::RATIO_FROM_BYTES`].
-    pub max_ratio: usize,
-}
-
-impl Limit {
-    /// Output up to this size may have any ratio, because batches of equal records compress extremely well.
-    pub const RATIO_FROM_BYTES: usize = 8 << 20;
-
-    /// Returns the maximum output size for an input of `compressed` bytes.
-    pub fn for_input(self, compressed: usize) -> usize {
-        let by_ratio = compressed.saturating_mul(self.max_ratio).max(Self::RATIO_FROM_BYTES);
-        by_ratio.min(self.max_bytes)
-    }
 }
 
 impl Default for Limit {
-    /// Returns 256 MiB with any ratio. Kafka accepts every ratio, and zstd reaches more than 30,000.
+    /// Returns 256 MiB. The compression ratio is not limited: Kafka accepts any, and zstd reaches more than 30,000.
     fn default() -> Self {
-        Self { max_bytes: 256 << 20, max_ratio: usize::MAX }
+        Self { max_bytes: 256 << 20 }
     }
 }
 
@@ -134,7 +121,7 @@ impl Default for Limit {
 /// # Errors
 /// Fails with [`CompressionError::Malformed`], or with [`CompressionError::TooLarge`] if the output exceeds the limit.
 pub fn decompress(codec: Codec, input: &[u8], limit: Limit) -> Result<Vec<u8>, CompressionError> {
-    let limit = limit.for_input(input.len());
+    let limit = limit.max_bytes;
     match codec {
         Codec::None if input.len() > limit => Err(CompressionError::TooLarge { codec, limit }),
         Codec::None => Ok(input.to_vec()),
@@ -322,7 +309,7 @@ mod tests {
 
     #[test]
     fn output_above_the_limit_is_rejected_for_every_codec() {
-        let limit = Limit { max_bytes: 1_000, max_ratio: 1_000_000 };
+        let limit = Limit { max_bytes: 1_000 };
         for codec in Codec::ALL {
             let exact = compress(codec, &[7; 1_000]).unwrap();
             assert_eq!(decompress(codec, &exact, limit).unwrap().len(), 1_000, "{codec}");

@@ -19,7 +19,7 @@ pub(super) fn open(path: &Path) -> io::Result<Box<dyn Read>> {
         Some("snappy") => {
             let mut packed = Vec::new();
             file.read_to_end(&mut packed)?;
-            let limit = Limit { max_bytes: MAX_SNAPPY_BYTES, ..Limit::default() };
+            let limit = Limit { max_bytes: MAX_SNAPPY_BYTES };
             let unpacked = decompress(Codec::Snappy, &packed, limit).map_err(io::Error::other)?;
             Ok(Box::new(Cursor::new(unpacked)))
         }
