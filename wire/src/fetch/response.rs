@@ -67,7 +67,7 @@ pub struct FetchPartitionResponse<P = Bytes> {
 /// End of a leader epoch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct EpochEndOffset {
-    /// The epoch.
+    /// Leader epoch.
     pub epoch: LeaderEpoch,
     /// Offset after the last record of the epoch.
     pub end_offset: Offset,

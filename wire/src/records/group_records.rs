@@ -74,7 +74,7 @@ coordinator_records! {
 }
 
 impl GroupRecord {
-    /// Returns the version of the value that Kafka 4.1 writes.
+    /// Returns the version in which the value is written.
     pub fn version(&self) -> i16 {
         match self {
             // Only version 1 has the expiry time, which OffsetCommit requests up to version 4 can set.
@@ -85,7 +85,7 @@ impl GroupRecord {
         }
     }
 
-    /// Encodes key and value like Kafka 4.1.
+    /// Encodes the key, and the value in the version that [`Self::version`] returns.
     pub fn encode(&self) -> KeyValue {
         self.encode_at(self.version())
     }
