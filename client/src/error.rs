@@ -14,7 +14,7 @@ use crate::options::{Address, OptionsError};
 use crate::required_right::{denied_resource, required_right};
 use crate::safety::Refusal;
 
-crate::named_enum! {
+kr_text::named_enum! {
     /// Class of an error, which determines what the caller can do.
     #[derive(Clone, Copy, Debug, PartialEq, Eq)]
     pub enum ErrorClass {

@@ -26,7 +26,6 @@ pub mod error;
 pub mod group;
 pub mod health;
 pub mod journal;
-mod named_enum;
 pub mod options;
 mod pool;
 pub mod produce;

@@ -5,7 +5,8 @@
 //! [`time`] and [`ranges`] parse arguments; their errors list the accepted forms. [`zone`] holds the time zone of the
 //! running command. [`whole`] parses integers in JSON and YAML files, and [`count`] formats numbers with their nouns.
 //! [`escape`] and [`json`] make text safe for a terminal, [`shell`] for a shell and [`spreadsheet`] for CSV files. [`names`]
-//! writes and reads lists of names. Nothing here is specific to Kafka.
+//! writes and reads lists of names, and [`named_enum!`] declares an enum whose values have names.
+//! Nothing here is specific to Kafka.
 
 pub mod count;
 pub mod document;
@@ -13,6 +14,7 @@ pub mod duration;
 pub mod escape;
 pub mod file;
 pub mod json;
+mod named_enum;
 pub mod names;
 pub mod nesting;
 pub mod properties;

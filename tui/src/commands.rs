@@ -100,7 +100,7 @@ pub enum CommandAction {
     Quit,
 }
 
-kr_client::named_enum! {
+kr_text::named_enum! {
     /// Risk of a command.
     #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
     pub enum CommandRisk {

@@ -194,7 +194,7 @@ pub struct BrokerChange {
     pub epoch: Option<BrokerEpoch>,
 }
 
-kr_client::named_enum! {
+kr_text::named_enum! {
     /// Kind of change, for filters, the timeline and the first column of the event list.
     #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
     pub enum EventKind {

@@ -40,7 +40,7 @@ impl Time {
     }
 }
 
-kr_client::named_enum! {
+kr_text::named_enum! {
     /// Source of a value: a request, the metadata log, or this program.
     #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
     pub enum Source {

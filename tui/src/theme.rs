@@ -5,7 +5,7 @@
 
 use ratatui::style::{Color, Modifier, Style};
 
-kr_client::named_enum! {
+kr_text::named_enum! {
     /// Colour palettes, in the order in which they are switched.
     #[derive(Clone, Copy, Debug, PartialEq, Eq)]
     pub enum Palette {

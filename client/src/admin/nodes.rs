@@ -27,7 +27,7 @@ pub(crate) const CONTROLLERS: i8 = 2;
 /// Maximum time to wait for a controller, which clients often cannot reach.
 const CONTROLLER_WAIT: Duration = Duration::from_secs(3);
 
-crate::named_enum! {
+kr_text::named_enum! {
     /// Role of a node in the metadata quorum.
     #[derive(Clone, Copy, Debug, PartialEq, Eq)]
     pub enum QuorumRole {

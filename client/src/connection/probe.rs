@@ -20,7 +20,7 @@ use crate::options::{Address, Options};
 use crate::routing::{Topics, metadata_request};
 use crate::versions::NodeVersions;
 
-crate::named_enum! {
+kr_text::named_enum! {
     /// Step of opening a connection.
     #[derive(Clone, Copy, Debug, PartialEq, Eq)]
     pub enum Step {

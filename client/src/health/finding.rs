@@ -8,7 +8,7 @@ use kr_wire::ids::NodeId;
 
 use super::Replication;
 
-crate::named_enum! {
+kr_text::named_enum! {
     /// Confidence in a conclusion.
     #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
     pub enum Confidence {

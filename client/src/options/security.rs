@@ -9,7 +9,7 @@ use std::sync::{Arc, OnceLock};
 use super::Secret;
 use crate::connection::{Algorithm, PreparedSecurity, Token};
 
-crate::named_enum! {
+kr_text::named_enum! {
     /// `security.protocol`.
     #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
     pub enum Protocol {

@@ -21,7 +21,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::model::words::{count_more, ids};
 
-kr_client::named_enum! {
+kr_text::named_enum! {
     /// Risk of a change.
     #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
     pub enum RiskLevel {
@@ -39,7 +39,7 @@ kr_client::named_enum! {
     pub fn sign;
 }
 
-kr_client::named_enum! {
+kr_text::named_enum! {
     /// Fault to inject into a node of the development cluster, or to undo.
     #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
     pub enum Fault {

@@ -1,6 +1,6 @@
 //! File formats of exports.
 
-kr_client::named_enum! {
+kr_text::named_enum! {
     /// File format of an export.
     #[derive(Clone, Copy, Debug, PartialEq, Eq)]
     pub enum ExportFormat {

@@ -100,7 +100,7 @@ const COLUMNS: &[Column] = &[
     .about("broker that coordinates it"),
 ];
 
-kr_client::named_enum! {
+kr_text::named_enum! {
     /// Direction in which the lag of a group changes.
     #[derive(Clone, Copy, Debug, PartialEq, Eq)]
     pub enum Trend {

@@ -3,7 +3,7 @@
 use kr_text::duration::parse_duration;
 use kr_text::size::parse_bytes;
 
-kr_client::named_enum! {
+kr_text::named_enum! {
     /// Unit of a number.
     #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
     pub enum Measure {

@@ -48,7 +48,7 @@ use serde::{Deserialize, Serialize};
 use table::{Entity, RowId, Table};
 use world::ClusterState;
 
-kr_client::named_enum! {
+kr_text::named_enum! {
     /// Screens in the order of their number keys.
     #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
     pub enum Screen {

@@ -126,7 +126,7 @@ impl Key {
     }
 }
 
-crate::named_enum! {
+kr_text::named_enum! {
     /// Signature algorithm of an assertion.
     #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
     pub enum Algorithm {

@@ -26,7 +26,7 @@ use crate::routing::{CoordinatorKind, Route};
 
 pub use streams::{StreamsMemberTasks, Subtopology, TaskId, Tasks, Topology};
 
-crate::named_enum! {
+kr_text::named_enum! {
     /// Protocol of a group.
     #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
     pub enum GroupType {
