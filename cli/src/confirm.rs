@@ -27,17 +27,17 @@ pub struct Question<'a> {
 impl Question<'_> {
     /// Prints the change and its target to standard error.
     pub fn show(&self, context: &mut Context) {
-        let place = match context.config.context_name() {
+        let target = match context.config.context_name() {
             Some(name) => format!("in context \"{name}\""),
             None => format!("at {}", context.config.bootstrap.value.join(",")),
         };
         let cluster_id = self.cluster_id.unwrap_or("unknown");
-        let mut place = escape(&place).into_owned();
+        let mut target = escape(&target).into_owned();
         if let Some(color) = context.config.color.filter(|_| context.is_coloured()) {
-            place = color.paint(&place);
+            target = color.paint(&target);
         }
         let (action, cluster_id) = (escape(self.action), escape(cluster_id));
-        context.io.print_stderr(&format!("about to {action} {place} (cluster {cluster_id}):"));
+        context.io.print_stderr(&format!("about to {action} {target} (cluster {cluster_id}):"));
         for effect in self.effects {
             context.warn(&format!("  {effect}"));
         }

@@ -238,7 +238,7 @@ impl Context {
         self.incomplete.retain(|(gap, _)| !is_explained(gap));
         let incomplete: Vec<Incomplete> = self.incomplete.iter().map(|(gap, _)| gap.clone()).collect();
         let report = AnyReport { incomplete: &incomplete, ..report };
-        let place = Destination {
+        let destination = Destination {
             context: self.config.context_name(),
             coloured: self.is_coloured(),
             width: self.io.screen().map(|screen| screen.columns),
@@ -248,7 +248,7 @@ impl Context {
             Some(watched) if self.view.format == Format::Jsonl => {
                 watched.extend(render::named_items(report.items, &self.view)?)
             }
-            _ => self.io.print(render::render(report, &self.view, place)?)?,
+            _ => self.io.print(render::render(report, &self.view, destination)?)?,
         }
         self.io.flush()?;
         self.print_incomplete();

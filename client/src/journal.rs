@@ -145,22 +145,22 @@ impl Journal {
             Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(Vec::new()),
             Err(error) => return Err(error),
         };
-        let mut places: BTreeMap<String, usize> = BTreeMap::new();
+        let mut indexes: BTreeMap<String, usize> = BTreeMap::new();
         let mut entries: Vec<JournalEntry> = Vec::new();
         for line in BufReader::new(file).split(b'\n') {
             match serde_json::from_slice(&line?) {
                 Ok(JournalLine::Begun { id, begun }) => {
-                    places.insert(id.clone(), entries.len());
+                    indexes.insert(id.clone(), entries.len());
                     entries.push(JournalEntry { id, begun, ended: None, undone_by: None });
                 }
                 Ok(JournalLine::Ended { id, ended }) => {
-                    if let Some(place) = places.get(&id) {
-                        entries[*place].ended = Some(ended);
+                    if let Some(index) = indexes.get(&id) {
+                        entries[*index].ended = Some(ended);
                     }
                 }
                 Ok(JournalLine::Undone { id, by }) => {
-                    if let Some(place) = places.get(&id) {
-                        entries[*place].undone_by = Some(by);
+                    if let Some(index) = indexes.get(&id) {
+                        entries[*index].undone_by = Some(by);
                     }
                 }
                 // The line is incomplete after a crash, or was written by a newer version.

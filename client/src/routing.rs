@@ -555,12 +555,12 @@ pub(crate) async fn bootstrap(options: &Options) -> Result<(Arc<Connection>, Met
     // An error in the client's own stores or credentials affects all brokers.
     options.prepare_security()?;
     let mut attempts = JoinSet::new();
-    for (address, place) in options.bootstrap.clone().into_iter().zip(0_u32..) {
+    for (address, index) in options.bootstrap.clone().into_iter().zip(0_u32..) {
         let options = options.clone();
         attempts.spawn(async move {
             // Even a sleep of zero could take up to a millisecond.
-            if place > 0 {
-                tokio::time::sleep(HEAD_START * place).await;
+            if index > 0 {
+                tokio::time::sleep(HEAD_START * index).await;
             }
             introduce(&address, &options).await
         });

@@ -59,8 +59,8 @@ pub fn text(record: &RecordRef<'_>) -> String {
     let name = name.unwrap_or("?");
     let value = if value.is_null() { "(deleted)".to_owned() } else { pairs(&value) };
     let error = error.map(|error| format!("  ({error})")).unwrap_or_default();
-    let place = format!("{}/{}", record.partition, record.offset);
-    let line = format!("{place:<10} {time:<24} {name}  {}  {value}{error}", pairs(&key));
+    let position = format!("{}/{}", record.partition, record.offset);
+    let line = format!("{position:<10} {time:<24} {name}  {}  {value}{error}", pairs(&key));
     format!("{}\n", escape(&line))
 }
 

@@ -109,9 +109,9 @@ fn add_cells_in_gaps<'a>(changes: Vec<(u16, u16, &'a Cell)>, next: &'a Buffer) -
 /// Writes cells at their positions, then resets colours and attributes.
 fn cells(bytes: &mut Vec<u8>, changes: &[(u16, u16, &Cell)]) {
     const PLAIN: Style = (Color::Reset, Color::Reset, Modifier::empty());
-    let (mut ink, mut place) = (PLAIN, None);
+    let (mut ink, mut cursor) = (PLAIN, None);
     for (x, y, cell) in changes {
-        match place {
+        match cursor {
             Some((column, row)) if (column, row) == (*x, *y) => {}
             Some((column, row)) if row == *y && column < *x => {
                 write_text(bytes, format_args!("\x1b[{}C", x - column))
@@ -123,7 +123,7 @@ fn cells(bytes: &mut Vec<u8>, changes: &[(u16, u16, &Cell)]) {
             ink = style(cell);
         }
         bytes.extend_from_slice(cell.symbol().as_bytes());
-        place = Some((x + cell.symbol().width().max(1) as u16, *y));
+        cursor = Some((x + cell.symbol().width().max(1) as u16, *y));
     }
     if ink != PLAIN {
         bytes.extend_from_slice(b"\x1b[0m");

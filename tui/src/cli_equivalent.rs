@@ -20,19 +20,25 @@ pub fn of(model: &Model) -> String {
 fn command_of_page(model: &Model) -> String {
     match model.page() {
         Page::List { screen, scope } => list_command(model, *screen, scope.as_ref()),
-        Page::Detail(Entity::Partition(place)) => {
-            let ill = model.world().health(place).is_some_and(Health::is_problem);
+        Page::Detail(Entity::Partition(topic_partition)) => {
+            let ill = model.world().health(topic_partition).is_some_and(Health::is_problem);
             let (verb, more) = if ill { ("explain", "") } else { ("describe", " --epochs") };
-            format!("partition {verb} {} -p {}{more}", shell::option("-t", &place.topic), place.partition)
+            format!(
+                "partition {verb} {} -p {}{more}",
+                shell::option("-t", &topic_partition.topic),
+                topic_partition.partition
+            )
         }
         Page::Detail(Entity::Broker(id)) => format!("broker describe {id}"),
         Page::Detail(Entity::Voter(_)) => "quorum status".to_owned(),
         Page::Detail(Entity::Group(id)) => format!("group describe {}", operand(id)),
         Page::Detail(Entity::Topic(name)) => format!("topic describe {}", operand(name)),
         Page::Detail(Entity::Event(_)) => "watch --since-start --all".to_owned(),
-        Page::Detail(Entity::Records(place)) => {
-            with_operand("consume", &place.topic, &format!(" -p {} --tail 100 -J", place.partition))
-        }
+        Page::Detail(Entity::Records(topic_partition)) => with_operand(
+            "consume",
+            &topic_partition.topic,
+            &format!(" -p {} --tail 100 -J", topic_partition.partition),
+        ),
     }
 }
 
@@ -47,8 +53,12 @@ fn list_command(model: &Model, screen: Screen, scope: Option<&Scope>) -> String 
         Screen::Events => {
             let narrowed = match scope {
                 Some(Scope::Topic(name)) => format!(" {}", shell::option("--topic", name)),
-                Some(Scope::Partition(place)) => {
-                    format!(" {} -p {}", shell::option("--topic", &place.topic), place.partition)
+                Some(Scope::Partition(topic_partition)) => {
+                    format!(
+                        " {} -p {}",
+                        shell::option("--topic", &topic_partition.topic),
+                        topic_partition.partition
+                    )
                 }
                 Some(Scope::Broker(id)) => format!(" --broker {id}"),
                 None => String::new(),

@@ -447,7 +447,9 @@ pub fn scope_of(model: &Model) -> Option<crate::model::scope::Scope> {
     match model.subject()? {
         Entity::Broker(id) | Entity::Voter(id) => Some(Scope::Broker(*id)),
         Entity::Topic(name) => Some(Scope::Topic(name.clone())),
-        Entity::Partition(place) | Entity::Records(place) => Some(Scope::Partition(place.clone())),
+        Entity::Partition(partition) | Entity::Records(partition) => {
+            Some(Scope::Partition(partition.clone()))
+        }
         Entity::Group(_) | Entity::Event(_) => None,
     }
 }

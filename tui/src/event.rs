@@ -54,7 +54,7 @@ pub enum Change {
     /// A partition has a new leader, no leader, or the same leader in a new epoch.
     Leader {
         /// Partition.
-        place: TopicPartition,
+        topic_partition: TopicPartition,
         /// Previous leader.
         from: Option<NodeId>,
         /// New leader.
@@ -73,7 +73,7 @@ pub enum Change {
     /// A partition has a new replica assignment.
     Replicas {
         /// Partition.
-        place: TopicPartition,
+        topic_partition: TopicPartition,
         /// Previous replicas.
         from: Vec<NodeId>,
         /// New replicas.
@@ -176,7 +176,7 @@ pub enum Change {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct IsrChange {
     /// Partition.
-    pub place: TopicPartition,
+    pub topic_partition: TopicPartition,
     /// Previous ISR.
     pub from: Vec<NodeId>,
     /// New ISR.
@@ -290,15 +290,17 @@ impl Change {
             | Self::TopicDeleted { topic }
             | Self::PartitionsAdded { topic, .. } => Some(topic),
             Self::Config { resource, .. } => resource.strip_prefix("topic "),
-            change => change.place().map(|place| &*place.topic),
+            change => change.topic_partition().map(|partition| &*partition.topic),
         }
     }
 
     /// Returns the partition, if the change is about one.
-    pub fn place(&self) -> Option<&TopicPartition> {
+    pub fn topic_partition(&self) -> Option<&TopicPartition> {
         match self {
-            Self::Leader { place, .. } | Self::Replicas { place, .. } => Some(place),
-            Self::IsrShrink(change) | Self::IsrExpand(change) => Some(&change.place),
+            Self::Leader { topic_partition, .. } | Self::Replicas { topic_partition, .. } => {
+                Some(topic_partition)
+            }
+            Self::IsrShrink(change) | Self::IsrExpand(change) => Some(&change.topic_partition),
             _ => None,
         }
     }

@@ -306,16 +306,16 @@ fn compare_partition(
     when: EventTime,
     events: &mut Events,
 ) {
-    let place = TopicPartition::new(Arc::clone(topic), id);
+    let partition = TopicPartition::new(Arc::clone(topic), id);
     let mut add = |change| events.add(when, Source::Metadata, change);
     if before.replicas != now.replicas {
         let (from, to) = (before.replicas.to_vec(), now.replicas.to_vec());
-        add(Change::Replicas { place: place.clone(), from, to });
+        add(Change::Replicas { topic_partition: partition.clone(), from, to });
     }
     if (before.leader, before.epoch) != (now.leader, now.epoch) {
         let is_unclean = is_unclean(before, now);
         add(Change::Leader {
-            place: place.clone(),
+            topic_partition: partition.clone(),
             from: before.leader,
             to: now.leader,
             from_epoch: before.epoch,
@@ -324,7 +324,7 @@ fn compare_partition(
         });
     }
     let is_reassigned = before.replicas != now.replicas;
-    for change in isr_changes(&place, before.isr, now.isr, now.epoch, is_reassigned) {
+    for change in isr_changes(&partition, before.isr, now.isr, now.epoch, is_reassigned) {
         add(change);
     }
 }
@@ -351,7 +351,7 @@ fn is_unclean(before: Partition<'_>, now: Partition<'_>) -> Option<bool> {
 /// If some replicas left and others joined, the shrink comes first. The end of a reassignment is the exception: the new
 /// replicas joined before the old ones were removed, so that the ISR was never empty.
 pub fn isr_changes(
-    place: &TopicPartition,
+    partition: &TopicPartition,
     before: &[NodeId],
     now: &[NodeId],
     epoch: Option<LeaderEpoch>,
@@ -360,7 +360,12 @@ pub fn isr_changes(
     let left = before.iter().any(|node| !now.contains(node));
     let came = now.iter().any(|node| !before.contains(node));
     let stayed = || before.iter().copied().filter(|node| now.contains(node)).collect::<Vec<_>>();
-    let change = |from: Vec<NodeId>, to: Vec<NodeId>| IsrChange { place: place.clone(), from, to, epoch };
+    let change = |from: Vec<NodeId>, to: Vec<NodeId>| IsrChange {
+        topic_partition: partition.clone(),
+        from,
+        to,
+        epoch,
+    };
     match (left, came) {
         (false, false) => Vec::new(),
         (true, false) => vec![Change::IsrShrink(change(before.to_vec(), now.to_vec()))],

@@ -15,8 +15,9 @@ const COMBINED_EVENTS_MIN: usize = 5;
 /// Describes a change, without its time.
 pub fn describe_change(change: &Change) -> String {
     match change {
-        Change::Leader { place, from, to, from_epoch, to_epoch, is_unclean } => {
-            let mut text = format!("{place}: leader {} -> {}", text_or(*from, "none"), text_or(*to, "none"));
+        Change::Leader { topic_partition, from, to, from_epoch, to_epoch, is_unclean } => {
+            let mut text =
+                format!("{topic_partition}: leader {} -> {}", text_or(*from, "none"), text_or(*to, "none"));
             let _ = write!(text, ", epoch {} -> {}", text_or(*from_epoch, "?"), text_or(*to_epoch, "?"));
             if let Some(hidden) = hidden_steps(*from_epoch, *to_epoch) {
                 let (s, were) = if hidden == 1 { ("", "was") } else { ("s", "were") };
@@ -29,7 +30,9 @@ pub fn describe_change(change: &Change) -> String {
         }
         Change::IsrShrink(change) => isr(change),
         Change::IsrExpand(change) => isr(change),
-        Change::Replicas { place, from, to } => format!("{place}: replicas {} -> {}", ids(from), ids(to)),
+        Change::Replicas { topic_partition, from, to } => {
+            format!("{topic_partition}: replicas {} -> {}", ids(from), ids(to))
+        }
         Change::Fence(change) => broker(change, "is fenced"),
         Change::Unfence(change) => broker(change, "is in service"),
         Change::Shutdown(change) => broker(change, "shuts down"),
@@ -114,7 +117,7 @@ pub fn fold(events: &[Event]) -> Vec<EventLine<'_>> {
 }
 
 fn isr(change: &IsrChange) -> String {
-    format!("{}: ISR {} -> {}", change.place, ids(&change.from), ids(&change.to))
+    format!("{}: ISR {} -> {}", change.topic_partition, ids(&change.from), ids(&change.to))
 }
 
 fn broker(change: &BrokerChange, what: &str) -> String {
@@ -138,7 +141,7 @@ mod tests {
 
     fn shrink(partition: i32, batch: u64) -> Event {
         let change = IsrChange {
-            place: TopicPartition::new("t", PartitionId(partition)),
+            topic_partition: TopicPartition::new("t", PartitionId(partition)),
             from: vec![NodeId(1), NodeId(2)],
             to: vec![NodeId(1)],
             epoch: None,
@@ -150,7 +153,7 @@ mod tests {
     #[test]
     fn epoch_gap_shows_the_number_of_missed_steps() {
         let leader = |to| Change::Leader {
-            place: TopicPartition::new("orders", PartitionId(7)),
+            topic_partition: TopicPartition::new("orders", PartitionId(7)),
             from: Some(NodeId(1)),
             to: None,
             from_epoch: Some(LeaderEpoch(4)),
@@ -183,7 +186,7 @@ mod tests {
             offset: None,
             batch: 1,
             change: Change::Leader {
-                place: TopicPartition::new("orders", PartitionId(partition)),
+                topic_partition: TopicPartition::new("orders", PartitionId(partition)),
                 from: Some(NodeId(1)),
                 to: to.map(NodeId),
                 from_epoch: None,

@@ -147,13 +147,13 @@ impl LogState {
         let mut found: Vec<PartitionElr> = self
             .rows()
             .filter(|(_, row)| !row.eligible.is_empty() || !row.last_known.is_empty())
-            .map(|(place, row)| PartitionElr {
-                place,
+            .map(|(topic_partition, row)| PartitionElr {
+                topic_partition,
                 eligible: Ok(row.eligible.to_vec()),
                 last_known: Ok(row.last_known.to_vec()),
             })
             .collect();
-        found.sort_unstable_by(|left, right| left.place.cmp(&right.place));
+        found.sort_unstable_by(|left, right| left.topic_partition.cmp(&right.topic_partition));
         found
     }
 
@@ -162,20 +162,24 @@ impl LogState {
         let moving = |(id, partition): &(TopicId, PartitionId)| {
             let topic = self.topics.get(id)?;
             let row = topic.partitions.get(usize::try_from(partition.0).ok()?)?.as_ref()?;
-            let place = TopicPartition::new(Arc::clone(&topic.name), *partition);
-            Some(OngoingReassignment { place, adding: row.adding.to_vec(), removing: row.removing.to_vec() })
+            let topic_partition = TopicPartition::new(Arc::clone(&topic.name), *partition);
+            Some(OngoingReassignment {
+                topic_partition,
+                adding: row.adding.to_vec(),
+                removing: row.removing.to_vec(),
+            })
         };
         let mut found: Vec<OngoingReassignment> =
             self.reassignments.partitions().filter_map(moving).collect();
-        found.sort_unstable_by(|left, right| left.place.cmp(&right.place));
+        found.sort_unstable_by(|left, right| left.topic_partition.cmp(&right.topic_partition));
         found
     }
 
     fn rows(&self) -> impl Iterator<Item = (TopicPartition, &PartitionState)> {
         self.topics.values().flat_map(|topic| {
             (0..).zip(&topic.partitions).filter_map(|(index, row)| {
-                let place = TopicPartition::new(Arc::clone(&topic.name), PartitionId(index));
-                Some((place, row.as_ref()?))
+                let partition = TopicPartition::new(Arc::clone(&topic.name), PartitionId(index));
+                Some((partition, row.as_ref()?))
             })
         })
     }
@@ -205,19 +209,20 @@ impl LogState {
         let mut events = Vec::new();
         for record in payload.records() {
             let record = record?;
-            let place = RecordPosition { at: Time(record.timestamp_ms), offset: record.offset, batch: base };
+            let position =
+                RecordPosition { at: Time(record.timestamp_ms), offset: record.offset, batch: base };
             if is_control {
                 // Unknown control records have a later version and concern the quorum, which is polled from its leader.
                 if let Ok(control) = ControlRecord::decode(record.key, record.value) {
-                    self.control(&control, epoch, place, &mut events);
+                    self.control(&control, epoch, position, &mut events);
                 }
             } else {
                 match MetadataRecord::decode(record.value.unwrap_or_default()) {
-                    Ok((record, _)) => self.record(record, place, &mut events),
+                    Ok((record, _)) => self.record(record, position, &mut events),
                     Err(_) => self.unreadable += 1,
                 }
             }
-            self.last_at = Some(place.at);
+            self.last_at = Some(position.at);
         }
         self.add_topic_events(&mut events);
         Ok(events)
@@ -227,7 +232,7 @@ impl LogState {
         &mut self,
         record: &ControlRecord,
         epoch: Option<LeaderEpoch>,
-        place: RecordPosition,
+        position: RecordPosition,
         events: &mut Vec<Event>,
     ) {
         match record {
@@ -239,7 +244,7 @@ impl LogState {
                 }
                 let from = self.controller.replace((change.leader_id, epoch));
                 // If the same leader is elected again, there is an event as well, because the epoch changed.
-                let without = self.last_at.map(|last| place.at.since(last));
+                let without = self.last_at.map(|last| position.at.since(last));
                 let change = Change::Controller {
                     from: from.map(|(node, _)| node),
                     to: Some(change.leader_id),
@@ -247,53 +252,55 @@ impl LogState {
                     to_epoch: Some(epoch),
                     without,
                 };
-                events.push(event(place, change));
+                events.push(event(position, change));
             }
             ControlRecord::KraftVoters(record) => {
                 let mut to: Vec<NodeId> = record.voters.iter().map(|voter| voter.voter_id).collect();
                 to.sort_unstable();
                 let from = std::mem::replace(&mut self.voters, to.clone());
                 if !from.is_empty() && from != to {
-                    events.push(event(place, Change::Voters { from, to }));
+                    events.push(event(position, Change::Voters { from, to }));
                 }
             }
             _ => {}
         }
     }
 
-    fn record(&mut self, record: MetadataRecord, place: RecordPosition, events: &mut Vec<Event>) {
+    fn record(&mut self, record: MetadataRecord, position: RecordPosition, events: &mut Vec<Event>) {
         match (record, &mut self.transaction) {
             (MetadataRecord::BeginTransaction(_), _) => self.transaction = Some(Vec::new()),
             (MetadataRecord::AbortTransaction(_), _) => self.transaction = None,
             (MetadataRecord::EndTransaction(_), _) => {
-                for (record, place) in self.transaction.take().unwrap_or_default() {
-                    self.apply(record, place, events);
+                for (record, position) in self.transaction.take().unwrap_or_default() {
+                    self.apply(record, position, events);
                 }
             }
-            (record, Some(waiting)) => waiting.push((record, place)),
-            (record, None) => self.apply(record, place, events),
+            (record, Some(waiting)) => waiting.push((record, position)),
+            (record, None) => self.apply(record, position, events),
         }
     }
 
-    fn apply(&mut self, record: MetadataRecord, place: RecordPosition, events: &mut Vec<Event>) {
+    fn apply(&mut self, record: MetadataRecord, position: RecordPosition, events: &mut Vec<Event>) {
         match record {
-            MetadataRecord::RegisterBroker(record) => self.register(record, place, events),
+            MetadataRecord::RegisterBroker(record) => self.register(record, position, events),
             MetadataRecord::UnregisterBroker(record) => {
                 self.brokers.remove(&record.broker_id);
                 self.touch_broker(record.broker_id);
                 let change = BrokerChange { broker: record.broker_id, epoch: Some(record.broker_epoch) };
-                events.push(event(place, Change::Unregistered(change)));
+                events.push(event(position, Change::Unregistered(change)));
             }
-            MetadataRecord::BrokerRegistrationChange(record) => self.change_broker(&record, place, events),
-            MetadataRecord::FenceBroker(record) => self.fence(record.id, record.epoch, true, place, events),
+            MetadataRecord::BrokerRegistrationChange(record) => self.change_broker(&record, position, events),
+            MetadataRecord::FenceBroker(record) => {
+                self.fence(record.id, record.epoch, true, position, events)
+            }
             MetadataRecord::UnfenceBroker(record) => {
-                self.fence(record.id, record.epoch, false, place, events)
+                self.fence(record.id, record.epoch, false, position, events)
             }
             MetadataRecord::Topic(record) => {
                 let topic = TopicState { name: record.name.into(), partitions: Vec::new() };
                 self.topics.insert(record.topic_id, topic);
                 self.changed.insert(record.topic_id);
-                self.grown.insert(record.topic_id, (None, place));
+                self.grown.insert(record.topic_id, (None, position));
             }
             MetadataRecord::RemoveTopic(record) => {
                 if let Some(topic) = self.topics.remove(&record.topic_id) {
@@ -301,12 +308,12 @@ impl LogState {
                     self.grown.remove(&record.topic_id);
                     self.gone.insert(Arc::clone(&topic.name));
                     self.reassignments.forget(record.topic_id);
-                    events.push(event(place, Change::TopicDeleted { topic: topic.name }));
+                    events.push(event(position, Change::TopicDeleted { topic: topic.name }));
                 }
             }
-            MetadataRecord::Partition(record) => self.partition(record, place),
-            MetadataRecord::PartitionChange(record) => self.change_partition(record, place, events),
-            MetadataRecord::Config(record) => events.push(event(place, config(&record))),
+            MetadataRecord::Partition(record) => self.partition(record, position),
+            MetadataRecord::PartitionChange(record) => self.change_partition(record, position, events),
+            MetadataRecord::Config(record) => events.push(event(position, config(&record))),
             MetadataRecord::FeatureLevel(record) => {
                 let (name, to): (Arc<str>, _) = (record.name.into(), Some(record.feature_level));
                 let to = to.filter(|level| *level != 0);
@@ -316,7 +323,7 @@ impl LogState {
                 };
                 if from != to {
                     self.brokers_changed = true;
-                    events.push(event(place, Change::Feature { name, from, to }));
+                    events.push(event(position, Change::Feature { name, from, to }));
                 }
             }
             MetadataRecord::ClearElr(record) => self.clear_elr(&record.topic_name),
@@ -324,7 +331,7 @@ impl LogState {
         }
     }
 
-    fn register(&mut self, record: RegisterBrokerRecord, place: RecordPosition, events: &mut Vec<Event>) {
+    fn register(&mut self, record: RegisterBrokerRecord, position: RecordPosition, events: &mut Vec<Event>) {
         let address = record.end_points.first().map(|end| format!("{}:{}", end.host, end.port));
         let fresh = BrokerState {
             address: address.unwrap_or_default().into(),
@@ -336,26 +343,28 @@ impl LogState {
         self.touch_broker(record.broker_id);
         if let Some(before) = before.filter(|before| !before.is_fenced && record.fenced) {
             let change = BrokerChange { broker: record.broker_id, epoch: Some(before.epoch) };
-            events.push(event(place, Change::Fence(change)));
+            events.push(event(position, Change::Fence(change)));
         }
         let change = BrokerChange { broker: record.broker_id, epoch: Some(record.broker_epoch) };
-        events.push(event(place, Change::Registered(change)));
+        events.push(event(position, Change::Registered(change)));
     }
 
     fn change_broker(
         &mut self,
         record: &BrokerRegistrationChangeRecord,
-        place: RecordPosition,
+        position: RecordPosition,
         events: &mut Vec<Event>,
     ) {
         match record.fenced {
             FencedChange::Keep => {}
-            FencedChange::Fence => self.fence(record.broker_id, record.broker_epoch, true, place, events),
-            FencedChange::Unfence => self.fence(record.broker_id, record.broker_epoch, false, place, events),
+            FencedChange::Fence => self.fence(record.broker_id, record.broker_epoch, true, position, events),
+            FencedChange::Unfence => {
+                self.fence(record.broker_id, record.broker_epoch, false, position, events)
+            }
         }
         if record.in_controlled_shutdown {
             let change = BrokerChange { broker: record.broker_id, epoch: Some(record.broker_epoch) };
-            events.push(event(place, Change::Shutdown(change)));
+            events.push(event(position, Change::Shutdown(change)));
         }
     }
 
@@ -364,7 +373,7 @@ impl LogState {
         id: NodeId,
         epoch: BrokerEpoch,
         is_fenced: bool,
-        place: RecordPosition,
+        position: RecordPosition,
         events: &mut Vec<Event>,
     ) {
         if let Some(broker) = self.brokers.get_mut(&id) {
@@ -373,7 +382,7 @@ impl LogState {
         self.touch_broker(id);
         let change = BrokerChange { broker: id, epoch: Some(epoch) };
         let change = if is_fenced { Change::Fence(change) } else { Change::Unfence(change) };
-        events.push(event(place, change));
+        events.push(event(position, change));
     }
 
     /// Marks the broker and all topics with a replica on it as changed, because the state of the broker determines
@@ -386,10 +395,10 @@ impl LogState {
         self.changed.extend(touched);
     }
 
-    fn partition(&mut self, record: PartitionRecord, place: RecordPosition) {
+    fn partition(&mut self, record: PartitionRecord, position: RecordPosition) {
         let Some(topic) = self.topics.get_mut(&record.topic_id) else { return };
         let before = u32::try_from(topic.partitions.len()).unwrap_or(u32::MAX);
-        self.grown.entry(record.topic_id).or_insert((Some(before), place));
+        self.grown.entry(record.topic_id).or_insert((Some(before), position));
         let row = PartitionState {
             leader: record.leader,
             epoch: record.leader_epoch,
@@ -417,7 +426,7 @@ impl LogState {
     fn change_partition(
         &mut self,
         record: PartitionChangeRecord,
-        place: RecordPosition,
+        position: RecordPosition,
         events: &mut Vec<Event>,
     ) {
         let Some(topic) = self.topics.get_mut(&record.topic_id) else { return };
@@ -432,24 +441,24 @@ impl LogState {
         self.reassignments.note(record.topic_id, record.partition_id, row.is_reassigned());
         if before.replicas != row.replicas {
             let (from, to) = (before.replicas.to_vec(), row.replicas.to_vec());
-            events.push(event(place, Change::Replicas { place: id.clone(), from, to }));
+            events.push(event(position, Change::Replicas { topic_partition: id.clone(), from, to }));
         }
         if (before.leader, before.epoch) != (row.leader, row.epoch) {
             let elected = row.leader.filter(|leader| before.leader != Some(*leader));
             let is_unclean = elected.map(|leader| before.is_unclean_election(&record, leader));
             let change = Change::Leader {
-                place: id.clone(),
+                topic_partition: id.clone(),
                 from: before.leader,
                 to: row.leader,
                 from_epoch: Some(before.epoch),
                 to_epoch: Some(row.epoch),
                 is_unclean,
             };
-            events.push(event(place, change));
+            events.push(event(position, change));
         }
         let is_reassigned = before.replicas != row.replicas;
         let changes = isr_changes(&id, &before.isr, &row.isr, Some(row.epoch), is_reassigned);
-        events.extend(changes.into_iter().map(|change| event(place, change)));
+        events.extend(changes.into_iter().map(|change| event(position, change)));
     }
 
     fn clear_elr(&mut self, name: &str) {
@@ -464,7 +473,7 @@ impl LogState {
 
     /// Adds events for new topics and added partitions, once all their records have been applied.
     fn add_topic_events(&mut self, events: &mut Vec<Event>) {
-        for (id, (before, place)) in std::mem::take(&mut self.grown) {
+        for (id, (before, position)) in std::mem::take(&mut self.grown) {
             let Some(state) = self.topics.get(&id) else { continue };
             let to = u32::try_from(state.partitions.len()).unwrap_or(u32::MAX);
             let topic = Arc::clone(&state.name);
@@ -473,7 +482,7 @@ impl LogState {
                 Some(from) if from < to => Change::PartitionsAdded { topic, from, to },
                 Some(_) => continue,
             };
-            events.push(event(place, change));
+            events.push(event(position, change));
         }
     }
 }
@@ -481,12 +490,12 @@ impl LogState {
 /// Maximum number of partitions of a topic, so that a corrupt record cannot allocate too much memory.
 const MOST_PARTITIONS: usize = 1 << 20;
 
-fn event(place: RecordPosition, change: Change) -> Event {
+fn event(position: RecordPosition, change: Change) -> Event {
     Event {
-        when: EventTime::At(place.at),
+        when: EventTime::At(position.at),
         source: Source::MetadataLog,
-        offset: Some(place.offset),
-        batch: u64::try_from(place.batch.0).unwrap_or(0),
+        offset: Some(position.offset),
+        batch: u64::try_from(position.batch.0).unwrap_or(0),
         change,
     }
 }

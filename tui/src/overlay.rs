@@ -278,8 +278,8 @@ fn missing(model: &Model, page: &Page) -> Option<String> {
                 if like.is_empty() { String::new() } else { format!("; similar: {}", like.join(", ")) };
             (is_listed && world.topic(name).is_none()).then(|| format!("no topic {name}{hint}"))
         }
-        Page::Detail(Entity::Partition(place)) => {
-            (is_listed && world.partition(place).is_none()).then(|| format!("no partition {place}"))
+        Page::Detail(Entity::Partition(partition)) => {
+            (is_listed && world.partition(partition).is_none()).then(|| format!("no partition {partition}"))
         }
         Page::Detail(Entity::Group(id)) => {
             let groups = &world.groups.as_ref()?.value.0;

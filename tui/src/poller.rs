@@ -356,8 +356,8 @@ impl Poller {
         };
         let job = self.asked.get(&poll_task).cloned();
         let (led, latest) = match &job {
-            Some(DataRequest::Epochs(place)) => {
-                (self.led.get(place).cloned().unwrap_or_default(), self.latest_epoch(place))
+            Some(DataRequest::Epochs(partition)) => {
+                (self.led.get(partition).cloned().unwrap_or_default(), self.latest_epoch(partition))
             }
             _ => (BTreeMap::new(), None),
         };
@@ -385,16 +385,21 @@ impl Poller {
         .ask(poll_task)
     }
 
-    fn latest_epoch(&self, place: &TopicPartition) -> Option<LeaderEpoch> {
-        self.infer.known_state().topics.get(&place.topic)?.partition(place.partition)?.epoch
+    fn latest_epoch(&self, topic_partition: &TopicPartition) -> Option<LeaderEpoch> {
+        self.infer
+            .known_state()
+            .topics
+            .get(&topic_partition.topic)?
+            .partition(topic_partition.partition)?
+            .epoch
     }
 
     fn ends_wanted(&self) -> Vec<EndOffsetsRequest> {
         let topics = &self.infer.known_state().topics;
-        let wanted = |place: &TopicPartition| {
-            let row = topics.get(&place.topic)?.partition(place.partition)?;
+        let wanted = |topic_partition: &TopicPartition| {
+            let row = topics.get(&topic_partition.topic)?.partition(topic_partition.partition)?;
             Some(EndOffsetsRequest {
-                place: place.clone(),
+                topic_partition: topic_partition.clone(),
                 leader: row.leader,
                 replicas: row.replicas.to_vec(),
             })
@@ -518,7 +523,8 @@ impl Poller {
                 }
             }
             Observation::Transactions(seen) => {
-                self.scan.suspects = seen.value.found.iter().map(|found| found.place.topic.clone()).collect();
+                self.scan.suspects =
+                    seen.value.found.iter().map(|found| found.topic_partition.topic.clone()).collect();
             }
             Observation::Ends(seen) => self.fill_starts(&mut seen.value),
             Observation::Configs(seen) => {
@@ -560,11 +566,12 @@ impl Poller {
     /// Adds the log start offsets of the last request, because they are requested only from time to time.
     fn fill_starts(&mut self, ends: &mut [PartitionEnds]) {
         if ends.iter().any(|ends| ends.start != Err(UnknownReason::NotAsked)) {
-            self.starts = ends.iter().map(|ends| (ends.place.clone(), ends.start.clone())).collect();
+            self.starts =
+                ends.iter().map(|ends| (ends.topic_partition.clone(), ends.start.clone())).collect();
             return;
         }
         for ends in ends {
-            if let Some(start) = self.starts.get(&ends.place) {
+            if let Some(start) = self.starts.get(&ends.topic_partition) {
                 ends.start = start.clone();
             }
         }
@@ -606,7 +613,9 @@ impl Poller {
                 Change::Replicas { .. } if !self.is_exact => self.polls.ask_now(PollTask::Moves),
                 _ => {}
             }
-            let Change::Leader { place, to, to_epoch: Some(epoch), .. } = &event.change else { continue };
+            let Change::Leader { topic_partition, to, to_epoch: Some(epoch), .. } = &event.change else {
+                continue;
+            };
             // Only exact events are stored: an interval has no exact time, and a gap in the epochs hides leaders.
             let EventTime::At(_) = event.when else { continue };
             if self.led_count >= LEADER_CHANGES_MAX
@@ -614,7 +623,7 @@ impl Poller {
             {
                 self.led_count -= forgotten.len();
             }
-            let known = self.led.entry(place.clone()).or_default();
+            let known = self.led.entry(topic_partition.clone()).or_default();
             self.led_count += usize::from(known.insert(*epoch, *to).is_none());
         }
         self.want_minimums();

@@ -260,7 +260,7 @@ pub struct Topics {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PartitionEnds {
     /// Partition.
-    pub place: TopicPartition,
+    pub topic_partition: TopicPartition,
     /// High watermark of the leader.
     #[serde(with = "As::<ErrFirst>")]
     pub high_watermark: Known<Offset>,
@@ -284,7 +284,7 @@ impl PartitionEnds {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PartitionElr {
     /// Partition.
-    pub place: TopicPartition,
+    pub topic_partition: TopicPartition,
     /// Eligible leader replicas.
     #[serde(with = "As::<ErrFirst>")]
     pub eligible: Known<Vec<NodeId>>,
@@ -325,7 +325,7 @@ pub struct EpochStart {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct EpochHistory {
     /// Partition.
-    pub place: TopicPartition,
+    pub topic_partition: TopicPartition,
     /// Known epochs.
     #[serde(with = "As::<ErrFirst>")]
     pub epochs: Known<Vec<EpochStart>>,
@@ -335,7 +335,7 @@ pub struct EpochHistory {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct OngoingReassignment {
     /// Partition.
-    pub place: TopicPartition,
+    pub topic_partition: TopicPartition,
     /// Replicas that are being added.
     pub adding: Vec<NodeId>,
     /// Replicas that are being removed.
@@ -423,7 +423,7 @@ pub struct GroupMember {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct GroupOffset {
     /// Partition.
-    pub place: TopicPartition,
+    pub topic_partition: TopicPartition,
     /// Committed offset, or the log start offset if that is higher; absent if nothing is committed.
     pub committed: Option<Offset>,
     /// High watermark of the partition.

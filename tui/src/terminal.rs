@@ -93,11 +93,11 @@ pub fn install_panic_hook() {
     }));
 }
 
-/// Panics if the variable `KR_TUI_PANIC` contains this place. Tests use it to check that the terminal is restored. It
+/// Panics if the variable `KR_TUI_PANIC` names this component. Tests use it to check that the terminal is restored. It
 /// has no effect in release builds.
-pub fn panic_if_wanted(place: &str) {
-    if cfg!(debug_assertions) && std::env::var("KR_TUI_PANIC").is_ok_and(|wanted| wanted == place) {
-        panic!("a panic was wanted in the {place}");
+pub fn panic_if_wanted(component: &str) {
+    if cfg!(debug_assertions) && std::env::var("KR_TUI_PANIC").is_ok_and(|wanted| wanted == component) {
+        panic!("a panic was wanted in the {component}");
     }
 }
 

@@ -144,7 +144,7 @@ fn suspects(events: &[crate::event::Event]) -> BTreeSet<NodeId> {
 fn elected(model: &Model, events: &[crate::event::Event]) -> Option<TopicPartition> {
     let Page::Detail(Entity::Partition(open)) = model.page() else { return None };
     let is_of_it = |event: &crate::event::Event| match &event.change {
-        Change::Leader { place, .. } => place == open,
+        Change::Leader { topic_partition, .. } => topic_partition == open,
         _ => false,
     };
     events.iter().any(is_of_it).then(|| open.clone())
@@ -368,7 +368,7 @@ fn open_selected(model: &mut Model) -> Vec<Cmd> {
 /// Opens a subpage, and requests the data that only this page shows.
 fn open_subpage(model: &mut Model, page: Page) -> Vec<Cmd> {
     let asks = match &page {
-        Page::Detail(Entity::Partition(place)) => partition_requests(model, place),
+        Page::Detail(Entity::Partition(partition)) => partition_requests(model, partition),
         _ => Vec::new(),
     };
     let mut path = model.path.clone();
@@ -379,9 +379,12 @@ fn open_subpage(model: &mut Model, page: Page) -> Vec<Cmd> {
 
 /// Returns the requests to make when a partition is opened: its epochs, and whether its missing replicas can be
 /// reached.
-fn partition_requests(model: &Model, place: &kr_client::admin::TopicPartition) -> Vec<Cmd> {
-    let mut asks = vec![DataRequest::Epochs(place.clone()), DataRequest::Config(place.topic.clone())];
-    if let Some(partition) = model.world().partition(place) {
+fn partition_requests(model: &Model, topic_partition: &kr_client::admin::TopicPartition) -> Vec<Cmd> {
+    let mut asks = vec![
+        DataRequest::Epochs(topic_partition.clone()),
+        DataRequest::Config(topic_partition.topic.clone()),
+    ];
+    if let Some(partition) = model.world().partition(topic_partition) {
         let lost = partition.replicas.iter().filter(|id| !partition.isr.contains(id));
         asks.extend(lost.map(|id| DataRequest::Reach(*id)));
     }
@@ -390,29 +393,29 @@ fn partition_requests(model: &Model, place: &kr_client::admin::TopicPartition) -
 
 fn open_partition(model: &mut Model) -> Vec<Cmd> {
     match model.subject_partition().cloned() {
-        Some(place) => open_subpage(model, Page::Detail(Entity::Partition(place))),
+        Some(partition) => open_subpage(model, Page::Detail(Entity::Partition(partition))),
         None => Vec::new(),
     }
 }
 
 fn history(model: &mut Model) -> Vec<Cmd> {
-    let Some(place) = model.subject_partition().cloned() else { return Vec::new() };
-    if *model.page() != Page::Detail(Entity::Partition(place.clone())) {
+    let Some(partition) = model.subject_partition().cloned() else { return Vec::new() };
+    if *model.page() != Page::Detail(Entity::Partition(partition.clone())) {
         return open_partition(model);
     }
     model.show_notice("refreshing leader epochs");
-    vec![Cmd::Poll(PollerCommand::Ask(DataRequest::Epochs(place)))]
+    vec![Cmd::Poll(PollerCommand::Ask(DataRequest::Epochs(partition)))]
 }
 
 fn newest_records(model: &mut Model) -> Vec<Cmd> {
-    let Some(place) = model.subject_partition().cloned() else { return Vec::new() };
-    let page = Page::Detail(Entity::Records(place.clone()));
+    let Some(partition) = model.subject_partition().cloned() else { return Vec::new() };
+    let page = Page::Detail(Entity::Records(partition.clone()));
     let mut wanted = Vec::new();
     if *model.page() != page {
         wanted = open_subpage(model, page);
     }
     model.detail_top = 0;
-    wanted.push(Cmd::Poll(PollerCommand::Ask(DataRequest::Records(place, None))));
+    wanted.push(Cmd::Poll(PollerCommand::Ask(DataRequest::Records(partition, None))));
     wanted
 }
 
@@ -424,9 +427,9 @@ fn older_records(model: &mut Model) -> Vec<Cmd> {
     let Some(first) = first.map(|record| record.offset).filter(|first| Some(*first) > records.start) else {
         return model.notify("these are the oldest records of the partition");
     };
-    let place = records.place.clone();
+    let partition = records.topic_partition.clone();
     model.detail_top = 0;
-    vec![Cmd::Poll(PollerCommand::Ask(DataRequest::Records(place, Some(first))))]
+    vec![Cmd::Poll(PollerCommand::Ask(DataRequest::Records(partition, Some(first))))]
 }
 
 fn inject_fault(model: &mut Model, fault: Fault) -> Vec<Cmd> {
@@ -454,7 +457,7 @@ fn probe(model: &mut Model) -> Vec<Cmd> {
 fn copy_name(model: &mut Model) -> Vec<Cmd> {
     let name = match model.subject() {
         Some(Entity::Topic(name) | Entity::Group(name)) => name.to_string(),
-        Some(Entity::Partition(place) | Entity::Records(place)) => place.to_string(),
+        Some(Entity::Partition(partition) | Entity::Records(partition)) => partition.to_string(),
         Some(Entity::Broker(id) | Entity::Voter(id)) => id.to_string(),
         Some(Entity::Event(number)) => match model.world().event(*number) {
             Some(event) => crate::line::describe_change(&event.change),
@@ -596,9 +599,9 @@ fn displayed_content(model: &Model) -> DisplayedContent {
     entities.extend(model.subject_partition().cloned().map(Entity::Partition));
     for entity in entities {
         match entity {
-            Entity::Partition(place) => {
-                focus.topics.push(place.topic.clone());
-                focus.partitions.push(place);
+            Entity::Partition(partition) => {
+                focus.topics.push(partition.topic.clone());
+                focus.partitions.push(partition);
             }
             Entity::Topic(name) => focus.topics.push(name),
             Entity::Group(id) => focus.groups.push(id),

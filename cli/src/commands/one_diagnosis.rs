@@ -43,7 +43,7 @@ fn words(findings: &[Finding]) -> Vec<String> {
 }
 
 impl Scenario {
-    fn place() -> TopicPartition {
+    fn topic_partition() -> TopicPartition {
         TopicPartition::new("orders", PartitionId(0))
     }
 
@@ -107,7 +107,7 @@ impl Scenario {
             topics: vec![topic.clone()],
             topic_configs: BTreeMap::from([("orders".to_owned(), settings)]),
             caps_min_isr: true,
-            under_way: Some(BTreeMap::from([(Self::place(), moving)])),
+            under_way: Some(BTreeMap::from([(Self::topic_partition(), moving)])),
             ..Evidence::default()
         };
         let finds = |id: &str| checks().any(|check| check.id == id && !(check.judge)(&evidence).is_empty());
@@ -142,7 +142,7 @@ impl Scenario {
         };
         let config = TopicConfig { topic: "orders".into(), min_isr: Ok(2), overrides: Vec::new() };
         let moving = snapshot::OngoingReassignment {
-            place: Self::place(),
+            topic_partition: Self::topic_partition(),
             adding: nodes(self.adding),
             removing: Vec::new(),
         };
@@ -158,13 +158,13 @@ impl Scenario {
             Source::Reassignments,
         )));
         world.settle();
-        let state = match world.health(&Self::place()) {
+        let state = match world.health(&Self::topic_partition()) {
             Some(Health::Offline) => "offline",
             Some(Health::UnderMin) => "below min ISR",
             Some(Health::UnderReplicated) => "under-replicated",
             _ => "well",
         };
-        (state, words(&why::findings(&world, &Self::place())))
+        (state, words(&why::findings(&world, &Self::topic_partition())))
     }
 }
 

@@ -279,7 +279,7 @@ fn unchecked(world: &ClusterState) -> Vec<String> {
 
 fn findings(world: &ClusterState) -> Vec<PulseFinding> {
     let transactions = world.diagnosis.transactions.found.iter().map(|found| PulseFinding {
-        target: found.place.to_string(),
+        target: found.topic_partition.to_string(),
         finding: format!("{}; {}", found.describe(), found.effect()),
         next: found.next(),
     });
@@ -325,16 +325,16 @@ fn worst_partitions(world: &ClusterState) -> Vec<UnhealthyPartition> {
     ill.sort_by_key(|(health, row)| (std::cmp::Reverse(*health), *row));
     let ids = |ids: &[NodeId]| ids.iter().map(|id| id.0).collect();
     let row = |(health, row): (Health, _)| {
-        let place = partitions::place(world, row)?;
-        let partition = world.partition(&place)?;
+        let topic_partition = partitions::topic_partition(world, row)?;
+        let partition = world.partition(&topic_partition)?;
         Some(UnhealthyPartition {
-            topic: place.topic.to_string(),
-            partition: place.partition.0,
+            topic: topic_partition.topic.to_string(),
+            partition: topic_partition.partition.0,
             leader: partition.leader.map(|id| id.0),
             epoch: partition.epoch.map(|epoch| epoch.0),
             isr: ids(partition.isr),
             replicas: ids(partition.replicas),
-            min_isr: world.min_isr(&place),
+            min_isr: world.min_isr(&topic_partition),
             state: match health {
                 Health::Offline => "offline",
                 Health::UnderMin => "under-min-isr",

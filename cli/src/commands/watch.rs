@@ -386,7 +386,7 @@ fn topic_of(change: &Change) -> Option<&str> {
         | Change::TopicDeleted { topic }
         | Change::PartitionsAdded { topic, .. } => Some(topic),
         Change::Config { resource, .. } => resource.strip_prefix("topic "),
-        other => other.place().map(|place| &*place.topic),
+        other => other.topic_partition().map(|partition| &*partition.topic),
     }
 }
 
@@ -395,7 +395,7 @@ fn row(event: &Event) -> EventRow {
         EventTime::At(_) => None,
         EventTime::Between(from, _) => Some(time(from.0)),
     };
-    let place = event.change.place();
+    let topic_partition = event.change.topic_partition();
     EventRow {
         kind: "kr.watch/v1",
         time: time(event.when.latest().0),
@@ -405,7 +405,7 @@ fn row(event: &Event) -> EventRow {
         offset: event.offset.map(|offset| offset.0),
         batch: event.batch,
         topic: topic_of(&event.change).map(str::to_owned),
-        partition: place.map(|place| place.partition.0),
+        partition: topic_partition.map(|topic_partition| topic_partition.partition.0),
         detail: detail(&event.change),
         text: line::describe_change(&event.change),
     }

@@ -4,7 +4,7 @@
 //! certificates.
 
 use kr_client::options::secret::redact;
-use kr_client::options::security::{OauthOptions, Place};
+use kr_client::options::security::{MaterialLocation, OauthOptions};
 use kr_client::options::{Options, jaas};
 
 /// Client that the exported file is for.
@@ -101,17 +101,19 @@ fn tls(page: &mut Page, options: &Options, format: ExportFormat) {
     let tls = options.security.tls();
     let is_java = format == ExportFormat::Java;
     if let Some(trust) = &tls.trust {
-        match (&trust.place, is_java) {
-            (Place::File(file), true) => {
+        match (&trust.location, is_java) {
+            (MaterialLocation::File(file), true) => {
                 page.plain("ssl.truststore.location", &file.display().to_string());
                 page.plain("ssl.truststore.type", store_type(file));
             }
-            (Place::File(file), false) => page.plain("ssl.ca.location", &file.display().to_string()),
-            (Place::Text(pem), true) => {
+            (MaterialLocation::File(file), false) => {
+                page.plain("ssl.ca.location", &file.display().to_string())
+            }
+            (MaterialLocation::Text(pem), true) => {
                 page.plain("ssl.truststore.type", "PEM");
                 page.plain("ssl.truststore.certificates", pem.expose());
             }
-            (Place::Text(pem), false) => page.plain("ssl.ca.pem", pem.expose()),
+            (MaterialLocation::Text(pem), false) => page.plain("ssl.ca.pem", pem.expose()),
         }
         if let (Some(password), true) = (&tls.trust_password, is_java) {
             page.secret("ssl.truststore.password", password.expose());
@@ -131,30 +133,34 @@ fn tls(page: &mut Page, options: &Options, format: ExportFormat) {
 fn key(page: &mut Page, options: &Options, is_java: bool) {
     let tls = options.security.tls();
     if let Some(certificate) = &tls.certificate {
-        match (&certificate.place, is_java) {
-            (Place::File(file), false) => page.plain("ssl.certificate.location", &file.display().to_string()),
-            (Place::File(file), true) => {
+        match (&certificate.location, is_java) {
+            (MaterialLocation::File(file), false) => {
+                page.plain("ssl.certificate.location", &file.display().to_string())
+            }
+            (MaterialLocation::File(file), true) => {
                 let file = file.display();
                 page.comment(&format!(
                     "Java requires the certificate {file} and its key in one PEM file or key store"
                 ));
             }
-            (Place::Text(pem), true) => page.plain("ssl.keystore.certificate.chain", pem.expose()),
-            (Place::Text(pem), false) => page.plain("ssl.certificate.pem", pem.expose()),
+            (MaterialLocation::Text(pem), true) => page.plain("ssl.keystore.certificate.chain", pem.expose()),
+            (MaterialLocation::Text(pem), false) => page.plain("ssl.certificate.pem", pem.expose()),
         }
     }
     if let Some(key) = &tls.key {
-        match (&key.place, is_java) {
-            (Place::File(file), true) => {
+        match (&key.location, is_java) {
+            (MaterialLocation::File(file), true) => {
                 page.plain("ssl.keystore.location", &file.display().to_string());
                 page.plain("ssl.keystore.type", store_type(file));
             }
-            (Place::File(file), false) if store_type(file) == "PEM" => {
+            (MaterialLocation::File(file), false) if store_type(file) == "PEM" => {
                 page.plain("ssl.key.location", &file.display().to_string());
             }
-            (Place::File(file), false) => page.plain("ssl.keystore.location", &file.display().to_string()),
-            (Place::Text(pem), true) => page.secret("ssl.keystore.key", pem.expose()),
-            (Place::Text(pem), false) => page.secret("ssl.key.pem", pem.expose()),
+            (MaterialLocation::File(file), false) => {
+                page.plain("ssl.keystore.location", &file.display().to_string())
+            }
+            (MaterialLocation::Text(pem), true) => page.secret("ssl.keystore.key", pem.expose()),
+            (MaterialLocation::Text(pem), false) => page.secret("ssl.key.pem", pem.expose()),
         }
     }
     for (key, password) in
@@ -214,12 +220,12 @@ fn oauth_login(oauth: &OauthOptions) -> Vec<(String, String)> {
     add("clientSecret", oauth.client_secret.as_ref().map_or("", |secret| secret.expose()));
     oauth.scope.iter().for_each(|scope| add("scope", scope));
     oauth.extensions.iter().for_each(|(name, value)| add(&format!("extension_{name}"), value));
-    match oauth.endpoint_tls.trust.as_ref().map(|trust| &trust.place) {
-        Some(Place::File(file)) => {
+    match oauth.endpoint_tls.trust.as_ref().map(|trust| &trust.location) {
+        Some(MaterialLocation::File(file)) => {
             add("ssl.truststore.location", &file.display().to_string());
             add("ssl.truststore.type", store_type(file));
         }
-        Some(Place::Text(pem)) => {
+        Some(MaterialLocation::Text(pem)) => {
             add("ssl.truststore.certificates", pem.expose());
             add("ssl.truststore.type", "PEM");
         }
@@ -253,9 +259,11 @@ fn librdkafka_sasl(page: &mut Page, options: &Options) {
         if let Some(scope) = &oauth.scope {
             page.plain("sasl.oauthbearer.scope", scope);
         }
-        match oauth.endpoint_tls.trust.as_ref().map(|trust| &trust.place) {
-            Some(Place::File(file)) => page.plain("https.ca.location", &file.display().to_string()),
-            Some(Place::Text(pem)) => page.plain("https.ca.pem", pem.expose()),
+        match oauth.endpoint_tls.trust.as_ref().map(|trust| &trust.location) {
+            Some(MaterialLocation::File(file)) => {
+                page.plain("https.ca.location", &file.display().to_string())
+            }
+            Some(MaterialLocation::Text(pem)) => page.plain("https.ca.pem", pem.expose()),
             None => {}
         }
     }
@@ -305,8 +313,8 @@ mod tests {
             assert_eq!(read.sasl().username, original.sasl().username, "{text}");
             assert_eq!(read.sasl().password, original.sasl().password, "{text}");
             assert_eq!(
-                read.tls().trust.as_ref().map(|trust| &trust.place),
-                original.tls().trust.as_ref().map(|trust| &trust.place)
+                read.tls().trust.as_ref().map(|trust| &trust.location),
+                original.tls().trust.as_ref().map(|trust| &trust.location)
             );
             assert!(!read.tls().verify_host);
         }
@@ -341,7 +349,7 @@ mod tests {
             let pairs: Vec<(&str, &str)> = pairs.iter().map(|(k, v)| (k.as_str(), v.as_str())).collect();
             let oauth = options(&pairs).security.sasl().oauth.clone();
             assert_eq!(oauth.extensions, [("pool".to_owned(), "7".to_owned())]);
-            assert_eq!(oauth.endpoint_tls.trust.unwrap().place, Place::File("/idp.pem".into()));
+            assert_eq!(oauth.endpoint_tls.trust.unwrap().location, MaterialLocation::File("/idp.pem".into()));
         }
     }
 }

@@ -230,10 +230,10 @@ impl Config {
         let safety = entry.as_ref().map(|(_, _, entry)| entry.safety.clone()).unwrap_or_default();
         let color = entry.as_ref().and_then(|(_, _, entry)| entry.color);
         let context = entry.map(|(name, source, entry)| {
-            let place = ValueSource::Context { name: name.clone(), file: entry.file.clone() };
+            let value_source = ValueSource::Context { name: name.clone(), file: entry.file.clone() };
             let weakest = entry.properties.iter().map(|(key, value)| Property {
                 key: key.clone(),
-                value: SourcedValue { value: value.clone(), source: place.clone() },
+                value: SourcedValue { value: value.clone(), source: value_source.clone() },
             });
             properties.splice(0..0, weakest);
             SourcedValue { value: ChosenContext { name, is_dev: entry.is_dev() }, source }

@@ -31,7 +31,7 @@ impl ItemFields {
 
     /// Serialises the items.
     pub(super) fn of(items: &dyn AnyItems) -> Result<Self, CliError> {
-        Self::of_values(&items.schema(), (0..items.count()).map(|place| items.value(place)).collect())
+        Self::of_values(&items.schema(), (0..items.count()).map(|index| items.value(index)).collect())
     }
 
     /// Returns the rows of CSV: those that the command defines, or the items if it defines none or if `--columns` names a
@@ -129,7 +129,7 @@ impl ItemFields {
     /// Returns the indexes of the items, sorted by a field.
     pub(super) fn order(&self, field: &str, is_descending: bool) -> Vec<usize> {
         let mut order: Vec<usize> = (0..self.items.len()).collect();
-        let value = |place: usize| resolve(&self.items[place], field);
+        let value = |index: usize| resolve(&self.items[index], field);
         order.sort_by(|a, b| compare(value(*a), value(*b), is_descending));
         order
     }
@@ -140,7 +140,7 @@ impl ItemFields {
     pub(super) fn arrange(mut self, view: &ViewOptions) -> Result<Self, CliError> {
         if let Some(sort) = &view.sort {
             let order = self.order(&self.known(&sort.column)?, sort.is_descending);
-            self.items = order.into_iter().map(|place| self.items[place].clone()).collect();
+            self.items = order.into_iter().map(|index| self.items[index].clone()).collect();
         }
         if view.columns.is_empty() {
             return Ok(self);

@@ -17,9 +17,9 @@ pub(crate) trait AnyItems {
     /// Writes all items to a page for people.
     fn write(&self, page: &mut Page);
     /// Returns the name of an item, as `-o name` prints it.
-    fn name(&self, place: usize) -> String;
+    fn name(&self, index: usize) -> String;
     /// Returns an item as a JSON value.
-    fn value(&self, place: usize) -> serde_json::Result<Value>;
+    fn value(&self, index: usize) -> serde_json::Result<Value>;
     /// Returns the JSON schema of an item.
     fn schema(&self) -> Schema;
 }
@@ -33,12 +33,12 @@ impl<T: Item> AnyItems for Vec<T> {
         T::write(self, page);
     }
 
-    fn name(&self, place: usize) -> String {
-        self[place].name()
+    fn name(&self, index: usize) -> String {
+        self[index].name()
     }
 
-    fn value(&self, place: usize) -> serde_json::Result<Value> {
-        serde_json::to_value(&self[place])
+    fn value(&self, index: usize) -> serde_json::Result<Value> {
+        serde_json::to_value(&self[index])
     }
 
     fn schema(&self) -> Schema {
@@ -51,8 +51,8 @@ impl Serialize for &dyn AnyItems {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         use serde::ser::SerializeSeq;
         let mut items = serializer.serialize_seq(Some(self.count()))?;
-        for place in 0..self.count() {
-            items.serialize_element(&self.value(place).map_err(S::Error::custom)?)?;
+        for index in 0..self.count() {
+            items.serialize_element(&self.value(index).map_err(S::Error::custom)?)?;
         }
         items.end()
     }

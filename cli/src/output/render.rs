@@ -37,13 +37,13 @@ pub(crate) struct Destination<'a> {
 pub(crate) fn render(
     report: AnyReport<'_>,
     view: &ViewOptions,
-    place: Destination<'_>,
+    destination: Destination<'_>,
 ) -> Result<Vec<u8>, CliError> {
     match view.format {
-        Format::Table | Format::Wide => page(report, view, place).map(String::into_bytes),
+        Format::Table | Format::Wide => page(report, view, destination).map(String::into_bytes),
         Format::Name => Ok(name_lines(report.items, view)?.into_bytes()),
         Format::Json if view.columns.is_empty() && view.sort.is_none() => {
-            json::document(&report, report.items, place.context).map_err(CliError::json)
+            json::document(&report, report.items, destination.context).map_err(CliError::json)
         }
         Format::Jsonl => {
             let fields = arranged(report.items, view)?;
@@ -62,9 +62,9 @@ pub(crate) fn render(
         Format::Json | Format::Yaml | Format::JsonPath => {
             let items = arranged(report.items, view)?.items;
             if view.format == Format::Json {
-                return json::document(&report, &items, place.context).map_err(CliError::json);
+                return json::document(&report, &items, destination.context).map_err(CliError::json);
             }
-            let document = json::value(&report, &items, place.context).map_err(CliError::json)?;
+            let document = json::value(&report, &items, destination.context).map_err(CliError::json)?;
             match view.format {
                 Format::Yaml => yaml::document(&document),
                 _ => path(&document, &view.text),
@@ -84,12 +84,12 @@ pub(crate) fn named_items(
     view: &ViewOptions,
 ) -> Result<Vec<(String, Value)>, CliError> {
     let values = ItemFields::of(items)?.arrange(&ViewOptions { sort: None, ..view.clone() })?.items;
-    Ok((0..items.count()).map(|place| items.name(place)).zip(values).collect())
+    Ok((0..items.count()).map(|index| items.name(index)).zip(values).collect())
 }
 
-fn page(report: AnyReport<'_>, view: &ViewOptions, place: Destination<'_>) -> Result<String, CliError> {
+fn page(report: AnyReport<'_>, view: &ViewOptions, destination: Destination<'_>) -> Result<String, CliError> {
     let is_wide = view.format == Format::Wide;
-    let mut page = Page::new(place.coloured);
+    let mut page = Page::new(destination.coloured);
     if report.items.count() > 0 || report.failures.is_empty() {
         report.items.write(&mut page);
     }
@@ -99,10 +99,10 @@ fn page(report: AnyReport<'_>, view: &ViewOptions, place: Destination<'_>) -> Re
     let is_plain = view.columns.is_empty() && view.sort.is_none() && !is_wide;
     let fields = if is_plain { ItemFields::none() } else { ItemFields::of(report.items)? };
     arrange(&mut page, view, &fields, is_wide)?;
-    page.width = place.width.map(|width| if is_wide { u16::MAX } else { width });
+    page.width = destination.width.map(|width| if is_wide { u16::MAX } else { width });
     for part in &mut page.parts {
         if let PagePart::Text(text) = part {
-            *text = hint::with_options(text, place.cluster_options);
+            *text = hint::with_options(text, destination.cluster_options);
         }
     }
     Ok(page.into_text())

@@ -270,7 +270,7 @@ impl Table {
 
     /// Reorders the rows. `order` contains their current indexes.
     pub(super) fn reorder(&mut self, order: &[usize]) {
-        self.rows = Arc::new(order.iter().filter_map(|place| self.rows.get(*place).cloned()).collect());
+        self.rows = Arc::new(order.iter().filter_map(|index| self.rows.get(*index).cloned()).collect());
     }
 
     /// Formats the table without a width limit, one line per row.
@@ -345,13 +345,13 @@ impl Table {
         const NAME: usize = 24;
         /// At least this many characters of other text are on one line.
         const TEXT: usize = 12;
-        let column = |(place, head): (usize, &String)| {
-            let of_cell = |cell: &Cell| match (cell.to_the_right, place) {
+        let column = |(index, head): (usize, &String)| {
+            let of_cell = |cell: &Cell| match (cell.to_the_right, index) {
                 (true, _) => width(&cell.text),
                 (false, 0) => width(&cell.text).min(NAME),
                 (false, _) => cell.text.split(' ').map(width).max().unwrap_or(0).min(TEXT),
             };
-            let cells = self.rows.iter().filter_map(|row| row.get(place)).map(of_cell).max().unwrap_or(0);
+            let cells = self.rows.iter().filter_map(|row| row.get(index)).map(of_cell).max().unwrap_or(0);
             let words = if with_head { split_head(head).split(' ').map(width).max().unwrap_or(0) } else { 0 };
             cells.max(words)
         };
@@ -363,25 +363,25 @@ impl Table {
     /// (usually the state) are always shown.
     fn wrapped(&self, coloured: bool, width: u16, with_head: bool) -> String {
         let least = self.least(with_head);
-        let needed = |places: &[usize]| {
-            places.iter().map(|place| least[*place]).sum::<usize>() + GAP * places.len().saturating_sub(1)
+        let needed = |indexes: &[usize]| {
+            indexes.iter().map(|index| least[*index]).sum::<usize>() + GAP * indexes.len().saturating_sub(1)
         };
         let last = self.head.len().saturating_sub(1);
-        let mut places: Vec<usize> = if last == 0 { vec![0] } else { vec![0, last] };
-        for place in 1..last {
-            places.insert(places.len() - 1, place);
-            if needed(&places) > usize::from(width) {
-                places.remove(places.len() - 2);
+        let mut indexes: Vec<usize> = if last == 0 { vec![0] } else { vec![0, last] };
+        for index in 1..last {
+            indexes.insert(indexes.len() - 1, index);
+            if needed(&indexes) > usize::from(width) {
+                indexes.remove(indexes.len() - 2);
             }
         }
-        if places.len() == self.head.len() {
+        if indexes.len() == self.head.len() {
             return self.wrapped_whole(coloured, width, with_head, &least);
         }
         let mut fewer = self.clone();
-        fewer.select(&places);
+        fewer.select(&indexes);
         let left_out: Vec<&str> = (0..self.head.len())
-            .filter(|place| !places.contains(place))
-            .map(|place| &*self.head[place])
+            .filter(|index| !indexes.contains(index))
+            .map(|index| &*self.head[index])
             .collect();
         let mut text = fewer.lay_out(coloured, Some(width), with_head);
         if with_head {
@@ -395,9 +395,9 @@ impl Table {
     fn wrapped_whole(&self, coloured: bool, width: u16, with_head: bool, least: &[usize]) -> String {
         let mut table = self.drawing(with_head.then_some(split_head));
         table.set_content_arrangement(ContentArrangement::Dynamic).set_width(width);
-        for (place, column) in table.column_iter_mut().enumerate() {
-            let is_number = |row: &Vec<Cell>| row.get(place).is_none_or(|cell| cell.to_the_right);
-            let least = u16::try_from(least[place]).unwrap_or(u16::MAX);
+        for (index, column) in table.column_iter_mut().enumerate() {
+            let is_number = |row: &Vec<Cell>| row.get(index).is_none_or(|cell| cell.to_the_right);
+            let least = u16::try_from(least[index]).unwrap_or(u16::MAX);
             let least = Width::Fixed(least.saturating_add(column.padding_width()));
             column.set_constraint(match !self.rows.is_empty() && self.rows.iter().all(is_number) {
                 true => ColumnConstraint::Absolute(least),
@@ -423,8 +423,8 @@ impl Table {
             table.add_row(line);
         }
         let last = self.head.len().saturating_sub(1);
-        for (place, column) in table.column_iter_mut().enumerate() {
-            column.set_padding((0, if place == last { 0 } else { GAP as u16 }));
+        for (index, column) in table.column_iter_mut().enumerate() {
+            column.set_padding((0, if index == last { 0 } else { GAP as u16 }));
         }
         table
     }

@@ -26,8 +26,8 @@ pub fn drain(
     let mut wanted = BTreeMap::new();
     for (name, partition) in heaviest_first(plan_cluster, only, &load) {
         let mut replicas = partition.replicas.clone();
-        for place in 0..replicas.len() {
-            let old = replicas[place];
+        for index in 0..replicas.len() {
+            let old = replicas[index];
             if !from.contains(&old) {
                 continue;
             }
@@ -40,7 +40,7 @@ pub fn drain(
             })?;
             load.take(old, partition);
             load.add(new, partition);
-            replicas[place] = new;
+            replicas[index] = new;
         }
         wanted.insert(name.clone(), replicas);
     }

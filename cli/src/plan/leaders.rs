@@ -28,8 +28,8 @@ pub fn leaders(plan_cluster: &PlanCluster, only: Option<&BTreeSet<String>>) -> V
     // Possible changes by the old and new leader: the position of the new one among the replicas, and the partition.
     let mut swaps: BTreeMap<(NodeId, NodeId), BTreeSet<(usize, usize)>> = BTreeMap::new();
     for (index, (_, replicas)) in lists.iter().enumerate() {
-        for (pair, place) in swaps_of(replicas, &usable) {
-            swaps.entry(pair).or_default().insert((place, index));
+        for (pair, position) in swaps_of(replicas, &usable) {
+            swaps.entry(pair).or_default().insert((position, index));
         }
     }
     loop {
@@ -42,14 +42,14 @@ pub fn leaders(plan_cluster: &PlanCluster, only: Option<&BTreeSet<String>>) -> V
             .filter_map(|(&(from, to), swaps)| Some((from, to, *swaps.first()?)))
             .filter(|(from, to, _)| gain(*from, *to) >= 2 || !usable.contains(from))
             .max_by_key(|(from, to, swap)| (gain(*from, *to), Reverse(*swap)));
-        let Some((from, to, (place, index))) = best else { break };
+        let Some((from, to, (position, index))) = best else { break };
         let replicas = &mut lists[index].1;
-        for (pair, place) in swaps_of(replicas, &usable) {
-            swaps.entry(pair).or_default().remove(&(place, index));
+        for (pair, position) in swaps_of(replicas, &usable) {
+            swaps.entry(pair).or_default().remove(&(position, index));
         }
-        replicas.swap(0, place);
-        for (pair, place) in swaps_of(replicas, &usable) {
-            swaps.entry(pair).or_default().insert((place, index));
+        replicas.swap(0, position);
+        for (pair, position) in swaps_of(replicas, &usable) {
+            swaps.entry(pair).or_default().insert((position, index));
         }
         if let Some(count) = led.get_mut(&from) {
             *count = count.saturating_sub(1);
@@ -65,5 +65,5 @@ fn swaps_of(
     usable: &BTreeSet<NodeId>,
 ) -> impl Iterator<Item = ((NodeId, NodeId), usize)> {
     let others = replicas.iter().enumerate().skip(1).filter(|(_, node)| usable.contains(node));
-    others.map(|(place, node)| ((replicas[0], *node), place))
+    others.map(|(index, node)| ((replicas[0], *node), index))
 }

@@ -22,15 +22,15 @@ pub fn racks(
             continue;
         }
         let mut replicas = partition.replicas.clone();
-        while let Some(place) = crowded(plan_cluster, &replicas) {
+        while let Some(index) = crowded(plan_cluster, &replicas) {
             let used: BTreeSet<&str> = replicas.iter().filter_map(|node| plan_cluster.rack(*node)).collect();
             let in_new_rack =
                 |node: &NodeId| plan_cluster.rack(*node).is_some_and(|rack| !used.contains(rack));
             let among: BTreeSet<NodeId> = usable.iter().copied().filter(in_new_rack).collect();
             let Some(new) = plan_cluster.best(&replicas, &among, &load) else { break };
-            load.take(replicas[place], partition);
+            load.take(replicas[index], partition);
             load.add(new, partition);
-            replicas[place] = new;
+            replicas[index] = new;
         }
         wanted.insert(name.clone(), replicas);
     }
@@ -39,8 +39,8 @@ pub fn racks(
 
 /// Returns the index of the last replica that shares its rack with an earlier one.
 fn crowded(plan_cluster: &PlanCluster, replicas: &[NodeId]) -> Option<usize> {
-    (0..replicas.len()).rev().find(|place| {
-        let rack = plan_cluster.rack(replicas[*place]);
-        rack.is_some() && replicas[..*place].iter().any(|other| plan_cluster.rack(*other) == rack)
+    (0..replicas.len()).rev().find(|index| {
+        let rack = plan_cluster.rack(replicas[*index]);
+        rack.is_some() && replicas[..*index].iter().any(|other| plan_cluster.rack(*other) == rack)
     })
 }

@@ -27,8 +27,8 @@ pub fn replication(
         }
         let mut replicas = partition.replicas.clone();
         while replicas.len() > factor.max(1) {
-            let Some(place) = first_to_remove(plan_cluster, &replicas, &partition.isr) else { break };
-            load.take(replicas.remove(place), partition);
+            let Some(index) = first_to_remove(plan_cluster, &replicas, &partition.isr) else { break };
+            load.take(replicas.remove(index), partition);
         }
         while replicas.len() < factor {
             let new = plan_cluster.best(&replicas, &usable, &load).ok_or_else(|| PlanError::TooFew {
@@ -52,9 +52,9 @@ fn first_to_remove(plan_cluster: &PlanCluster, replicas: &[NodeId], isr: &[NodeI
         let rack = plan_cluster.rack(node);
         rack.is_some() && others.into_iter().any(|other| plan_cluster.rack(*other) == rack)
     };
-    let badness = |place: usize| {
-        let node = replicas[place];
-        (is_dead(node), !isr.contains(&node), Reverse(place == 0), shares_rack(node), place)
+    let badness = |index: usize| {
+        let node = replicas[index];
+        (is_dead(node), !isr.contains(&node), Reverse(index == 0), shares_rack(node), index)
     };
-    (0..replicas.len()).max_by_key(|place| badness(*place))
+    (0..replicas.len()).max_by_key(|index| badness(*index))
 }

@@ -212,7 +212,7 @@ prop_compose! {
             let partition = PlanPartition { isr: replicas.clone(), replicas, bytes: Some(bytes) };
             plan_cluster.partitions.insert(TopicPartition::new("t", PartitionId(index)), partition);
         }
-        if let Some(broker) = dead.and_then(|place| plan_cluster.brokers.values_mut().nth(place)) {
+        if let Some(broker) = dead.and_then(|slot| plan_cluster.brokers.values_mut().nth(slot)) {
             broker.is_usable = false;
         }
         plan_cluster

@@ -17,12 +17,12 @@ pub(super) struct PreviousItems {
 impl PreviousItems {
     /// Returns the events since the previous run, one per line, removals first. In the first run, all items are added.
     pub(super) fn of(&mut self, items: Vec<(String, Value)>, at: &str) -> Result<Vec<u8>, CliError> {
-        let mut places: BTreeMap<String, usize> = BTreeMap::new();
+        let mut indexes: BTreeMap<String, usize> = BTreeMap::new();
         let mut found = Vec::new();
         for (name, item) in items {
-            let place = places.entry(name.clone()).or_default();
-            found.push(((name, *place), item));
-            *place += 1;
+            let index = indexes.entry(name.clone()).or_default();
+            found.push(((name, *index), item));
+            *index += 1;
         }
         let mut lines = Vec::new();
         let mut line = |event: &str, item: &Value| -> Result<(), CliError> {

@@ -85,8 +85,8 @@ fn marked(line: &str, left: &mut [Option<&String>], coloured: bool) -> String {
     }
     let olds = old.map(|old| cells(old)).unwrap_or_default();
     let mut shown = CHANGED.to_owned();
-    for (place, cell) in own.iter().enumerate() {
-        let is_same = olds.get(place).is_some_and(|old| old.trim() == cell.trim());
+    for (index, cell) in own.iter().enumerate() {
+        let is_same = olds.get(index).is_some_and(|old| old.trim() == cell.trim());
         let text = cell.trim();
         if is_same || text.is_empty() {
             shown.push_str(cell);

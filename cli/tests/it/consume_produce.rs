@@ -344,9 +344,9 @@ fn consume_ends_before_the_position_of_until() {
 fn consuming_by_key_reads_only_its_partition() {
     let cluster = cluster();
     kr_with(&cluster, stdin("k1:a\nk2:b\nk1:c\n"), &["produce", "u", "-K", ":"]);
-    let place = kr_on(&cluster, &["key", "partition", "k1", "-t", "u", "-o", "name"]);
+    let located = kr_on(&cluster, &["key", "partition", "k1", "-t", "u", "-o", "name"]);
     let ran = kr_on(&cluster, &["consume", "u", "--key", "k1", "-f", "%t-%p=%v\\n"]);
-    let partition = place.stdout.trim_end();
+    let partition = located.stdout.trim_end();
     assert_eq!(ran.stdout, format!("{partition}=a\n{partition}=c\n"));
 }
 

@@ -26,22 +26,24 @@ fn root() -> PathBuf {
 
 /// Checks that a directory contains exactly these files, or writes them.
 fn check_or_update(directory: &str, wanted: &[(String, Vec<u8>)]) {
-    let place = root().join(directory);
+    let target = root().join(directory);
     let names: BTreeSet<&str> = wanted.iter().map(|(name, _)| name.as_str()).collect();
     assert_eq!(names.len(), wanted.len(), "two files of one name in {directory}");
     if env::var_os("UPDATE").is_some() {
-        fs::create_dir_all(&place).expect("the directory can be made");
-        for name in found(&place).iter().filter(|name| !names.contains(name.as_str())) {
-            fs::remove_file(place.join(name)).expect("a generated file can be removed");
+        fs::create_dir_all(&target).expect("the directory can be made");
+        for name in found(&target).iter().filter(|name| !names.contains(name.as_str())) {
+            fs::remove_file(target.join(name)).expect("a generated file can be removed");
         }
         for (name, text) in wanted {
-            fs::write(place.join(name), text).expect("the file can be written");
+            fs::write(target.join(name), text).expect("the file can be written");
         }
     }
-    let is_stale = |(name, text): &&(String, Vec<u8>)| fs::read(place.join(name)).ok().as_ref() != Some(text);
+    let is_stale =
+        |(name, text): &&(String, Vec<u8>)| fs::read(target.join(name)).ok().as_ref() != Some(text);
     let stale: Vec<&String> = wanted.iter().filter(is_stale).map(|(name, _)| name).collect();
     assert!(stale.is_empty(), "outdated in {directory}: {stale:?}\nrun: {REFRESH}");
-    let left: Vec<String> = found(&place).into_iter().filter(|name| !names.contains(name.as_str())).collect();
+    let left: Vec<String> =
+        found(&target).into_iter().filter(|name| !names.contains(name.as_str())).collect();
     assert!(left.is_empty(), "these files in {directory} are no longer generated: {left:?}\nrun: {REFRESH}");
 }
 

@@ -41,13 +41,13 @@ fn every_row_has_a_valid_command_or_is_planned_or_omitted() {
     command.build();
     let wrong: BTreeSet<String> = rows()
         .into_iter()
-        .filter_map(|(tool, flag, place)| {
-            let why = match place.split_once(' ') {
+        .filter_map(|(tool, flag, equivalent)| {
+            let why = match equivalent.split_once(' ') {
                 Some(("kr", rest)) => missing(&command, rest)?,
                 Some(("later:" | "no:", reason)) if !reason.trim().is_empty() => return None,
                 _ => "is neither a command, a later nor a reason".to_owned(),
             };
-            Some(format!("{tool} {flag}: {place}: {why}"))
+            Some(format!("{tool} {flag}: {equivalent}: {why}"))
         })
         .collect();
     assert!(wrong.is_empty(), "{}", wrong.into_iter().collect::<Vec<_>>().join("\n"));
@@ -80,11 +80,12 @@ fn missing(root: &Command, line: &str) -> Option<String> {
 #[test]
 fn table_is_up_to_date() {
     let mut tools: BTreeMap<String, Vec<(String, String)>> = BTreeMap::new();
-    for (tool, flag, place) in rows() {
-        tools.entry(tool).or_default().push((flag, place));
+    for (tool, flag, equivalent) in rows() {
+        tools.entry(tool).or_default().push((flag, equivalent));
     }
-    let count =
-        |prefix: &str| tools.values().flatten().filter(|(_, place)| place.starts_with(prefix)).count();
+    let count = |prefix: &str| {
+        tools.values().flatten().filter(|(_, equivalent)| equivalent.starts_with(prefix)).count()
+    };
     let mut text = format!(
         "# Apache Kafka's tools and `kr`\n\n\
          The `kr` command for each flag of Apache Kafka's tools: {} flags have one, {} are planned, and {} are not supported\n\
@@ -95,9 +96,10 @@ fn table_is_up_to_date() {
     );
     for (tool, flags) in &tools {
         text.push_str(&format!("\n## {tool}\n\n| flag | in `kr` |\n|---|---|\n"));
-        for (flag, place) in flags {
-            let place = if place.starts_with("kr ") { format!("`{place}`") } else { place.clone() };
-            text.push_str(&format!("| `{flag}` | {place} |\n"));
+        for (flag, equivalent) in flags {
+            let equivalent =
+                if equivalent.starts_with("kr ") { format!("`{equivalent}`") } else { equivalent.clone() };
+            text.push_str(&format!("| `{flag}` | {equivalent} |\n"));
         }
     }
     let file = root().join("docs/parity.md");

@@ -49,7 +49,7 @@ impl Screen {
         let config = Config::load(&global, &environment).expect("the configuration is valid");
         let mut client = Options::default();
         client.set_bootstrap(&[cluster.bootstrap()]).expect("the addresses are valid");
-        let supervisor = Some(Remote::new(cluster.place().control_socket()));
+        let supervisor = Some(Remote::new(cluster.cluster_dir().control_socket()));
         let runner =
             Arc::new(CommandRunner { global, config, environment, client: client.clone(), supervisor });
         let (sender, messages) = mpsc::channel(1024);
@@ -182,10 +182,10 @@ async fn lose_leader(cluster: &Cluster, screen: &mut Screen, fault: Action, heal
     let (lost, epoch) = leader(screen.world());
     let seen = screen.world().events_seen;
     act(cluster, fault, lost).await;
-    let place = orders();
+    let partition = orders();
     let is_step = |event: &Event| match &event.change {
-        Change::Leader { place: other, from, to_epoch: Some(to), .. } => {
-            *other == place && *from == Some(lost) && *to > epoch
+        Change::Leader { topic_partition: other, from, to_epoch: Some(to), .. } => {
+            *other == partition && *from == Some(lost) && *to > epoch
         }
         _ => false,
     };
@@ -259,9 +259,12 @@ async fn lab_shows_nodes_and_the_effect_of_a_fault_on_clients() {
     let acknowledged =
         |screen: &Screen| screen.world().lab.probe.as_ref().map_or(0, |probe| probe.counts.read);
     screen.until("records", |screen| acknowledged(screen) > 50).await;
-    let place = TopicPartition::new(kr_tui::probe::TOPIC, PartitionId(0));
-    let victim =
-        screen.world().partition(&place).and_then(|found| found.leader).expect("the partition has a leader");
+    let partition = TopicPartition::new(kr_tui::probe::TOPIC, PartitionId(0));
+    let victim = screen
+        .world()
+        .partition(&partition)
+        .and_then(|found| found.leader)
+        .expect("the partition has a leader");
     act(&cluster, Action::Kill, victim).await;
     screen.shows("KILLED").await;
     let before = acknowledged(&screen);

@@ -213,13 +213,14 @@ fn signals_end_the_program_and_restore_the_terminal() {
 #[test]
 fn panic_in_any_thread_ends_the_program_with_a_readable_message() {
     let cluster = cluster();
-    for place in ["renderer", "core"] {
+    for component in ["renderer", "core"] {
         let arguments = arguments(&cluster);
         let arguments = arguments.each_ref().map(|arg| &**arg);
-        let mut terminal = Terminal::start(env!("CARGO_BIN_EXE_kr"), &arguments, &[("KR_TUI_PANIC", place)]);
+        let mut terminal =
+            Terminal::start(env!("CARGO_BIN_EXE_kr"), &arguments, &[("KR_TUI_PANIC", component)]);
         assert_eq!(terminal.end().code(), Some(101));
         terminal.assert_restored();
-        terminal.wait_text(&format!("a panic was wanted in the {place}"));
+        terminal.wait_text(&format!("a panic was wanted in the {component}"));
     }
 }
 

@@ -48,8 +48,8 @@ impl ConfigOp {
             Self::Subtract(fewer) => {
                 let mut all: Vec<&str> = before().collect();
                 for item in list_items(fewer) {
-                    if let Some(place) = all.iter().position(|known| *known == item) {
-                        all.remove(place);
+                    if let Some(index) = all.iter().position(|known| *known == item) {
+                        all.remove(index);
                     }
                 }
                 Some(all.join(","))
@@ -132,9 +132,9 @@ impl Client {
                 }
             }
         }
-        let places: BTreeMap<&ConfigTarget, usize> =
+        let indexes: BTreeMap<&ConfigTarget, usize> =
             changes.iter().map(|(target, _)| target).zip(0..).collect();
-        results.sort_by_cached_key(|(target, _)| places.get(target).copied());
+        results.sort_by_cached_key(|(target, _)| indexes.get(target).copied());
         Ok(results)
     }
 

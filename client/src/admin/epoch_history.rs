@@ -115,20 +115,20 @@ impl Client {
     /// Returns the leader epochs of a partition, starting with the latest one, with at most `max_steps` requests.
     pub async fn epoch_history(
         &self,
-        place: &TopicPartition,
+        topic_partition: &TopicPartition,
         latest: LeaderEpoch,
         log_start: Offset,
         max_steps: usize,
     ) -> Result<EpochHistory, Error> {
         let mut walk = EpochWalk::new(latest, log_start, max_steps);
         while let Some(epoch) = walk.question() {
-            let what = format!("look up epoch {epoch} of {place}");
-            let route = Route::Leader(&place.topic, place.partition);
+            let what = format!("look up epoch {epoch} of {topic_partition}");
+            let route = Route::Leader(&topic_partition.topic, topic_partition.partition);
             let answer = self
                 .request(
                     route,
                     &what,
-                    |version| request(place, epoch, version),
+                    |version| request(topic_partition, epoch, version),
                     |response| {
                         let mut ends = response.topics.iter().flat_map(|topic| &topic.partitions);
                         ends.try_for_each(|end| check_code(what.clone(), end.error_code, None))
@@ -142,13 +142,17 @@ impl Client {
     }
 }
 
-fn request(place: &TopicPartition, epoch: LeaderEpoch, version: i16) -> OffsetForLeaderEpochRequest {
+fn request(
+    topic_partition: &TopicPartition,
+    epoch: LeaderEpoch,
+    version: i16,
+) -> OffsetForLeaderEpochRequest {
     let partition = OffsetForLeaderPartition::default()
-        .with_partition(place.partition.0)
+        .with_partition(topic_partition.partition.0)
         .with_current_leader_epoch(-1)
         .with_leader_epoch(epoch.0);
     let topic = OffsetForLeaderTopic::default()
-        .with_topic(TopicName(wire_text(&place.topic)))
+        .with_topic(TopicName(wire_text(&topic_partition.topic)))
         .with_partitions(vec![partition]);
     let request = OffsetForLeaderEpochRequest::default().with_topics(vec![topic]);
     if version >= 3 { request.with_replica_id(BrokerId(DEBUGGING_REPLICA_ID)) } else { request }

@@ -22,7 +22,7 @@ const STATE_TOPIC: &str = "__transaction_state";
 #[derive(Clone, Debug)]
 pub struct OpenTransaction {
     /// Partition.
-    pub place: TopicPartition,
+    pub topic_partition: TopicPartition,
     /// Producer of the transaction.
     pub producer: ActiveProducer,
     /// Transactional id of the producer, if a coordinator lists it.
@@ -88,7 +88,7 @@ impl Client {
     /// since 1970. The metadata of the topics must be known.
     pub async fn open_transactions(
         &self,
-        places: &BTreeSet<TopicPartition>,
+        partitions: &BTreeSet<TopicPartition>,
         before_ms: i64,
     ) -> OpenTransactions {
         let mut found = OpenTransactions::default();
@@ -96,16 +96,16 @@ impl Client {
             producer.transaction_start.is_some()
                 && producer.last_timestamp_ms.is_none_or(|last| last < before_ms)
         };
-        for (place, producers) in self.describe_producers(places, None).await {
+        for (partition, producers) in self.describe_producers(partitions, None).await {
             let open = |producer| OpenTransaction {
-                place: place.clone(),
+                topic_partition: partition.clone(),
                 producer,
                 transactional_id: None,
                 verdict: TransactionVerdict::Alive,
             };
             match producers {
                 Ok(producers) => found.transactions.extend(producers.into_iter().filter(is_wanted).map(open)),
-                Err(error) => found.failures.push((place.to_string(), error)),
+                Err(error) => found.failures.push((partition.to_string(), error)),
             }
         }
         if !found.transactions.is_empty() {
@@ -185,9 +185,9 @@ impl Client {
     /// Removes transactions that only seem to hang because they ended while the coordinators were asked.
     async fn drop_ended(&self, found: &mut OpenTransactions) {
         let hanging = found.transactions.iter().filter(|open| open.hang_reason().is_some());
-        let places: BTreeSet<TopicPartition> = hanging.map(|open| open.place.clone()).collect();
-        let now = self.describe_producers(&places, None).await;
-        found.transactions.retain_mut(|open| match now.get(&open.place) {
+        let partitions: BTreeSet<TopicPartition> = hanging.map(|open| open.topic_partition.clone()).collect();
+        let now = self.describe_producers(&partitions, None).await;
+        found.transactions.retain_mut(|open| match now.get(&open.topic_partition) {
             Some(Ok(producers)) if open.hang_reason().is_some() => producers.iter().any(|producer| {
                 (producer.id, producer.transaction_start)
                     == (open.producer.id, open.producer.transaction_start)
@@ -204,7 +204,7 @@ impl Client {
 /// Compares an open transaction with the entry of its coordinator.
 fn verdict(open: &OpenTransaction, known: &TransactionDescription) -> TransactionVerdict {
     // The coordinator keeps the partition until it has written all markers.
-    if known.partitions.contains(&open.place) && known.producer_id == open.producer.id {
+    if known.partitions.contains(&open.topic_partition) && known.producer_id == open.producer.id {
         return TransactionVerdict::Alive;
     }
     let is_newer =
@@ -231,12 +231,17 @@ mod tests {
             coordinator_epoch: None,
             transaction_start: Some(Offset(5)),
         };
-        let place = TopicPartition::new("t", PartitionId(0));
-        OpenTransaction { place, producer, transactional_id: None, verdict: TransactionVerdict::Alive }
+        let topic_partition = TopicPartition::new("t", PartitionId(0));
+        OpenTransaction {
+            topic_partition,
+            producer,
+            transactional_id: None,
+            verdict: TransactionVerdict::Alive,
+        }
     }
 
     fn known(producer_id: i64, producer_epoch: i16, partitions: &[i32]) -> TransactionDescription {
-        let place = |index: &i32| TopicPartition::new("t", PartitionId(*index));
+        let partition = |index: &i32| TopicPartition::new("t", PartitionId(*index));
         TransactionDescription {
             coordinator: None,
             state: "Ongoing".to_owned(),
@@ -244,7 +249,7 @@ mod tests {
             producer_epoch,
             timeout_ms: 60_000,
             started_ms: None,
-            partitions: partitions.iter().map(place).collect(),
+            partitions: partitions.iter().map(partition).collect(),
         }
     }
 

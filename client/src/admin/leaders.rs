@@ -28,25 +28,25 @@ impl Client {
         let mut done = PartitionResult::new();
         for attempt in 0.. {
             let mut last = None;
-            for (place, result) in ask(left.clone(), tries.wait()).await {
+            for (partition, result) in ask(left.clone(), tries.wait()).await {
                 match result {
                     Err(error) if is_retriable(&error, attempt) => last = Some(error),
                     result => {
-                        left.remove(&place);
-                        done.insert(place, result);
+                        left.remove(&partition);
+                        done.insert(partition, result);
                     }
                 }
             }
             let Some(error) = last else { break };
             if let Err(error) = tries.again(error, Route::Any).await {
                 let reason = error.to_string();
-                done.extend(left.into_keys().map(|place| {
-                    let what = what(&place);
-                    (place, Err(Error::Records { what, reason: reason.clone() }))
+                done.extend(left.into_keys().map(|partition| {
+                    let what = what(&partition);
+                    (partition, Err(Error::Records { what, reason: reason.clone() }))
                 }));
                 break;
             }
-            let names: Vec<&str> = left.keys().map(|place| &*place.topic).collect();
+            let names: Vec<&str> = left.keys().map(|partition| &*partition.topic).collect();
             if let Err(error) = self.refresh(Topics::Named(&names), tries.wait()).await {
                 tracing::debug!(%error, "the metadata did not change");
             }
@@ -57,7 +57,7 @@ impl Client {
     /// Sends one request to each leader. Partitions without a leader get the error `no_leader`.
     pub(super) async fn ask_each_leader<V, T: Send + 'static, F>(
         &self,
-        places: impl IntoIterator<Item = (TopicPartition, V)>,
+        partitions: impl IntoIterator<Item = (TopicPartition, V)>,
         no_leader: impl Fn(&TopicPartition) -> Error,
         ask: impl Fn(Client, NodeId, Vec<(TopicPartition, V)>) -> F,
     ) -> PartitionResult<T>
@@ -66,16 +66,16 @@ impl Client {
     {
         let mut results = PartitionResult::new();
         let mut by_leader: BTreeMap<NodeId, Vec<(TopicPartition, V)>> = BTreeMap::new();
-        for (place, value) in places {
-            let leader = self.view().leader(&place.topic, place.partition);
+        for (topic_partition, value) in partitions {
+            let leader = self.view().leader(&topic_partition.topic, topic_partition.partition);
             if let Some((leader, _)) = leader {
-                by_leader.entry(leader).or_default().push((place, value));
+                by_leader.entry(leader).or_default().push((topic_partition, value));
             } else {
-                let error = no_leader(&place);
-                results.insert(place, Err(error));
+                let error = no_leader(&topic_partition);
+                results.insert(topic_partition, Err(error));
             }
         }
-        let asked = by_leader.into_iter().map(|(leader, places)| ask(self.clone(), leader, places));
+        let asked = by_leader.into_iter().map(|(leader, partitions)| ask(self.clone(), leader, partitions));
         results.extend(all_results(asked.collect()).await.into_iter().flatten());
         results
     }

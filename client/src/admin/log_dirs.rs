@@ -127,9 +127,9 @@ impl Client {
         let answer = self.ask(Route::Broker(broker), &what, build).await?;
         let results = answer.response.results;
         let results = by_partition(results, |t| (t.topic_name, t.partitions), |p| p.partition_index);
-        let result = |(place, result): (TopicPartition, AlterReplicaLogDirPartitionResult)| {
-            let what = format!("move {place} of broker {broker}");
-            (place, check_code(what, result.error_code, None))
+        let result = |(partition, result): (TopicPartition, AlterReplicaLogDirPartitionResult)| {
+            let what = format!("move {partition} of broker {broker}");
+            (partition, check_code(what, result.error_code, None))
         };
         Ok(results.map(result).collect())
     }

@@ -119,8 +119,8 @@ pub(crate) fn topics_of<'a, P, T>(
     topic: impl Fn(TopicName, Vec<P>) -> T,
 ) -> Vec<T> {
     let mut topics: BTreeMap<&str, Vec<P>> = BTreeMap::new();
-    for (place, partition) in partitions {
-        topics.entry(&place.topic).or_default().push(partition);
+    for (topic_partition, partition) in partitions {
+        topics.entry(&topic_partition.topic).or_default().push(partition);
     }
     topics.into_iter().map(|(name, partitions)| topic(TopicName(wire_text(name)), partitions)).collect()
 }
@@ -134,8 +134,8 @@ fn by_partition<T, P>(
     topics.into_iter().flat_map(move |topic| {
         let (name, partitions) = split(topic);
         let name: Arc<str> = name.as_str().into();
-        let place = move |p: &P| TopicPartition::new(Arc::clone(&name), PartitionId(index(p)));
-        partitions.into_iter().map(move |p| (place(&p), p))
+        let partition = move |p: &P| TopicPartition::new(Arc::clone(&name), PartitionId(index(p)));
+        partitions.into_iter().map(move |p| (partition(&p), p))
     })
 }
 

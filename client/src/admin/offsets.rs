@@ -103,20 +103,20 @@ impl Client {
     /// Looks up positions in partitions, with retries until the deadline. The result contains every partition.
     pub async fn offsets(
         &self,
-        places: &[(TopicPartition, OffsetSpec)],
+        partitions: &[(TopicPartition, OffsetSpec)],
         isolation: IsolationLevel,
     ) -> BTreeMap<TopicPartition, Result<FoundOffset, Error>> {
-        self.find_offsets(places, isolation, RetryLimit::Deadline).await
+        self.find_offsets(partitions, isolation, RetryLimit::Deadline).await
     }
 
     /// Like [`Client::offsets`], but a partition without a leader fails immediately. For examining an unhealthy
     /// cluster.
     pub async fn offsets_now(
         &self,
-        places: &[(TopicPartition, OffsetSpec)],
+        partitions: &[(TopicPartition, OffsetSpec)],
         isolation: IsolationLevel,
     ) -> BTreeMap<TopicPartition, Result<FoundOffset, Error>> {
-        self.find_offsets(places, isolation, RetryLimit::None).await
+        self.find_offsets(partitions, isolation, RetryLimit::None).await
     }
 
     /// Looks up positions in the logs of one broker, without retries. The broker need not be the leader. The end offset
@@ -124,10 +124,10 @@ impl Client {
     pub async fn offsets_of_replica(
         &self,
         broker: NodeId,
-        places: &[(TopicPartition, OffsetSpec)],
+        partitions: &[(TopicPartition, OffsetSpec)],
     ) -> BTreeMap<TopicPartition, Result<FoundOffset, Error>> {
         let wait = self.options().request_timeout.min(self.options().timeout);
-        self.clone().ask_broker(broker, places.to_vec(), LookupRole::Debugger, wait).await
+        self.clone().ask_broker(broker, partitions.to_vec(), LookupRole::Debugger, wait).await
     }
 
     /// Looks up positions on one broker as a consumer, without retries. The end offset is the high watermark. Fails for
@@ -135,33 +135,34 @@ impl Client {
     pub async fn offsets_at_leader(
         &self,
         leader: NodeId,
-        places: &[(TopicPartition, OffsetSpec)],
+        partitions: &[(TopicPartition, OffsetSpec)],
     ) -> BTreeMap<TopicPartition, Result<FoundOffset, Error>> {
         let wait = self.options().request_timeout.min(self.options().timeout);
         let asker = LookupRole::Consumer(IsolationLevel::ReadUncommitted);
-        self.clone().ask_broker(leader, places.to_vec(), asker, wait).await
+        self.clone().ask_broker(leader, partitions.to_vec(), asker, wait).await
     }
 
     async fn find_offsets(
         &self,
-        places: &[(TopicPartition, OffsetSpec)],
+        partitions: &[(TopicPartition, OffsetSpec)],
         isolation: IsolationLevel,
         limit: RetryLimit,
     ) -> FoundOffsets {
-        let places: BTreeMap<TopicPartition, OffsetSpec> = places.iter().cloned().collect();
+        let partitions: BTreeMap<TopicPartition, OffsetSpec> = partitions.iter().cloned().collect();
         let tries = RetryLoop::new(self, "look up offsets");
-        self.learn_topics(places.keys()).await;
+        self.learn_topics(partitions.keys()).await;
         let is_retriable = |error: &Error, attempt| is_retriable(error, attempt, limit);
-        let ask = |places, wait| self.ask_leaders(places, isolation, wait);
-        self.ask_until_done(tries, places, error_subject, is_retriable, ask).await
+        let ask = |partitions, wait| self.ask_leaders(partitions, isolation, wait);
+        self.ask_until_done(tries, partitions, error_subject, is_retriable, ask).await
     }
 
-    /// Requests the metadata of unknown topics. `places` must be in ascending order.
-    pub(super) async fn learn_topics(&self, places: impl Iterator<Item = &TopicPartition>) {
+    /// Requests the metadata of unknown topics. `partitions` must be in ascending order.
+    pub(super) async fn learn_topics(&self, partitions: impl Iterator<Item = &TopicPartition>) {
         let unknown: Vec<&str> = {
             let view = self.view();
             let is_unknown = |name: &&str| view.topic(name).is_none();
-            let mut names: Vec<&str> = places.map(|place| &*place.topic).filter(is_unknown).collect();
+            let mut names: Vec<&str> =
+                partitions.map(|partition| &*partition.topic).filter(is_unknown).collect();
             names.dedup();
             names
         };
@@ -174,40 +175,42 @@ impl Client {
     /// Sends one request to each leader. The result contains every partition.
     pub(crate) async fn ask_leaders(
         &self,
-        places: BTreeMap<TopicPartition, OffsetSpec>,
+        partitions: BTreeMap<TopicPartition, OffsetSpec>,
         isolation: IsolationLevel,
         wait: Duration,
     ) -> FoundOffsets {
-        let no_leader = |place: &TopicPartition| {
+        let no_leader = |topic_partition: &TopicPartition| {
             let view = self.view();
-            let partition = view.topic(&place.topic).and_then(|topic| topic.partition(place.partition));
+            let partition = view
+                .topic(&topic_partition.topic)
+                .and_then(|topic| topic.partition(topic_partition.partition));
             let code = match partition {
                 Some(_) => ErrorCode::LEADER_NOT_AVAILABLE,
                 None => ErrorCode::UNKNOWN_TOPIC_OR_PARTITION,
             };
-            refused(place, code)
+            refused(topic_partition, code)
         };
         let asker = LookupRole::Consumer(isolation);
-        let ask = |client: Self, leader, places| client.ask_broker(leader, places, asker, wait);
-        self.ask_each_leader(places, no_leader, ask).await
+        let ask = |client: Self, leader, partitions| client.ask_broker(leader, partitions, asker, wait);
+        self.ask_each_leader(partitions, no_leader, ask).await
     }
 
     async fn ask_broker(
         self,
         broker: NodeId,
-        mut places: Vec<(TopicPartition, OffsetSpec)>,
+        mut partitions: Vec<(TopicPartition, OffsetSpec)>,
         asker: LookupRole,
         wait: Duration,
     ) -> FoundOffsets {
-        let newest = places.iter().map(|(_, at)| at.first_version()).max().unwrap_or(1);
+        let newest = partitions.iter().map(|(_, at)| at.first_version()).max().unwrap_or(1);
         let mut found = FoundOffsets::new();
         if newest > 1 {
-            found = self.set_aside_unsupported(broker, &mut places).await;
-            if places.is_empty() {
+            found = self.set_aside_unsupported(broker, &mut partitions).await;
+            if partitions.is_empty() {
                 return found;
             }
         }
-        let build = |_| request(&places, asker);
+        let build = |_| request(&partitions, asker);
         let answered =
             self.once::<ListOffsetsRequest>(Route::Broker(broker), ConnectionUse::Control, wait, build).await;
         match answered {
@@ -215,12 +218,12 @@ impl Client {
                 let topics = answer.response.topics;
                 let mut results: BTreeMap<_, _> =
                     by_partition(topics, |t| (t.name, t.partitions), |p| p.partition_index).collect();
-                for (place, _) in places {
-                    let result = match results.remove(&place) {
-                        Some(result) => found_offset(&place, &result),
-                        None => Err(refused(&place, ErrorCode::UNKNOWN_SERVER_ERROR)),
+                for (partition, _) in partitions {
+                    let result = match results.remove(&partition) {
+                        Some(result) => found_offset(&partition, &result),
+                        None => Err(refused(&partition, ErrorCode::UNKNOWN_SERVER_ERROR)),
                     };
-                    found.insert(place, result);
+                    found.insert(partition, result);
                 }
             }
             Err(error) => {
@@ -228,13 +231,13 @@ impl Client {
                 let stays = error.code().is_none() && retry::after(&error, 0) == RetryDecision::GiveUp;
                 let code = error.code().unwrap_or(ErrorCode::NETWORK_EXCEPTION);
                 let reason = error.to_string();
-                for (place, _) in places {
-                    let what = error_subject(&place);
+                for (partition, _) in partitions {
+                    let what = error_subject(&partition);
                     let refusal = match stays {
                         true => Error::Records { what, reason: reason.clone() },
                         false => Error::broker(what, code, Some(&reason)),
                     };
-                    found.insert(place, Err(refusal));
+                    found.insert(partition, Err(refusal));
                 }
             }
         }
@@ -245,7 +248,7 @@ impl Client {
     async fn set_aside_unsupported(
         &self,
         broker: NodeId,
-        places: &mut Vec<(TopicPartition, OffsetSpec)>,
+        partitions: &mut Vec<(TopicPartition, OffsetSpec)>,
     ) -> FoundOffsets {
         let Ok(versions) = self.node_versions(Route::Broker(broker)).await else {
             return FoundOffsets::new();
@@ -255,11 +258,11 @@ impl Client {
             return FoundOffsets::new();
         };
         let (too_new, rest) =
-            std::mem::take(places).into_iter().partition(|(_, at)| at.first_version() > version);
-        *places = rest;
-        let unsupported = |(place, _): (TopicPartition, OffsetSpec)| {
-            let refusal = refused(&place, ErrorCode::UNSUPPORTED_VERSION);
-            (place, Err(refusal))
+            std::mem::take(partitions).into_iter().partition(|(_, at)| at.first_version() > version);
+        *partitions = rest;
+        let unsupported = |(partition, _): (TopicPartition, OffsetSpec)| {
+            let refusal = refused(&partition, ErrorCode::UNSUPPORTED_VERSION);
+            (partition, Err(refusal))
         };
         Vec::into_iter(too_new).map(unsupported).collect()
     }
@@ -275,18 +278,18 @@ pub(super) fn is_retriable(error: &Error, attempt: u32, limit: RetryLimit) -> bo
     }
 }
 
-fn error_subject(place: &TopicPartition) -> String {
-    format!("look up an offset of {place}")
+fn error_subject(partition: &TopicPartition) -> String {
+    format!("look up an offset of {partition}")
 }
 
-fn refused(place: &TopicPartition, code: ErrorCode) -> Error {
-    Error::broker(error_subject(place), code, None)
+fn refused(partition: &TopicPartition, code: ErrorCode) -> Error {
+    Error::broker(error_subject(partition), code, None)
 }
 
-fn request(places: &[(TopicPartition, OffsetSpec)], asker: LookupRole) -> ListOffsetsRequest {
-    let partitions = places.iter().map(|(place, at)| {
-        let partition = ListOffsetsPartition::default().with_partition_index(place.partition.0);
-        (place, partition.with_current_leader_epoch(-1).with_timestamp(at.to_wire()))
+fn request(topic_partitions: &[(TopicPartition, OffsetSpec)], asker: LookupRole) -> ListOffsetsRequest {
+    let partitions = topic_partitions.iter().map(|(topic_partition, at)| {
+        let partition = ListOffsetsPartition::default().with_partition_index(topic_partition.partition.0);
+        (topic_partition, partition.with_current_leader_epoch(-1).with_timestamp(at.to_wire()))
     });
     let topics = topics_of(partitions, |name, partitions| {
         ListOffsetsTopic::default().with_name(name).with_partitions(partitions)
@@ -301,8 +304,11 @@ fn request(places: &[(TopicPartition, OffsetSpec)], asker: LookupRole) -> ListOf
         .with_topics(topics)
 }
 
-fn found_offset(place: &TopicPartition, result: &ListOffsetsPartitionResponse) -> Result<FoundOffset, Error> {
-    ErrorCode(result.error_code).ok().map_err(|code| refused(place, code))?;
+fn found_offset(
+    partition: &TopicPartition,
+    result: &ListOffsetsPartitionResponse,
+) -> Result<FoundOffset, Error> {
+    ErrorCode(result.error_code).ok().map_err(|code| refused(partition, code))?;
     Ok(FoundOffset {
         offset: Offset::from_wire(result.offset),
         timestamp_ms: Some(result.timestamp).filter(|ms| *ms >= 0),

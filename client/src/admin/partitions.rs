@@ -44,9 +44,10 @@ impl Client {
             self.require::<ElectLeadersRequest>(1).await?;
         }
         let topics = partitions.map(|partitions| {
-            topics_of(partitions.iter().map(|place| (place, place.partition.0)), |name, partitions| {
-                TopicPartitions::default().with_topic(name).with_partitions(partitions)
-            })
+            topics_of(
+                partitions.iter().map(|topic_partition| (topic_partition, topic_partition.partition.0)),
+                |name, partitions| TopicPartitions::default().with_topic(name).with_partitions(partitions),
+            )
         });
         let build = |version| {
             let request = ElectLeadersRequest::default()
@@ -60,9 +61,9 @@ impl Client {
         let answer = self.ask(Route::Controller, what, build).await?;
         let results = answer.response.replica_election_results;
         let results = by_partition(results, |t| (t.topic, t.partition_result), |p| p.partition_id);
-        let result = |(place, result): (TopicPartition, PartitionElectionResult)| {
-            let what = format!("elect a leader of {place}");
-            (place, check_code(what, result.error_code, result.error_message.as_ref()))
+        let result = |(topic_partition, result): (TopicPartition, PartitionElectionResult)| {
+            let what = format!("elect a leader of {topic_partition}");
+            (topic_partition, check_code(what, result.error_code, result.error_message.as_ref()))
         };
         Ok(results.map(result).collect())
     }
@@ -77,8 +78,9 @@ impl Client {
     ) -> PartitionResult<Offset> {
         let tries = RetryLoop::new(self, "delete records");
         let is_retriable = |error: &Error, attempt| is_retriable(error, attempt, RetryLimit::Deadline);
-        let no_leader =
-            |place: &TopicPartition| Error::broker(deletion(place), ErrorCode::LEADER_NOT_AVAILABLE, None);
+        let no_leader = |partition: &TopicPartition| {
+            Error::broker(deletion(partition), ErrorCode::LEADER_NOT_AVAILABLE, None)
+        };
         let ask = |before, _| self.ask_each_leader(before, no_leader, Self::ask_leader_to_delete);
         self.ask_until_done(tries, before.clone(), deletion, is_retriable, ask).await
     }
@@ -90,9 +92,10 @@ impl Client {
     ) -> PartitionResult<Offset> {
         let what = format!("delete records on broker {leader}");
         let timeout_ms = i32::try_from(self.options().request_timeout.as_millis()).unwrap_or(i32::MAX);
-        let partitions = before.iter().map(|(place, offset)| {
-            let partition = DeleteRecordsPartition::default().with_partition_index(place.partition.0);
-            (place, partition.with_offset(offset.map_or(-1, |offset| offset.0)))
+        let partitions = before.iter().map(|(topic_partition, offset)| {
+            let partition =
+                DeleteRecordsPartition::default().with_partition_index(topic_partition.partition.0);
+            (topic_partition, partition.with_offset(offset.map_or(-1, |offset| offset.0)))
         });
         let topics = topics_of(partitions, |name, partitions| {
             DeleteRecordsTopic::default().with_name(name).with_partitions(partitions)
@@ -105,23 +108,23 @@ impl Client {
             Ok(answer) => {
                 let topics = answer.response.topics;
                 let deleted = by_partition(topics, |t| (t.name, t.partitions), |p| p.partition_index);
-                results.extend(deleted.map(|(place, partition)| {
-                    let result = check_code(deletion(&place), partition.error_code, None);
-                    (place, result.map(|()| Offset(partition.low_watermark)))
+                results.extend(deleted.map(|(topic_partition, partition)| {
+                    let result = check_code(deletion(&topic_partition), partition.error_code, None);
+                    (topic_partition, result.map(|()| Offset(partition.low_watermark)))
                 }));
-                for (place, _) in before {
-                    let what = deletion(&place);
-                    results.entry(place).or_insert_with(|| Err(missing_in_response(what)));
+                for (topic_partition, _) in before {
+                    let what = deletion(&topic_partition);
+                    results.entry(topic_partition).or_insert_with(|| Err(missing_in_response(what)));
                 }
             }
             Err(error) => {
                 let reason = error.to_string();
-                results.extend(before.into_iter().map(|(place, _)| {
+                results.extend(before.into_iter().map(|(topic_partition, _)| {
                     let refusal = match error.code() {
-                        Some(code) => Error::broker(deletion(&place), code, Some(&reason)),
-                        None => Error::Records { what: deletion(&place), reason: reason.clone() },
+                        Some(code) => Error::broker(deletion(&topic_partition), code, Some(&reason)),
+                        None => Error::Records { what: deletion(&topic_partition), reason: reason.clone() },
                     };
-                    (place, Err(refusal))
+                    (topic_partition, Err(refusal))
                 }));
             }
         }
@@ -129,6 +132,6 @@ impl Client {
     }
 }
 
-fn deletion(place: &TopicPartition) -> String {
-    format!("delete records of {place}")
+fn deletion(partition: &TopicPartition) -> String {
+    format!("delete records of {partition}")
 }

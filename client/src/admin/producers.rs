@@ -40,13 +40,13 @@ impl Client {
         partitions: &BTreeSet<TopicPartition>,
         broker: Option<NodeId>,
     ) -> PartitionResult<Vec<ActiveProducer>> {
-        let places = partitions.iter().map(|place| (place.clone(), ()));
-        let no_leader = |place: &TopicPartition| {
-            Error::broker(error_subject(place), ErrorCode::LEADER_NOT_AVAILABLE, None)
+        let topic_partitions = partitions.iter().map(|partition| (partition.clone(), ()));
+        let no_leader = |partition: &TopicPartition| {
+            Error::broker(error_subject(partition), ErrorCode::LEADER_NOT_AVAILABLE, None)
         };
         let results = match broker.filter(|_| !partitions.is_empty()) {
-            Some(broker) => self.clone().producers_on(broker, places.collect()).await,
-            None => self.ask_each_leader(places, no_leader, Self::producers_on).await,
+            Some(broker) => self.clone().producers_on(broker, topic_partitions.collect()).await,
+            None => self.ask_each_leader(topic_partitions, no_leader, Self::producers_on).await,
         };
         self.note_denials("producers", results.values());
         results
@@ -55,12 +55,12 @@ impl Client {
     async fn producers_on(
         self,
         broker: NodeId,
-        places: Vec<(TopicPartition, ())>,
+        partitions: Vec<(TopicPartition, ())>,
     ) -> PartitionResult<Vec<ActiveProducer>> {
-        let topics =
-            topics_of(places.iter().map(|(place, ())| (place, place.partition.0)), |name, indexes| {
-                TopicRequest::default().with_name(name).with_partition_indexes(indexes)
-            });
+        let topics = topics_of(
+            partitions.iter().map(|(topic_partition, ())| (topic_partition, topic_partition.partition.0)),
+            |name, indexes| TopicRequest::default().with_name(name).with_partition_indexes(indexes),
+        );
         let build = |_| DescribeProducersRequest::default().with_topics(topics.clone());
         let call = format!("list the producers of partitions on broker {broker}");
         let answered = self.ask(Route::Broker(broker), &call, build).await;
@@ -69,20 +69,23 @@ impl Client {
             Ok(answer) => {
                 let topics = answer.response.topics;
                 let found = by_partition(topics, |t| (t.name, t.partitions), |p| p.partition_index);
-                results.extend(found.map(|(place, found)| {
-                    let checked =
-                        check_code(error_subject(&place), found.error_code, found.error_message.as_ref());
+                results.extend(found.map(|(topic_partition, found)| {
+                    let checked = check_code(
+                        error_subject(&topic_partition),
+                        found.error_code,
+                        found.error_message.as_ref(),
+                    );
                     let mut producers: Vec<_> = found.active_producers.iter().map(producer).collect();
                     producers.sort_by_key(|producer| producer.id);
-                    (place, checked.map(|()| producers))
+                    (topic_partition, checked.map(|()| producers))
                 }));
                 None
             }
             Err(error) => Some(error),
         };
-        for (place, ()) in places {
-            let what = error_subject(&place);
-            results.entry(place).or_insert_with(|| match &failure {
+        for (topic_partition, ()) in partitions {
+            let what = error_subject(&topic_partition);
+            results.entry(topic_partition).or_insert_with(|| match &failure {
                 Some(error) => Err(repeat(error, &what)),
                 None => Err(missing_in_response(what)),
             });
@@ -91,8 +94,8 @@ impl Client {
     }
 }
 
-fn error_subject(place: &TopicPartition) -> String {
-    format!("list the producers of {place}")
+fn error_subject(partition: &TopicPartition) -> String {
+    format!("list the producers of {partition}")
 }
 
 fn producer(state: &ProducerState) -> ActiveProducer {

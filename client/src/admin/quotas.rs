@@ -17,8 +17,8 @@ pub struct QuotaEntity(pub BTreeMap<String, Option<String>>);
 
 impl std::fmt::Display for QuotaEntity {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        for (place, (kind, name)) in self.0.iter().rev().enumerate() {
-            let separator = if place > 0 { ", " } else { "" };
+        for (index, (kind, name)) in self.0.iter().rev().enumerate() {
+            let separator = if index > 0 { ", " } else { "" };
             match name {
                 Some(name) => write!(f, "{separator}{kind} \"{name}\"")?,
                 None => write!(f, "{separator}default {kind}")?,

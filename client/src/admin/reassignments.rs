@@ -91,9 +91,14 @@ impl Client {
         let what = "list reassignments";
         let timeout_ms = i32::try_from(self.options().request_timeout.as_millis()).unwrap_or(i32::MAX);
         let topics = partitions.map(|partitions| {
-            topics_of(partitions.iter().map(|place| (place, place.partition.0)), |name, indexes| {
-                ListPartitionReassignmentsTopics::default().with_name(name).with_partition_indexes(indexes)
-            })
+            topics_of(
+                partitions.iter().map(|topic_partition| (topic_partition, topic_partition.partition.0)),
+                |name, indexes| {
+                    ListPartitionReassignmentsTopics::default()
+                        .with_name(name)
+                        .with_partition_indexes(indexes)
+                },
+            )
         });
         let build = |_| {
             ListPartitionReassignmentsRequest::default()

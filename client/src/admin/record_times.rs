@@ -54,10 +54,10 @@ impl Client {
     /// partition.
     pub async fn record_times(
         &self,
-        places: &BTreeMap<TopicPartition, Offset>,
+        partitions: &BTreeMap<TopicPartition, Offset>,
         isolation: IsolationLevel,
     ) -> RecordTimes {
-        let mut left = places.clone();
+        let mut left = partitions.clone();
         let mut times = RecordTimes::new();
         let mut alone: Vec<TopicPartition> = Vec::new();
         self.learn_topics(left.keys()).await;
@@ -65,22 +65,22 @@ impl Client {
             if left.is_empty() {
                 break;
             }
-            for (place, step) in self.fetch_round(&left, &alone, isolation, &mut times).await {
+            for (topic_partition, step) in self.fetch_round(&left, &alone, isolation, &mut times).await {
                 match step {
                     Step::Done(outcome) => {
-                        left.remove(&place);
-                        times.insert(place, outcome);
+                        left.remove(&topic_partition);
+                        times.insert(topic_partition, outcome);
                     }
-                    Step::On(offset) => drop(left.insert(place, offset)),
-                    Step::Alone => alone.push(place),
+                    Step::On(offset) => drop(left.insert(topic_partition, offset)),
+                    Step::Alone => alone.push(topic_partition),
                 }
             }
-            left.retain(|place, _| !times.contains_key(place));
+            left.retain(|topic_partition, _| !times.contains_key(topic_partition));
         }
-        for place in left.into_keys() {
-            let what = format!("read {place}");
+        for topic_partition in left.into_keys() {
+            let what = format!("read {topic_partition}");
             let reason = format!("no record within {ROUNDS} fetches");
-            times.insert(place, Err(Error::Records { what, reason }));
+            times.insert(topic_partition, Err(Error::Records { what, reason }));
         }
         self.note_denials("timestamps of records", times.values());
         times
@@ -95,15 +95,17 @@ impl Client {
     ) -> Vec<(TopicPartition, Step)> {
         let mut by_leader: BTreeMap<NodeId, Vec<FetchRange>> = BTreeMap::new();
         let mut single: Vec<(NodeId, FetchRange)> = Vec::new();
-        for (place, from) in left {
-            let Some((leader, epoch)) = self.view().leader(&place.topic, place.partition) else {
-                let what = format!("read {place}");
+        for (topic_partition, from) in left {
+            let Some((leader, epoch)) = self.view().leader(&topic_partition.topic, topic_partition.partition)
+            else {
+                let what = format!("read {topic_partition}");
                 let refusal = Error::broker(what, ErrorCode::LEADER_NOT_AVAILABLE, None);
-                times.insert(place.clone(), Err(refusal));
+                times.insert(topic_partition.clone(), Err(refusal));
                 continue;
             };
-            let wanted = FetchRange { place: place.clone(), from: *from, epoch, last_epoch: None };
-            if alone.contains(place) {
+            let wanted =
+                FetchRange { topic_partition: topic_partition.clone(), from: *from, epoch, last_epoch: None };
+            if alone.contains(topic_partition) {
                 single.push((leader, wanted));
             } else {
                 by_leader.entry(leader).or_default().push(wanted);
@@ -143,25 +145,34 @@ fn record_response(
             let text = error.to_string();
             let code = error.code().unwrap_or(ErrorCode::NETWORK_EXCEPTION);
             let failed = |wanted: FetchRange| {
-                let error = Error::broker(format!("read {}", wanted.place), code, Some(&text));
-                (wanted.place, Step::Done(Err(error)))
+                let error = Error::broker(format!("read {}", wanted.topic_partition), code, Some(&text));
+                (wanted.topic_partition, Step::Done(Err(error)))
             };
             return wanted.into_iter().map(failed).collect();
         }
     };
     let is_alone = wanted.len() == 1;
     let from: BTreeMap<&TopicPartition, Offset> =
-        wanted.iter().map(|wanted| (&wanted.place, wanted.from)).collect();
-    let step = |(place, answer): &(TopicPartition, FetchPartitionResponse)| {
-        let from = *from.get(place)?;
-        Some((place.clone(), next_step(place, from, answer, is_alone)))
+        wanted.iter().map(|wanted| (&wanted.topic_partition, wanted.from)).collect();
+    let step = |(topic_partition, answer): &(TopicPartition, FetchPartitionResponse)| {
+        let from = *from.get(topic_partition)?;
+        Some((topic_partition.clone(), next_step(topic_partition, from, answer, is_alone)))
     };
     fetched.partitions.iter().filter_map(step).collect()
 }
 
-fn next_step(place: &TopicPartition, from: Offset, answer: &FetchPartitionResponse, is_alone: bool) -> Step {
+fn next_step(
+    topic_partition: &TopicPartition,
+    from: Offset,
+    answer: &FetchPartitionResponse,
+    is_alone: bool,
+) -> Step {
     if let Err(code) = answer.error.ok() {
-        return Step::Done(Err(Error::broker(format!("read {place} at offset {from}"), code, None)));
+        return Step::Done(Err(Error::broker(
+            format!("read {topic_partition} at offset {from}"),
+            code,
+            None,
+        )));
     }
     let Some(bytes) = answer.records.as_ref().filter(|bytes| !bytes.is_empty()) else {
         let end = answer.last_stable_offset.or(answer.high_watermark);
@@ -171,7 +182,7 @@ fn next_step(place: &TopicPartition, from: Offset, answer: &FetchPartitionRespon
     };
     match first_record(bytes, from) {
         Err(error) => {
-            let what = format!("read {place} at offset {from}");
+            let what = format!("read {topic_partition} at offset {from}");
             Step::Done(Err(Error::Records { what, reason: error.to_string() }))
         }
         Ok((Some(time), _)) => Step::Done(Ok(Some(time))),
@@ -179,7 +190,10 @@ fn next_step(place: &TopicPartition, from: Offset, answer: &FetchPartitionRespon
         Ok((None, _)) if !is_alone => Step::Alone,
         Ok((None, _)) => {
             let reason = "the batches sent do not reach the offset".to_owned();
-            Step::Done(Err(Error::Records { what: format!("read {place} at offset {from}"), reason }))
+            Step::Done(Err(Error::Records {
+                what: format!("read {topic_partition} at offset {from}"),
+                reason,
+            }))
         }
     }
 }
@@ -236,7 +250,7 @@ mod tests {
         }
     }
 
-    fn place() -> TopicPartition {
+    fn topic_partition() -> TopicPartition {
         TopicPartition { topic: Arc::from("t"), partition: PartitionId(0) }
     }
 
@@ -249,7 +263,8 @@ mod tests {
 
     #[test]
     fn timestamp_is_that_of_the_record_not_of_its_batch() {
-        let Step::Done(Ok(Some(time))) = next_step(&place(), Offset(6), &answer(Some(batch()), 7), false)
+        let Step::Done(Ok(Some(time))) =
+            next_step(&topic_partition(), Offset(6), &answer(Some(batch()), 7), false)
         else {
             panic!("no time");
         };
@@ -258,11 +273,20 @@ mod tests {
 
     #[test]
     fn gaps_are_skipped_and_incomplete_batches_are_fetched_separately() {
-        assert!(matches!(next_step(&place(), Offset(9), &answer(None, 9), false), Step::Done(Ok(None))));
-        assert!(matches!(next_step(&place(), Offset(5), &answer(None, 7), false), Step::Alone));
+        assert!(matches!(
+            next_step(&topic_partition(), Offset(9), &answer(None, 9), false),
+            Step::Done(Ok(None))
+        ));
+        assert!(matches!(next_step(&topic_partition(), Offset(5), &answer(None, 7), false), Step::Alone));
         let mut torn = batch();
         torn.truncate(torn.len() - 3);
-        assert!(matches!(next_step(&place(), Offset(5), &answer(Some(torn.clone()), 7), false), Step::Alone));
-        assert!(matches!(next_step(&place(), Offset(5), &answer(Some(torn), 7), true), Step::Done(Err(_))));
+        assert!(matches!(
+            next_step(&topic_partition(), Offset(5), &answer(Some(torn.clone()), 7), false),
+            Step::Alone
+        ));
+        assert!(matches!(
+            next_step(&topic_partition(), Offset(5), &answer(Some(torn), 7), true),
+            Step::Done(Err(_))
+        ));
     }
 }

@@ -34,7 +34,7 @@ const THROTTLED_TRIES: u32 = 10;
 #[derive(Clone, Debug)]
 pub struct ReplicaLogRequest {
     /// Partition to read.
-    pub place: TopicPartition,
+    pub topic_partition: TopicPartition,
     /// First offset to return.
     pub from: Offset,
     /// Maximum number of bytes. At least one batch is returned.
@@ -65,9 +65,9 @@ impl Client {
     ) -> Result<BTreeMap<TopicPartition, Result<ReplicaLogPart, Error>>, Error> {
         let connection = self.reach(Route::Broker(broker), ConnectionUse::Fetch).await?;
         let version = connection.choose(FETCH, "Fetch")?.min(BY_NAME);
-        let partitions = wanted.iter().map(|ReplicaLogRequest { place, from, max_bytes }| {
-            let (index, fetch_offset, max_bytes) = (place.partition, *from, *max_bytes);
-            (place, FetchPartition { index, fetch_offset, max_bytes, ..FetchPartition::default() })
+        let partitions = wanted.iter().map(|ReplicaLogRequest { topic_partition, from, max_bytes }| {
+            let (index, fetch_offset, max_bytes) = (topic_partition.partition, *from, *max_bytes);
+            (topic_partition, FetchPartition { index, fetch_offset, max_bytes, ..FetchPartition::default() })
         });
         let request = FetchRequest {
             replica: Some(FetchReplica { id: DEBUGGING_REPLICA_ID, epoch: None }),
@@ -100,9 +100,9 @@ impl Client {
         for topic in response.topics {
             let TopicRef::Name(name) = &topic.topic else { continue };
             for partition in topic.partitions {
-                let place = TopicPartition::new(name.as_str(), partition.index);
-                let part = read_response(broker, &place, partition);
-                parts.insert(place, part);
+                let topic_partition = TopicPartition::new(name.as_str(), partition.index);
+                let part = read_response(broker, &topic_partition, partition);
+                parts.insert(topic_partition, part);
             }
         }
         Ok(parts)
@@ -117,10 +117,10 @@ fn throttle_time(response: &FetchResponse) -> Option<Duration> {
 
 fn read_response(
     broker: NodeId,
-    place: &TopicPartition,
+    partition: &TopicPartition,
     answer: FetchPartitionResponse,
 ) -> Result<ReplicaLogPart, Error> {
-    let what = format!("read the log of {place} on broker {broker}");
+    let what = format!("read the log of {partition} on broker {broker}");
     answer.error.ok().map_err(|code: ErrorCode| Error::broker(what, code, None))?;
     Ok(ReplicaLogPart {
         batches: answer.records.unwrap_or_default(),

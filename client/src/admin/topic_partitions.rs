@@ -60,16 +60,17 @@ impl Client {
             for topic in &response.topics {
                 let Some(name) = &topic.name else { continue };
                 for partition in &topic.partitions {
-                    let place = TopicPartition::new(name.as_str(), PartitionId(partition.partition_index));
-                    found.insert(place, eligible(partition));
+                    let topic_partition =
+                        TopicPartition::new(name.as_str(), PartitionId(partition.partition_index));
+                    found.insert(topic_partition, eligible(partition));
                 }
             }
             let next = response.next_cursor.map(|next| {
                 Cursor::default().with_topic_name(next.topic_name).with_partition_index(next.partition_index)
             });
             // Stop if the cursor does not advance, because the loop would never end.
-            let place = |cursor: &Cursor| (cursor.topic_name.clone(), cursor.partition_index);
-            if next.is_none() || next.as_ref().map(place) <= cursor.as_ref().map(place) {
+            let topic_partition = |cursor: &Cursor| (cursor.topic_name.clone(), cursor.partition_index);
+            if next.is_none() || next.as_ref().map(topic_partition) <= cursor.as_ref().map(topic_partition) {
                 return Ok(Some(found));
             }
             cursor = next;

@@ -148,8 +148,8 @@ impl Client {
         let coordinator =
             self.view().brokers().find(|broker| broker.address == address).map(|broker| broker.id);
         let partitions = state.topics.iter().flat_map(|topic| {
-            let place = |index: &i32| TopicPartition::new(topic.topic.as_str(), PartitionId(*index));
-            topic.partitions.iter().map(place).collect::<Vec<_>>()
+            let partition = |index: &i32| TopicPartition::new(topic.topic.as_str(), PartitionId(*index));
+            topic.partitions.iter().map(partition).collect::<Vec<_>>()
         });
         Ok(TransactionDescription {
             coordinator,
@@ -178,13 +178,13 @@ impl Client {
     /// marker. Requires the permission CLUSTER_ACTION or, from Kafka 3.8 on, ALTER on the cluster.
     pub async fn abort_transaction(
         &self,
-        place: &TopicPartition,
+        topic_partition: &TopicPartition,
         producer: &ActiveProducer,
     ) -> Result<(), Error> {
-        let what = format!("abort the transaction of producer {} in {place}", producer.id);
+        let what = format!("abort the transaction of producer {} in {topic_partition}", producer.id);
         let topic = WritableTxnMarkerTopic::default()
-            .with_name(TopicName(wire_text(&place.topic)))
-            .with_partition_indexes(vec![place.partition.0]);
+            .with_name(TopicName(wire_text(&topic_partition.topic)))
+            .with_partition_indexes(vec![topic_partition.partition.0]);
         let epoch = i16::try_from(producer.epoch).map_err(|_| Error::Records {
             what: what.clone(),
             reason: format!("{} is not a valid producer epoch", producer.epoch),
@@ -197,11 +197,16 @@ impl Client {
             // Without an earlier marker of this producer in the partition, no coordinator epoch is known.
             .with_coordinator_epoch(producer.coordinator_epoch.unwrap_or(0));
         let build = |_| WriteTxnMarkersRequest::default().with_markers(vec![marker.clone()]);
-        self.request(Route::Leader(&place.topic, place.partition), &what, build, |response| {
-            let topics = response.markers.iter().flat_map(|marker| &marker.topics);
-            let mut partitions = topics.flat_map(|topic| &topic.partitions);
-            partitions.try_for_each(|partition| check_code(what.clone(), partition.error_code, None))
-        })
+        self.request(
+            Route::Leader(&topic_partition.topic, topic_partition.partition),
+            &what,
+            build,
+            |response| {
+                let topics = response.markers.iter().flat_map(|marker| &marker.topics);
+                let mut partitions = topics.flat_map(|topic| &topic.partitions);
+                partitions.try_for_each(|partition| check_code(what.clone(), partition.error_code, None))
+            },
+        )
         .await?;
         Ok(())
     }

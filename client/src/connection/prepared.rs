@@ -19,10 +19,10 @@ pub struct PreparedSecurity {
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum PrepareError {
     /// A certificate or key cannot be used.
-    #[error("cannot use {place}: {reason}")]
+    #[error("cannot use {location}: {reason}")]
     Store {
         /// File and property.
-        place: String,
+        location: String,
         /// Description of the error. Names the entry, alias or certificate if there are several.
         reason: String,
     },

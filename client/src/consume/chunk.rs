@@ -27,7 +27,7 @@ pub struct LogMarks {
 #[derive(Clone, Debug)]
 pub struct Chunk {
     /// The partition.
-    pub place: TopicPartition,
+    pub topic_partition: TopicPartition,
     /// Batches with requested records. Offsets may have gaps.
     pub batches: Vec<StoredBatch>,
     /// Offset at which the fetch started.
@@ -61,7 +61,7 @@ impl Chunk {
 /// Received batch with the range of requested records.
 #[derive(Clone, Debug)]
 pub struct StoredBatch {
-    pub(super) place: TopicPartition,
+    pub(super) topic_partition: TopicPartition,
     /// Complete batch in any record format.
     pub(super) bytes: Bytes,
     /// True if its CRC has been checked.
@@ -96,17 +96,17 @@ impl StoredBatch {
     }
 
     fn unreadable(&self, error: &BatchError) -> Error {
-        unreadable(&self.place, self.from, error)
+        unreadable(&self.topic_partition, self.from, error)
     }
 }
 
 /// Returns the error for a batch that starts at this offset.
-pub(super) fn unreadable(place: &TopicPartition, offset: Offset, error: &BatchError) -> Error {
+pub(super) fn unreadable(partition: &TopicPartition, offset: Offset, error: &BatchError) -> Error {
     let reason = match std::error::Error::source(error) {
         Some(cause) => format!("{error}: {cause}"),
         None => error.to_string(),
     };
-    Error::Records { what: format!("read {place} at offset {offset}"), reason }
+    Error::Records { what: format!("read {partition} at offset {offset}"), reason }
 }
 
 /// Decompressed batch.
@@ -120,11 +120,11 @@ pub struct OpenBatch<'a> {
 impl OpenBatch<'_> {
     /// Returns the requested records in order. Ends after an error.
     pub fn records(&self) -> impl Iterator<Item = Result<RecordRef<'_>, Error>> {
-        let StoredBatch { place, from, until, .. } = self.stored;
+        let StoredBatch { topic_partition, from, until, .. } = self.stored;
         let is_wanted = move |offset: Offset| offset >= *from && until.is_none_or(|until| offset < until);
         self.payload.records().filter_map(move |record| match record {
             Ok(record) if is_wanted(record.offset) => {
-                Some(Ok(RecordRef::of(&place.topic, place.partition, self.facts, record)))
+                Some(Ok(RecordRef::of(&topic_partition.topic, topic_partition.partition, self.facts, record)))
             }
             Ok(_) => None,
             Err(error) => Some(Err(self.stored.unreadable(&error))),

@@ -22,7 +22,7 @@ const ABORT: i16 = 0;
 
 /// Received data with the requested range.
 pub(super) struct FetchedPart<'a> {
-    pub place: &'a TopicPartition,
+    pub topic_partition: &'a TopicPartition,
     /// First requested offset.
     pub from: Offset,
     /// First offset after the requested range.
@@ -46,7 +46,7 @@ pub(super) struct DecodedPart {
 pub(super) fn decode(part: &FetchedPart<'_>, bytes: &Bytes) -> DecodedPart {
     let mut decoded = DecodedPart { batches: Vec::new(), next: part.from, last_epoch: None, damage: None };
     if let Err(error) = add_batches(&mut decoded, part, bytes) {
-        decoded.damage = Some(unreadable(part.place, decoded.next, &error));
+        decoded.damage = Some(unreadable(part.topic_partition, decoded.next, &error));
     }
     decoded
 }
@@ -62,7 +62,7 @@ fn add_batches(decoded: &mut DecodedPart, part: &FetchedPart<'_>, bytes: &Bytes)
         batch.verify_crc()?;
         if !aborted.leaves_out(&batch) && !batch.header.attributes.is_control() {
             decoded.batches.push(StoredBatch {
-                place: part.place.clone(),
+                topic_partition: part.topic_partition.clone(),
                 bytes: bytes.slice(batch.range()),
                 is_verified: true,
                 from: decoded.next,
@@ -84,12 +84,12 @@ fn add_batches(decoded: &mut DecodedPart, part: &FetchedPart<'_>, bytes: &Bytes)
 ///
 /// Fails with [`Error::Records`] if the header of a batch is invalid or the ranges are not in ascending order.
 pub(crate) fn decode_ranges(
-    place: &TopicPartition,
+    partition: &TopicPartition,
     bytes: &Bytes,
     ranges: &[(Offset, Offset)],
     batch_max_bytes: usize,
 ) -> Result<Vec<StoredBatch>, Error> {
-    let failed = |reason: String| Error::Records { what: format!("read {place}"), reason };
+    let failed = |reason: String| Error::Records { what: format!("read {partition}"), reason };
     let is_ascending = ranges.iter().all(|(first, last)| first <= last)
         && ranges.windows(2).all(|pair| pair[0].1 < pair[1].0);
     if !is_ascending {
@@ -108,7 +108,7 @@ pub(crate) fn decode_ranges(
             continue;
         }
         batches.extend(left[..within].iter().map(|(first, last)| StoredBatch {
-            place: place.clone(),
+            topic_partition: partition.clone(),
             bytes: bytes.slice(batch.range()),
             is_verified: false,
             from: start.max(*first),
@@ -204,9 +204,9 @@ mod tests {
                 first_offset: Offset(*first),
             })
             .collect();
-        let place = TopicPartition { topic: Arc::from("t"), partition: PartitionId(0) };
+        let partition = TopicPartition { topic: Arc::from("t"), partition: PartitionId(0) };
         let part = FetchedPart {
-            place: &place,
+            topic_partition: &partition,
             from: Offset(from),
             until: until.map(Offset),
             aborted: &aborted,
@@ -264,11 +264,11 @@ mod tests {
             [batch(0, &["a", "b", "c"], Codec::None), batch(3, &["d", "e"], Codec::None), marker(5, 1, 1)]
                 .concat(),
         );
-        let place = TopicPartition { topic: Arc::from("t"), partition: PartitionId(0) };
+        let partition = TopicPartition { topic: Arc::from("t"), partition: PartitionId(0) };
         let offsets = |ranges: &[(i64, i64)]| {
             let ranges: Vec<_> = ranges.iter().map(|(first, last)| (Offset(*first), Offset(*last))).collect();
             let mut offsets = Vec::new();
-            for batch in decode_ranges(&place, &bytes, &ranges, 1 << 20)? {
+            for batch in decode_ranges(&partition, &bytes, &ranges, 1 << 20)? {
                 for record in batch.open()?.records() {
                     offsets.push(record?.offset.0);
                 }
@@ -287,12 +287,17 @@ mod tests {
     fn damaged_batch_ends_the_sound_ones_and_is_named_by_its_offset() {
         let mut bytes = [batch(0, &["a", "b"], Codec::None), batch(2, &["c"], Codec::None)].concat();
         *bytes.last_mut().unwrap() ^= 1;
-        let (place, bytes) = (TopicPartition::new("t", PartitionId(4)), Bytes::from(bytes));
-        let part =
-            FetchedPart { place: &place, from: Offset(0), until: None, aborted: &[], batch_max_bytes: 1 };
+        let (partition, bytes) = (TopicPartition::new("t", PartitionId(4)), Bytes::from(bytes));
+        let part = FetchedPart {
+            topic_partition: &partition,
+            from: Offset(0),
+            until: None,
+            aborted: &[],
+            batch_max_bytes: 1,
+        };
         let decoded = decode(&part, &bytes);
         assert_eq!((decoded.batches.len(), decoded.next), (1, Offset(2)));
-        let acquired = decode_ranges(&place, &bytes, &[(Offset(0), Offset(2))], 1).unwrap();
+        let acquired = decode_ranges(&partition, &bytes, &[(Offset(0), Offset(2))], 1).unwrap();
         assert!(acquired[0].open().is_ok());
         for error in [decoded.damage.unwrap(), acquired[1].open().unwrap_err()] {
             assert!(error.to_string().starts_with("cannot read t-4 at offset 2: "), "{error}");

@@ -29,7 +29,7 @@ pub(crate) const NO_SESSION_EPOCH: i32 = -1;
 /// Range to fetch from a partition.
 #[derive(Clone, Debug)]
 pub(crate) struct FetchRange {
-    pub place: TopicPartition,
+    pub topic_partition: TopicPartition,
     pub from: Offset,
     pub epoch: Option<LeaderEpoch>,
     /// Leader epoch of the last batch before the range. With it, the leader detects that its log differs (KIP-595).
@@ -57,12 +57,12 @@ pub(crate) async fn fetch(
     let ids: BTreeMap<Arc<str>, TopicId> = {
         let view = client.view();
         let id = |wanted: &FetchRange| {
-            let topic = &wanted.place.topic;
+            let topic = &wanted.topic_partition.topic;
             Some((Arc::clone(topic), view.topic(topic)?.id?))
         };
         wanted.iter().filter_map(id).collect()
     };
-    if version >= BY_ID && wanted.iter().any(|wanted| !ids.contains_key(&wanted.place.topic)) {
+    if version >= BY_ID && wanted.iter().any(|wanted| !ids.contains_key(&wanted.topic_partition.topic)) {
         version = BY_ID - 1;
     }
     let reference = |topic: &Arc<str>| match ids.get(topic) {
@@ -110,17 +110,17 @@ pub(crate) async fn fetch(
 fn by_topic(wanted: &[FetchRange], options: &ConsumerOptions) -> Vec<(Arc<str>, Vec<FetchPartition>)> {
     let mut topics: Vec<(Arc<str>, Vec<FetchPartition>)> = Vec::new();
     let mut positions: BTreeMap<&str, usize> = BTreeMap::new();
-    for FetchRange { place, from, epoch, last_epoch } in wanted {
+    for FetchRange { topic_partition, from, epoch, last_epoch } in wanted {
         let partition = FetchPartition {
-            index: place.partition,
+            index: topic_partition.partition,
             current_leader_epoch: *epoch,
             fetch_offset: *from,
             last_fetched_epoch: *last_epoch,
             max_bytes: options.partition_max_bytes,
             ..FetchPartition::default()
         };
-        let position = *positions.entry(&place.topic).or_insert_with(|| {
-            topics.push((Arc::clone(&place.topic), Vec::new()));
+        let position = *positions.entry(&topic_partition.topic).or_insert_with(|| {
+            topics.push((Arc::clone(&topic_partition.topic), Vec::new()));
             topics.len() - 1
         });
         topics[position].1.push(partition);

@@ -78,32 +78,35 @@ impl Consumer {
     }
 
     /// Looks up the bounds of a partition whose position is out of range.
-    pub(super) fn locate_again(&mut self, place: &TopicPartition) {
-        let Some(reading) = self.readings.remove(place) else { return };
+    pub(super) fn locate_again(&mut self, partition: &TopicPartition) {
+        let Some(reading) = self.readings.remove(partition) else { return };
         let stop = reading.until.map(StopBefore::Offset);
-        let plan = ReadPlan { place: place.clone(), start: StartAt::Latest, to_the_end: false, stop };
+        let plan =
+            ReadPlan { topic_partition: partition.clone(), start: StartAt::Latest, to_the_end: false, stop };
         self.add_plan(plan, Some(Resume::OutOfRange(reading.next)));
     }
 
     fn add_plan(&mut self, plan: ReadPlan, resume: Option<Resume>) {
         let delay = RetryDelay::since(Instant::now());
-        self.locating
-            .insert(plan.place.clone(), UnlocatedPartition { plan, resume, is_asking: false, delay });
+        self.locating.insert(
+            plan.topic_partition.clone(),
+            UnlocatedPartition { plan, resume, is_asking: false, delay },
+        );
     }
 
     fn start_reading(&mut self, locating: &UnlocatedPartition, located: LocatedRange) {
-        let (place, open_transaction) = (&locating.plan.place, located.open_transaction());
+        let (partition, open_transaction) = (&locating.plan.topic_partition, located.open_transaction());
         let bounds = format!("the log starts at {} and ends at {}", located.log_start, located.log_end);
         let Some((range, notice)) = locating.resolve(located) else {
             let reason = format!("the offset is out of range: {bounds}");
             let code = ErrorCode::OFFSET_OUT_OF_RANGE;
-            return self.lose(place, Error::broker(format!("read {place}"), code, Some(&reason)));
+            return self.lose(partition, Error::broker(format!("read {partition}"), code, Some(&reason)));
         };
         for notice in notice.into_iter().chain(open_transaction) {
-            self.notify(place, notice);
+            self.notify(partition, notice);
         }
-        self.positions.entry(place.clone()).or_insert(range.from);
-        self.readings.insert(place.clone(), PartitionReader::of(range));
+        self.positions.entry(partition.clone()).or_insert(range.from);
+        self.readings.insert(partition.clone(), PartitionReader::of(range));
     }
 
     /// Requests the missing offsets from the leaders. Returns the time of the next attempt, if there is one.
@@ -111,13 +114,19 @@ impl Consumer {
         let mut wake_at: Option<Instant> = None;
         // One request per leader, so that a leader that does not respond affects only its own partitions.
         let mut by_leader: BTreeMap<Option<NodeId>, Vec<ReadPlan>> = BTreeMap::new();
-        for (place, locating) in self.locating.iter_mut().filter(|(_, locating)| !locating.is_asking) {
+        for (topic_partition, locating) in
+            self.locating.iter_mut().filter(|(_, locating)| !locating.is_asking)
+        {
             if let Some(at) = locating.delay.retry_at.filter(|at| *at > now) {
                 wake_at = Some(wake_at.map_or(at, |known| known.min(at)));
                 continue;
             }
             locating.is_asking = true;
-            let leader = self.client.view().leader(&place.topic, place.partition).map(|(leader, _)| leader);
+            let leader = self
+                .client
+                .view()
+                .leader(&topic_partition.topic, topic_partition.partition)
+                .map(|(leader, _)| leader);
             by_leader.entry(leader).or_default().push(locating.plan.clone());
         }
         for plans in by_leader.into_values() {
@@ -131,8 +140,8 @@ impl Consumer {
 
     /// Starts to read the partitions whose offsets were found. The others are retried later.
     pub(super) fn located(&mut self, found: BTreeMap<TopicPartition, Result<LocatedRange, Error>>) {
-        for (place, found) in found {
-            let Some(mut locating) = self.locating.remove(&place) else { continue };
+        for (partition, found) in found {
+            let Some(mut locating) = self.locating.remove(&partition) else { continue };
             let error = match found {
                 Ok(located) => {
                     self.start_reading(&locating, located);
@@ -141,7 +150,7 @@ impl Consumer {
                 Err(error) => error,
             };
             if retry::after(&error, locating.delay.attempt) == RetryDecision::GiveUp {
-                self.lose(&place, error);
+                self.lose(&partition, error);
                 continue;
             }
             let options = self.client.options();
@@ -152,8 +161,8 @@ impl Consumer {
             let outcome =
                 locating.delay.failed(options, locating.plan.has_end().then_some(most), Instant::now());
             self.stale_at = Some(Instant::now());
-            if self.report_failure(&place, outcome, error) {
-                self.locating.insert(place, locating);
+            if self.report_failure(&partition, outcome, error) {
+                self.locating.insert(partition, locating);
             }
         }
     }
@@ -167,8 +176,12 @@ mod tests {
 
     /// Returns the first offset and the notice for a log with the offsets 10 to 19.
     fn start(start: StartAt, resume: Option<Resume>, to_the_end: bool) -> Option<(i64, Option<ReadNotice>)> {
-        let plan =
-            ReadPlan { place: TopicPartition::new("t", PartitionId(0)), start, to_the_end, stop: None };
+        let plan = ReadPlan {
+            topic_partition: TopicPartition::new("t", PartitionId(0)),
+            start,
+            to_the_end,
+            stop: None,
+        };
         let located =
             super::super::ranges::span(&plan, [None, Some(Offset(20)), Some(Offset(10)), None, None]);
         let locating = UnlocatedPartition { plan, resume, is_asking: false, delay: RetryDelay::default() };

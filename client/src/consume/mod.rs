@@ -115,7 +115,7 @@ impl PartitionReader {
 /// Result of a fetch.
 #[derive(Debug)]
 enum RequestResult {
-    Fetched { leader: NodeId, places: Vec<TopicPartition>, outcome: Result<fetch::FetchResult, Error> },
+    Fetched { leader: NodeId, partitions: Vec<TopicPartition>, outcome: Result<fetch::FetchResult, Error> },
     Located(BTreeMap<TopicPartition, Result<LocatedRange, Error>>),
 }
 
@@ -127,14 +127,14 @@ pub enum ReadEvent {
     /// A partition is temporarily unavailable and is being retried.
     Delayed {
         /// The partition.
-        place: TopicPartition,
+        topic_partition: TopicPartition,
         /// Description of the error.
         reason: String,
     },
     /// Records of a partition are skipped, repeated or not visible.
     Notice {
         /// The partition.
-        place: TopicPartition,
+        topic_partition: TopicPartition,
         /// The reason, with the offsets.
         notice: ReadNotice,
     },
@@ -150,7 +150,7 @@ pub enum ReadEvent {
     /// A partition is given up after a permanent error or the time limit. Its earlier records have been returned.
     Lost {
         /// The partition.
-        place: TopicPartition,
+        topic_partition: TopicPartition,
         /// Error of the last attempt.
         error: Error,
     },
@@ -206,21 +206,21 @@ impl Consumer {
         self.events.clear();
         self.ready_bytes = 0;
         self.locating.clear();
-        self.positions = spans.iter().map(|span| (span.place.clone(), span.from)).collect();
+        self.positions = spans.iter().map(|span| (span.topic_partition.clone(), span.from)).collect();
         self.readings =
-            spans.into_iter().map(|span| (span.place.clone(), PartitionReader::of(span))).collect();
+            spans.into_iter().map(|span| (span.topic_partition.clone(), PartitionReader::of(span))).collect();
     }
 
     /// Stops reading a partition. Records that were already fetched are dropped.
-    pub fn finish(&mut self, place: &TopicPartition) {
-        self.readings.remove(place);
-        self.locating.remove(place);
+    pub fn finish(&mut self, partition: &TopicPartition) {
+        self.readings.remove(partition);
+        self.locating.remove(partition);
         self.events.retain(|event| match event {
-            ReadEvent::Records(chunk) if chunk.place == *place => {
+            ReadEvent::Records(chunk) if chunk.topic_partition == *partition => {
                 self.ready_bytes = self.ready_bytes.saturating_sub(chunk.size());
                 false
             }
-            ReadEvent::Lost { place: lost, .. } => lost != place,
+            ReadEvent::Lost { topic_partition: lost, .. } => lost != partition,
             _ => true,
         });
     }
@@ -274,8 +274,8 @@ impl Consumer {
             tokio::select! {
                 Some(landed) = self.flights.join_next() => match landed {
                     Ok(RequestResult::Located(found)) => self.located(found),
-                    Ok(RequestResult::Fetched { leader, places, outcome }) => {
-                        self.fetched(leader, &places, outcome)?;
+                    Ok(RequestResult::Fetched { leader, partitions, outcome }) => {
+                        self.fetched(leader, &partitions, outcome)?;
                     }
                     // Without this, its partitions would wait forever for a response.
                     Err(lost) if lost.is_panic() => std::panic::resume_unwind(lost.into_panic()),
@@ -292,54 +292,59 @@ impl Consumer {
         match event {
             ReadEvent::Records(chunk) => {
                 self.ready_bytes = self.ready_bytes.saturating_sub(chunk.size());
-                self.positions.insert(chunk.place.clone(), chunk.next);
+                self.positions.insert(chunk.topic_partition.clone(), chunk.next);
             }
-            ReadEvent::Notice { place, notice: ReadNotice::Truncated(lost) } => {
-                self.positions.insert(place.clone(), lost.start);
+            ReadEvent::Notice { topic_partition, notice: ReadNotice::Truncated(lost) } => {
+                self.positions.insert(topic_partition.clone(), lost.start);
             }
             _ => {}
         }
     }
 
-    fn notify(&mut self, place: &TopicPartition, notice: ReadNotice) {
-        self.events.push_back(ReadEvent::Notice { place: place.clone(), notice });
+    fn notify(&mut self, partition: &TopicPartition, notice: ReadNotice) {
+        self.events.push_back(ReadEvent::Notice { topic_partition: partition.clone(), notice });
     }
 
     /// Gives up a partition after a permanent error.
-    fn lose(&mut self, place: &TopicPartition, error: Error) {
-        self.readings.remove(place);
-        self.events.push_back(ReadEvent::Lost { place: place.clone(), error });
+    fn lose(&mut self, partition: &TopicPartition, error: Error) {
+        self.readings.remove(partition);
+        self.events.push_back(ReadEvent::Lost { topic_partition: partition.clone(), error });
     }
 
     /// Gives up the partitions of topics that were deleted and created again. Their offsets mean other records now.
     fn lose_recreated_topics(&mut self) {
         let view = self.client.view();
         let mut recreated = Vec::new();
-        for (place, reading) in self.readings.iter_mut().filter(|(_, reading)| !reading.is_done()) {
-            let Some(id) = view.topic(&place.topic).and_then(|topic| topic.id) else { continue };
+        for (partition, reading) in self.readings.iter_mut().filter(|(_, reading)| !reading.is_done()) {
+            let Some(id) = view.topic(&partition.topic).and_then(|topic| topic.id) else { continue };
             if *reading.topic_id.get_or_insert(id) != id {
-                recreated.push(place.clone());
+                recreated.push(partition.clone());
             }
         }
         drop(view);
-        for place in recreated {
+        for partition in recreated {
             let (code, reason) = (ErrorCode::UNKNOWN_TOPIC_ID, "the topic was deleted and created again");
-            self.lose(&place, Error::broker(format!("read {place}"), code, Some(reason)));
+            self.lose(&partition, Error::broker(format!("read {partition}"), code, Some(reason)));
         }
     }
 
     /// Stores an event for the caller. Returns false if the partition is lost.
-    fn report_failure(&mut self, place: &TopicPartition, outcome: FailureOutcome, error: Error) -> bool {
-        let (what, place) = (format!("read {place}"), place.clone());
+    fn report_failure(
+        &mut self,
+        topic_partition: &TopicPartition,
+        outcome: FailureOutcome,
+        error: Error,
+    ) -> bool {
+        let (what, topic_partition) = (format!("read {topic_partition}"), topic_partition.clone());
         match outcome {
             FailureOutcome::Again => true,
             FailureOutcome::Delayed => {
-                self.events.push_back(ReadEvent::Delayed { place, reason: error.to_string() });
+                self.events.push_back(ReadEvent::Delayed { topic_partition, reason: error.to_string() });
                 true
             }
             FailureOutcome::Over(after) => {
                 let error = Error::TimedOut { what, after, source: Box::new(error) };
-                self.events.push_back(ReadEvent::Lost { place, error });
+                self.events.push_back(ReadEvent::Lost { topic_partition, error });
                 false
             }
         }
@@ -358,12 +363,12 @@ impl Consumer {
         let mut open: Vec<(&TopicPartition, &PartitionReader)> =
             self.readings.iter().filter(|(_, r)| !r.is_done() && !r.is_fetching).collect();
         open.sort_by_key(|(_, reading)| reading.served);
-        for (place, reading) in open {
+        for (topic_partition, reading) in open {
             if let Some(at) = reading.delay.retry_at.filter(|at| *at > now) {
                 wake_at = Some(wake_at.map_or(at, |known| known.min(at)));
                 continue;
             }
-            let leader = self.client.view().leader(&place.topic, place.partition);
+            let leader = self.client.view().leader(&topic_partition.topic, topic_partition.partition);
             let Some((leader, epoch)) = leader else {
                 self.stale_at.get_or_insert(now + self.client.options().retry_backoff);
                 continue;
@@ -373,23 +378,27 @@ impl Consumer {
             if !self.busy.contains(&leader) {
                 // Only another leader can have another log.
                 let last_epoch = reading.last_epoch.filter(|last| preferred.is_none() && Some(*last) < epoch);
-                let wanted =
-                    fetch::FetchRange { place: place.clone(), from: reading.next, epoch, last_epoch };
+                let wanted = fetch::FetchRange {
+                    topic_partition: topic_partition.clone(),
+                    from: reading.next,
+                    epoch,
+                    last_epoch,
+                };
                 by_leader.entry(leader).or_default().push(wanted);
             }
         }
         for (leader, wanted) in by_leader {
             self.busy.insert(leader);
             for wanted in &wanted {
-                if let Some(reading) = self.readings.get_mut(&wanted.place) {
+                if let Some(reading) = self.readings.get_mut(&wanted.topic_partition) {
                     reading.is_fetching = true;
                 }
             }
             let (client, options) = (self.client.clone(), self.options.clone());
             self.flights.spawn(async move {
-                let places = wanted.iter().map(|wanted| wanted.place.clone()).collect();
+                let partitions = wanted.iter().map(|wanted| wanted.topic_partition.clone()).collect();
                 let outcome = fetch::fetch(&client, leader, &wanted, &options).await;
-                RequestResult::Fetched { leader, places, outcome }
+                RequestResult::Fetched { leader, partitions, outcome }
             });
         }
         let stale_at = *self.stale_at.get_or_insert(now + METADATA_MAX_AGE);
@@ -402,7 +411,8 @@ impl Consumer {
             return;
         }
         self.stale_at = None;
-        let names: BTreeSet<Arc<str>> = self.assignment().map(|place| Arc::clone(&place.topic)).collect();
+        let names: BTreeSet<Arc<str>> =
+            self.assignment().map(|topic_partition| Arc::clone(&topic_partition.topic)).collect();
         let names: Vec<&str> = names.iter().map(|name| &**name).collect();
         let wait = self.client.options().request_timeout;
         let failed: BTreeMap<String, ErrorCode> =
@@ -420,35 +430,40 @@ impl Consumer {
                 self.events.push_back(ReadEvent::Grown { topic: Arc::clone(topic), before, count });
             }
         }
-        let is_led =
-            |place: &TopicPartition| self.client.view().leader(&place.topic, place.partition).is_some();
+        let is_led = |topic_partition: &TopicPartition| {
+            self.client.view().leader(&topic_partition.topic, topic_partition.partition).is_some()
+        };
         let open = self.readings.iter().filter(|(_, reading)| !reading.is_done());
-        let leaderless: Vec<TopicPartition> =
-            open.map(|(place, _)| place).filter(|place| !is_led(place)).cloned().collect();
-        for place in leaderless {
-            let code = failed.get(&*place.topic).copied().unwrap_or(ErrorCode::LEADER_NOT_AVAILABLE);
-            let error = Error::broker(format!("read {place}"), code, None);
-            let attempt = self.readings.get(&place).map_or(0, |reading| reading.delay.attempt);
+        let leaderless: Vec<TopicPartition> = open
+            .map(|(topic_partition, _)| topic_partition)
+            .filter(|topic_partition| !is_led(topic_partition))
+            .cloned()
+            .collect();
+        for topic_partition in leaderless {
+            let code =
+                failed.get(&*topic_partition.topic).copied().unwrap_or(ErrorCode::LEADER_NOT_AVAILABLE);
+            let error = Error::broker(format!("read {topic_partition}"), code, None);
+            let attempt = self.readings.get(&topic_partition).map_or(0, |reading| reading.delay.attempt);
             match retry::after_code(code, attempt) {
-                RetryDecision::GiveUp => self.lose(&place, error),
-                RetryDecision::Again(_) => self.postpone(&place, error),
+                RetryDecision::GiveUp => self.lose(&topic_partition, error),
+                RetryDecision::Again(_) => self.postpone(&topic_partition, error),
             }
         }
     }
 
     /// Schedules another attempt. A partition with an end position is lost after the timeout of a call. A partition
     /// without one is retried forever.
-    fn postpone(&mut self, place: &TopicPartition, error: Error) {
-        tracing::debug!(%place, %error, "retry the fetch later");
-        let Some(reading) = self.readings.get_mut(place) else { return };
+    fn postpone(&mut self, partition: &TopicPartition, error: Error) {
+        tracing::debug!(%partition, %error, "retry the fetch later");
+        let Some(reading) = self.readings.get_mut(partition) else { return };
         reading.preferred = None;
         let options = self.client.options();
         let outcome = reading.delay.failed(options, reading.until.map(|_| options.timeout), Instant::now());
         // The leader may have changed, so the metadata is updated before the next attempt.
         let before = reading.delay.retry_at.map(|at| at - options.retry_backoff / 2);
         self.stale_at = self.stale_at.into_iter().chain(before).min();
-        if !self.report_failure(place, outcome, error) {
-            self.readings.remove(place);
+        if !self.report_failure(partition, outcome, error) {
+            self.readings.remove(partition);
         }
     }
 }

@@ -41,7 +41,7 @@ pub enum StopBefore {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ReadPlan {
     /// The partition.
-    pub place: TopicPartition,
+    pub topic_partition: TopicPartition,
     /// Start position.
     pub start: StartAt,
     /// True to stop at the end that the partition has when its offsets are looked up.
@@ -61,7 +61,7 @@ impl ReadPlan {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct OffsetRange {
     /// The partition.
-    pub place: TopicPartition,
+    pub topic_partition: TopicPartition,
     /// First offset to read.
     pub from: Offset,
     /// First offset after the range; `None` to continue without end.
@@ -128,15 +128,19 @@ impl Client {
         to_the_end: bool,
         isolation: IsolationLevel,
     ) -> Result<Vec<OffsetRange>, Error> {
-        let plan = |(place, start): &(TopicPartition, StartAt)| ReadPlan {
-            place: place.clone(),
+        let plan = |(partition, start): &(TopicPartition, StartAt)| ReadPlan {
+            topic_partition: partition.clone(),
             start: *start,
             to_the_end,
             stop: None,
         };
         let plans: Vec<ReadPlan> = starts.iter().map(plan).collect();
         let mut found = self.find_spans(&plans, isolation, RetryLimit::Deadline).await;
-        starts.iter().filter_map(|(place, _)| found.remove(place)).map(|found| Ok(found?.range)).collect()
+        starts
+            .iter()
+            .filter_map(|(partition, _)| found.remove(partition))
+            .map(|found| Ok(found?.range))
+            .collect()
     }
 
     /// Looks up start and end offsets without retries. The result contains every partition.
@@ -158,31 +162,34 @@ impl Client {
         let mut failed = BTreeMap::new();
         let mut answers: [BTreeMap<TopicPartition, Offset>; 5] = Default::default();
         for (lookup, answers) in Lookup::ALL.into_iter().zip(&mut answers) {
-            let left = plans.iter().filter(|plan| !failed.contains_key(&plan.place));
-            let places: Vec<(TopicPartition, OffsetSpec)> =
-                left.filter_map(|plan| Some((plan.place.clone(), lookup.spec(plan, isolation)?))).collect();
-            if places.is_empty() {
+            let left = plans.iter().filter(|plan| !failed.contains_key(&plan.topic_partition));
+            let partitions: Vec<(TopicPartition, OffsetSpec)> = left
+                .filter_map(|plan| Some((plan.topic_partition.clone(), lookup.spec(plan, isolation)?)))
+                .collect();
+            if partitions.is_empty() {
                 continue;
             }
             let isolation =
                 if lookup == Lookup::HighWatermark { IsolationLevel::ReadUncommitted } else { isolation };
             let found = match limit {
-                RetryLimit::Deadline => self.offsets(&places, isolation).await,
+                RetryLimit::Deadline => self.offsets(&partitions, isolation).await,
                 RetryLimit::None => {
                     let wait = self.options().request_timeout.min(self.options().timeout);
-                    self.ask_leaders(places.into_iter().collect(), isolation, wait).await
+                    self.ask_leaders(partitions.into_iter().collect(), isolation, wait).await
                 }
             };
-            for (place, found) in found {
+            for (partition, found) in found {
                 match found {
-                    Ok(found) => answers.extend(found.offset.map(|offset| (place, offset))),
-                    Err(error) => drop(failed.insert(place, Err(error))),
+                    Ok(found) => answers.extend(found.offset.map(|offset| (partition, offset))),
+                    Err(error) => drop(failed.insert(partition, Err(error))),
                 }
             }
         }
-        for plan in plans.iter().filter(|plan| !failed.contains_key(&plan.place)).collect::<Vec<_>>() {
-            let answers = answers.each_ref().map(|answers| answers.get(&plan.place).copied());
-            failed.insert(plan.place.clone(), Ok(span(plan, answers)));
+        for plan in
+            plans.iter().filter(|plan| !failed.contains_key(&plan.topic_partition)).collect::<Vec<_>>()
+        {
+            let answers = answers.each_ref().map(|answers| answers.get(&plan.topic_partition).copied());
+            failed.insert(plan.topic_partition.clone(), Ok(span(plan, answers)));
         }
         failed
     }
@@ -212,7 +219,7 @@ pub(super) fn span(
     let until = [plan.to_the_end.then_some(end), stop].into_iter().flatten().min();
     let log_end = high_watermark.map_or(end, |high_watermark| high_watermark.max(end));
     let wanted_end = if plan.to_the_end { stop.map_or(log_end, |stop| stop.min(log_end)) } else { end };
-    let range = OffsetRange { place: plan.place.clone(), from, until };
+    let range = OffsetRange { topic_partition: plan.topic_partition.clone(), from, until };
     LocatedRange { range, log_start: begin, log_end, hidden: end..wanted_end }
 }
 
@@ -225,9 +232,9 @@ mod tests {
     #[test]
     fn open_transaction_is_reported_only_if_it_hides_requested_offsets() {
         let notice = |high_watermark, to_the_end, stop: Option<i64>| {
-            let (place, stop) =
+            let (topic_partition, stop) =
                 (TopicPartition::new("t", PartitionId(0)), stop.map(Offset).map(StopBefore::Offset));
-            let plan = ReadPlan { place, start: StartAt::Earliest, to_the_end, stop };
+            let plan = ReadPlan { topic_partition, start: StartAt::Earliest, to_the_end, stop };
             span(&plan, [Some(Offset(high_watermark)), Some(Offset(4)), None, None, None]).open_transaction()
         };
         let hidden = |end| Some(ReadNotice::BehindTransaction(Offset(4)..Offset(end)));
@@ -241,7 +248,7 @@ mod tests {
     #[test]
     fn reading_stops_at_the_first_of_several_ends() {
         let plan = |to_the_end, stop| ReadPlan {
-            place: TopicPartition::new("t", PartitionId(0)),
+            topic_partition: TopicPartition::new("t", PartitionId(0)),
             start: StartAt::Tail(3),
             to_the_end,
             stop,

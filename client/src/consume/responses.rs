@@ -31,12 +31,12 @@ impl Consumer {
     pub(super) fn fetched(
         &mut self,
         leader: NodeId,
-        places: &[TopicPartition],
+        partitions: &[TopicPartition],
         outcome: Result<FetchResult, Error>,
     ) -> Result<(), Error> {
         self.busy.remove(&leader);
-        for place in places {
-            if let Some(reading) = self.readings.get_mut(place) {
+        for partition in partitions {
+            if let Some(reading) = self.readings.get_mut(partition) {
                 reading.is_fetching = false;
             }
         }
@@ -46,8 +46,8 @@ impl Consumer {
             Err(error) => {
                 let (code, reason) =
                     (error.code().unwrap_or(ErrorCode::NETWORK_EXCEPTION), error.to_string());
-                for place in places {
-                    self.postpone(place, Error::broker(format!("read {place}"), code, Some(&reason)));
+                for partition in partitions {
+                    self.postpone(partition, Error::broker(format!("read {partition}"), code, Some(&reason)));
                 }
                 return Ok(());
             }
@@ -56,30 +56,30 @@ impl Consumer {
             self.client.view().learn_broker(broker);
         }
         if fetched.is_throttled && fetched.partitions.is_empty() {
-            places.iter().for_each(|place| self.withheld(place));
+            partitions.iter().for_each(|partition| self.withheld(partition));
         }
-        for (place, answer) in fetched.partitions {
+        for (partition, answer) in fetched.partitions {
             if answer.error.is_ok() {
-                self.accept(&place, &answer);
+                self.accept(&partition, &answer);
             } else {
-                self.refused(&place, &answer);
+                self.refused(&partition, &answer);
             }
         }
         Ok(())
     }
 
     /// Handles a fetch that a quota has left without records. This is a failure only if it lasts.
-    fn withheld(&mut self, place: &TopicPartition) {
-        let Some(reading) = self.readings.get_mut(place) else { return };
+    fn withheld(&mut self, partition: &TopicPartition) {
+        let Some(reading) = self.readings.get_mut(partition) else { return };
         if reading.delay.stalled(Instant::now()) >= self.client.options().timeout {
             let code = ErrorCode::THROTTLING_QUOTA_EXCEEDED;
-            self.postpone(place, Error::broker(format!("read {place}"), code, Some(ONLY_THROTTLED)));
+            self.postpone(partition, Error::broker(format!("read {partition}"), code, Some(ONLY_THROTTLED)));
         }
     }
 
     /// Handles a response without an error.
-    fn accept(&mut self, place: &TopicPartition, answer: &FetchPartitionResponse) {
-        let Some(reading) = self.readings.get_mut(place) else { return };
+    fn accept(&mut self, partition: &TopicPartition, answer: &FetchPartitionResponse) {
+        let Some(reading) = self.readings.get_mut(partition) else { return };
         reading.delay = RetryDelay::default();
         if let Some(replica) = answer.preferred_read_replica {
             reading.preferred = Some((replica, Instant::now() + PREFERRED_FOR));
@@ -90,35 +90,40 @@ impl Consumer {
             if lost.start >= Offset::ZERO && !lost.is_empty() {
                 reading.next = lost.start;
                 reading.until = reading.until.map(|until| until.min(answer.high_watermark.unwrap_or(until)));
-                self.notify(place, ReadNotice::Truncated(lost));
+                self.notify(partition, ReadNotice::Truncated(lost));
             }
             return;
         }
         match answer.records.as_ref().filter(|bytes| !bytes.is_empty()) {
-            Some(bytes) => self.store_records(place, answer, bytes),
-            None => self.check_for_open_transaction(place, answer),
+            Some(bytes) => self.store_records(partition, answer, bytes),
+            None => self.check_for_open_transaction(partition, answer),
         }
     }
 
     /// Reports once that a partition has been waiting for the same transaction for a while.
-    fn check_for_open_transaction(&mut self, place: &TopicPartition, answer: &FetchPartitionResponse) {
-        let Some(reading) = self.readings.get_mut(place) else { return };
+    fn check_for_open_transaction(&mut self, partition: &TopicPartition, answer: &FetchPartitionResponse) {
+        let Some(reading) = self.readings.get_mut(partition) else { return };
         let (Some(stable), Some(end)) = (answer.last_stable_offset, answer.high_watermark) else { return };
         if self.options.isolation != IsolationLevel::ReadCommitted || !(stable..end).contains(&reading.next) {
             return;
         }
         let (since, is_reported) = reading.blocked.get_or_insert((Instant::now(), false));
         if since.elapsed() >= OPEN_TRANSACTION_AFTER && !std::mem::replace(is_reported, true) {
-            self.notify(place, ReadNotice::BehindTransaction(stable..end));
+            self.notify(partition, ReadNotice::BehindTransaction(stable..end));
         }
     }
 
     /// Stores the sound batches of a response. A damaged one ends the partition after them.
-    fn store_records(&mut self, place: &TopicPartition, answer: &FetchPartitionResponse, bytes: &Bytes) {
-        let Some(reading) = self.readings.get_mut(place) else { return };
+    fn store_records(
+        &mut self,
+        topic_partition: &TopicPartition,
+        answer: &FetchPartitionResponse,
+        bytes: &Bytes,
+    ) {
+        let Some(reading) = self.readings.get_mut(topic_partition) else { return };
         let from = reading.next;
         let part = decode::FetchedPart {
-            place,
+            topic_partition,
             from,
             until: reading.until,
             aborted: answer.aborted_transactions.as_deref().unwrap_or_default(),
@@ -134,21 +139,21 @@ impl Consumer {
                 last_stable: answer.last_stable_offset,
                 high_watermark: answer.high_watermark,
             };
-            let chunk = Chunk { place: place.clone(), batches, from, next, marks };
+            let chunk = Chunk { topic_partition: topic_partition.clone(), batches, from, next, marks };
             self.ready_bytes += chunk.size();
             self.events.push_back(ReadEvent::Records(chunk));
         } else {
             let reason = format!("the batches for offset {from} end before it");
-            damage.get_or_insert(Error::Records { what: format!("read {place}"), reason });
+            damage.get_or_insert(Error::Records { what: format!("read {topic_partition}"), reason });
         }
         if let Some(error) = damage {
-            self.lose(place, error);
+            self.lose(topic_partition, error);
         }
     }
 
     /// Handles the error of a partition: continues on another replica, retries later, or gives up.
-    fn refused(&mut self, place: &TopicPartition, answer: &FetchPartitionResponse) {
-        let Some(reading) = self.readings.get_mut(place) else { return };
+    fn refused(&mut self, topic_partition: &TopicPartition, answer: &FetchPartitionResponse) {
+        let Some(reading) = self.readings.get_mut(topic_partition) else { return };
         if reading.preferred.take().is_some() {
             // A follower may lag behind or be unavailable, so the leader is asked next.
             reading.delay.retry_at = None;
@@ -157,19 +162,19 @@ impl Consumer {
         let code = match answer.error {
             // A leader also returns this if it does not know the epoch of the last batch.
             ErrorCode::OFFSET_OUT_OF_RANGE if reading.last_epoch.take().is_some() => return,
-            ErrorCode::OFFSET_OUT_OF_RANGE => return self.locate_again(place),
+            ErrorCode::OFFSET_OUT_OF_RANGE => return self.locate_again(topic_partition),
             // The broker does not know the latest leader epoch yet. This is a temporary error.
             ErrorCode::UNKNOWN_LEADER_EPOCH => ErrorCode::NOT_LEADER_OR_FOLLOWER,
             code => code,
         };
-        let error = Error::broker(format!("read {place}"), answer.error, None);
+        let error = Error::broker(format!("read {topic_partition}"), answer.error, None);
         if retry::after_code(code, reading.delay.attempt) == RetryDecision::GiveUp {
-            return self.lose(place, error);
+            return self.lose(topic_partition, error);
         }
         let named = answer.current_leader;
         if let (Some(leader), Some(epoch)) = (named.leader, named.epoch) {
-            self.client.view().learn_leader(&place.topic, place.partition, leader, epoch);
+            self.client.view().learn_leader(&topic_partition.topic, topic_partition.partition, leader, epoch);
         }
-        self.postpone(place, error);
+        self.postpone(topic_partition, error);
     }
 }

@@ -78,36 +78,48 @@ impl GroupConsumer {
     /// before the rebalance continues at its position, unless the committed offset is later.
     pub(super) async fn begin(&mut self, partitions: &[TopicPartition]) -> Result<(), Error> {
         let committed = self.client.stable_offsets(&self.options.group).await?;
-        let committed = |place: &TopicPartition| committed.get(place).map(|found| found.offset);
-        self.resumed
-            .retain(|place, own| partitions.binary_search(place).is_ok() && committed(place) <= Some(*own));
+        let committed =
+            |topic_partition: &TopicPartition| committed.get(topic_partition).map(|found| found.offset);
+        self.resumed.retain(|topic_partition, own| {
+            partitions.binary_search(topic_partition).is_ok() && committed(topic_partition) <= Some(*own)
+        });
         for topic in &self.options.topics {
             let count = self.client.view().topic(topic).map(|topic| topic.partitions.len());
             if let Some(count) = count {
                 self.first_counts.entry(Arc::clone(topic)).or_insert(count);
             }
         }
-        for place in partitions {
+        for topic_partition in partitions {
             // All records of an added partition are new, so none of them is before the start position.
-            let is_added =
-                self.first_counts.get(&place.topic).copied().zip(usize::try_from(place.partition.0).ok());
+            let is_added = self
+                .first_counts
+                .get(&topic_partition.topic)
+                .copied()
+                .zip(usize::try_from(topic_partition.partition.0).ok());
             let is_added = is_added.is_some_and(|(count, index)| index >= count);
             let start = if is_added { StartAt::Earliest } else { self.options.start };
-            let plan =
-                ReadPlan { place: place.clone(), start, to_the_end: self.options.to_the_end, stop: None };
-            self.consumer.add_committed(plan, self.resumed.get(place).copied().or(committed(place)));
+            let plan = ReadPlan {
+                topic_partition: topic_partition.clone(),
+                start,
+                to_the_end: self.options.to_the_end,
+                stop: None,
+            };
+            self.consumer.add_committed(
+                plan,
+                self.resumed.get(topic_partition).copied().or(committed(topic_partition)),
+            );
         }
         Ok(())
     }
 
     /// Returns true if the last rebalance has left the partition with this member, at its own position.
-    pub fn has_kept(&self, place: &TopicPartition) -> bool {
-        self.resumed.contains_key(place)
+    pub fn has_kept(&self, partition: &TopicPartition) -> bool {
+        self.resumed.contains_key(partition)
     }
 
     /// Takes back the records of the last chunk from an offset on, after [`GroupConsumer::rest`] has returned false.
     /// They are returned again if this member keeps the partition.
     pub fn put_back(&mut self, chunk: &Chunk, from: Offset) {
-        self.consumer.positions_mut().insert(chunk.place.clone(), from);
+        self.consumer.positions_mut().insert(chunk.topic_partition.clone(), from);
     }
 }

@@ -166,8 +166,8 @@ impl GroupConsumer {
     }
 
     /// Stops reading a partition until the next rebalance.
-    pub fn finish(&mut self, place: &TopicPartition) {
-        self.consumer.finish(place);
+    pub fn finish(&mut self, partition: &TopicPartition) {
+        self.consumer.finish(partition);
     }
 
     async fn next_or_fail(&mut self) -> Result<Option<GroupEvent>, Error> {
@@ -381,7 +381,10 @@ impl GroupConsumer {
 
     /// Commits offsets as a member of the current generation. Fails with UNKNOWN_MEMBER_ID while it is outside the group.
     pub async fn commit(&mut self, positions: &BTreeMap<TopicPartition, Offset>) -> Result<(), Error> {
-        if positions.iter().all(|(place, offset)| self.committed.get(place) == Some(offset)) {
+        if positions
+            .iter()
+            .all(|(topic_partition, offset)| self.committed.get(topic_partition) == Some(offset))
+        {
             return Ok(());
         }
         let what = format!("commit offsets of group \"{}\"", self.options.group);
@@ -391,13 +394,13 @@ impl GroupConsumer {
             | State::Rejoining { generation } => generation,
             State::Outside => return Err(Error::broker(what, ErrorCode::UNKNOWN_MEMBER_ID, None)),
         };
-        let partitions = positions.iter().map(|(place, offset)| {
+        let partitions = positions.iter().map(|(topic_partition, offset)| {
             let partition = OffsetCommitRequestPartition::default()
-                .with_partition_index(place.partition.0)
+                .with_partition_index(topic_partition.partition.0)
                 .with_committed_offset(offset.0)
                 .with_committed_leader_epoch(LeaderEpoch::to_wire(None))
                 .with_committed_metadata(Some(StrBytes::default()));
-            (place, partition)
+            (topic_partition, partition)
         });
         let topics = topics_of(partitions, |name, partitions| {
             OffsetCommitRequestTopic::default().with_name(name).with_partitions(partitions)

@@ -95,7 +95,7 @@ impl AddedReplicas {
 
 impl From<&BTreeMap<TopicPartition, Reassignment>> for AddedReplicas {
     fn from(under_way: &BTreeMap<TopicPartition, Reassignment>) -> Self {
-        Self(under_way.iter().map(|(place, moving)| (place.clone(), moving.adding.clone())).collect())
+        Self(under_way.iter().map(|(partition, moving)| (partition.clone(), moving.adding.clone())).collect())
     }
 }
 

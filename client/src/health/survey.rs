@@ -34,14 +34,18 @@ impl<T> Default for Survey<T> {
 impl Client {
     /// Finds the transactions that hang or may hang in these partitions. Without open transactions, this takes two
     /// ListOffsets requests per leader.
-    pub async fn blocking_transactions(&self, places: Vec<TopicPartition>) -> Survey<BlockingTransaction> {
+    pub async fn blocking_transactions(
+        &self,
+        partitions: Vec<TopicPartition>,
+    ) -> Survey<BlockingTransaction> {
         let mut survey = Survey::default();
         // The high watermark comes first. Records that arrive in between then do not look like an open transaction.
-        let ends = self.readable_ends(places, IsolationLevel::ReadUncommitted, &mut survey.unread).await;
-        let with_records = ends.iter().filter(|(_, end)| **end > 0).map(|(place, _)| place.clone()).collect();
+        let ends = self.readable_ends(partitions, IsolationLevel::ReadUncommitted, &mut survey.unread).await;
+        let with_records =
+            ends.iter().filter(|(_, end)| **end > 0).map(|(partition, _)| partition.clone()).collect();
         let mut stable =
             self.readable_ends(with_records, IsolationLevel::ReadCommitted, &mut survey.unread).await;
-        stable.retain(|place, stable| ends.get(place).is_some_and(|end| *stable < *end));
+        stable.retain(|partition, stable| ends.get(partition).is_some_and(|end| *stable < *end));
         if stable.is_empty() {
             return survey;
         }
@@ -52,7 +56,7 @@ impl Client {
         let open = self.open_transactions(&blocked, before_ms).await;
         survey.unread.extend(open.failures);
         survey.found.extend(open.transactions.into_iter().filter_map(|open| {
-            let (stable, end) = (*stable.get(&open.place)?, *ends.get(&open.place)?);
+            let (stable, end) = (*stable.get(&open.topic_partition)?, *ends.get(&open.topic_partition)?);
             BlockingTransaction::of(open, stable, end - stable)
         }));
         survey
@@ -60,18 +64,19 @@ impl Client {
 
     async fn readable_ends(
         &self,
-        places: Vec<TopicPartition>,
+        partitions: Vec<TopicPartition>,
         isolation: IsolationLevel,
         unread: &mut Vec<(String, Error)>,
     ) -> BTreeMap<TopicPartition, i64> {
-        let wanted: Vec<_> = places.into_iter().map(|place| (place, OffsetSpec::Latest)).collect();
+        let wanted: Vec<_> =
+            partitions.into_iter().map(|partition| (partition, OffsetSpec::Latest)).collect();
         let mut ends = BTreeMap::new();
-        for (place, found) in self.offsets_now(&wanted, isolation).await {
+        for (partition, found) in self.offsets_now(&wanted, isolation).await {
             match found {
-                Ok(found) => ends.extend(found.offset.map(|end| (place, end.0))),
+                Ok(found) => ends.extend(found.offset.map(|end| (partition, end.0))),
                 // The topic was deleted since it was listed.
                 Err(error) if error.code() == Some(ErrorCode::UNKNOWN_TOPIC_OR_PARTITION) => {}
-                Err(error) => unread.push((place.to_string(), error)),
+                Err(error) => unread.push((partition.to_string(), error)),
             }
         }
         ends

@@ -13,7 +13,7 @@ use crate::admin::{OpenTransaction, TopicPartition, TransactionVerdict};
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct BlockingTransaction {
     /// Partition.
-    pub place: TopicPartition,
+    pub topic_partition: TopicPartition,
     /// Id of the producer.
     pub producer_id: i64,
     /// Last stable offset of the partition.
@@ -35,7 +35,13 @@ impl BlockingTransaction {
             TransactionVerdict::Hanging(_) => None,
             TransactionVerdict::Unknown(why) => Some(why),
         };
-        Some(Self { place: open.place, producer_id: open.producer.id, last_stable_offset, held_back, doubt })
+        Some(Self {
+            topic_partition: open.topic_partition,
+            producer_id: open.producer.id,
+            last_stable_offset,
+            held_back,
+            doubt,
+        })
     }
 
     /// Returns true if no coordinator will end the transaction.
@@ -68,7 +74,7 @@ impl BlockingTransaction {
 
     /// Returns the recommended next step.
     pub fn next(&self) -> String {
-        let topic = option("--topic", &self.place.topic);
+        let topic = option("--topic", &self.topic_partition.topic);
         match self.is_hanging() {
             true => format!("abort it with `kr txn hung {topic} --abort`"),
             false => format!("check it with `kr txn hung {topic}`"),

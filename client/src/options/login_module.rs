@@ -71,7 +71,7 @@ pub(super) fn extensions(options: &[(String, String)]) -> impl Iterator<Item = (
 mod tests {
     use super::*;
     use crate::options::Secret;
-    use crate::options::security::Place;
+    use crate::options::security::MaterialLocation;
 
     fn sasl(line: &str) -> SaslOptions {
         let mut options = Options::default();
@@ -87,7 +87,7 @@ mod tests {
             ssl.endpoint.identification.algorithm='';",
         );
         let tls = sasl.oauth.endpoint_tls;
-        assert_eq!(tls.trust.unwrap().place, Place::File("/idp.jks".into()));
+        assert_eq!(tls.trust.unwrap().location, MaterialLocation::File("/idp.jks".into()));
         assert_eq!((tls.trust_password, tls.verify_host), (Some(Secret::new("pw")), false));
         assert_eq!(sasl.unsupported, [""; 0]);
     }

@@ -7,7 +7,7 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
-use super::security::{Material, Place, Protocol};
+use super::security::{Material, MaterialLocation, Protocol};
 use super::{Options, OptionsError, Secret, login_module, secret};
 use crate::connection::Algorithm;
 
@@ -282,11 +282,11 @@ pub(super) fn hidden(value: &str) -> Option<Secret> {
 fn file(property: &'static str, value: &str) -> Option<Material> {
     let value = filled(value)?;
     // In librdkafka, this value selects the authorities of the system.
-    (value != "probe").then(|| Material { property, place: Place::File(PathBuf::from(value)) })
+    (value != "probe").then(|| Material { property, location: MaterialLocation::File(PathBuf::from(value)) })
 }
 
 fn pem(property: &'static str, value: &str) -> Option<Material> {
-    Some(Material { property, place: Place::Text(hidden(value)?) })
+    Some(Material { property, location: MaterialLocation::Text(hidden(value)?) })
 }
 
 fn path(value: &str) -> Option<PathBuf> {
@@ -413,8 +413,8 @@ mod tests {
             assert_eq!(security.sasl().username.as_deref(), Some("x"));
             assert_eq!(security.sasl().password.as_ref().map(Secret::expose), Some("y"));
             assert_eq!(
-                security.tls().trust.as_ref().map(|trust| &trust.place),
-                Some(&Place::File("/ca.pem".into()))
+                security.tls().trust.as_ref().map(|trust| &trust.location),
+                Some(&MaterialLocation::File("/ca.pem".into()))
             );
             assert!(!security.tls().verify_host);
         }

@@ -57,12 +57,12 @@ pub struct Material {
     /// Name of the property.
     pub property: &'static str,
     /// File or text.
-    pub place: Place,
+    pub location: MaterialLocation,
 }
 
 /// File or text with certificates or a key.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Place {
+pub enum MaterialLocation {
     /// File in PEM, PKCS12 or JKS format. For authorities, also a directory of PEM files.
     File(PathBuf),
     /// PEM in the property itself.
@@ -72,9 +72,9 @@ pub enum Place {
 impl Material {
     /// Describes the source with the name of the file and the property.
     pub fn describe(&self) -> String {
-        match &self.place {
-            Place::File(file) => format!("{} ({})", file.display(), self.property),
-            Place::Text(_) => self.property.to_owned(),
+        match &self.location {
+            MaterialLocation::File(file) => format!("{} ({})", file.display(), self.property),
+            MaterialLocation::Text(_) => self.property.to_owned(),
         }
     }
 }
@@ -293,8 +293,10 @@ mod tests {
         security.sasl_mut().oauth.client_secret = Some(Secret::new("geheim"));
         security.sasl_mut().oauth.token = Some(Secret::new("geheim"));
         security.tls_mut().key_password = Some(Secret::new("geheim"));
-        security.tls_mut().key =
-            Some(Material { property: "ssl.keystore.key", place: Place::Text(Secret::new("geheim")) });
+        security.tls_mut().key = Some(Material {
+            property: "ssl.keystore.key",
+            location: MaterialLocation::Text(Secret::new("geheim")),
+        });
         assert!(!format!("{security:?}").contains("geheim"));
     }
 }

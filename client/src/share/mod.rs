@@ -107,7 +107,7 @@ pub struct AcquiredRecords {
 #[derive(Clone, Debug)]
 pub struct ShareChunk {
     /// The partition.
-    pub place: TopicPartition,
+    pub topic_partition: TopicPartition,
     /// Batches with the records. A batch occurs once for each acquired range that it overlaps.
     pub batches: Vec<StoredBatch>,
     /// Acquired records, in ascending order.
@@ -216,9 +216,10 @@ impl ShareConsumer {
 
     /// Returns the assigned partitions without a leader, which deliver no records.
     pub fn offline(&self) -> impl Iterator<Item = &TopicPartition> {
-        let has_leader =
-            |place: &TopicPartition| self.client.view().leader(&place.topic, place.partition).is_some();
-        self.assigned.iter().filter(move |place| !has_leader(place))
+        let has_leader = |topic_partition: &TopicPartition| {
+            self.client.view().leader(&topic_partition.topic, topic_partition.partition).is_some()
+        };
+        self.assigned.iter().filter(move |topic_partition| !has_leader(topic_partition))
     }
 
     /// Acknowledges the records of a chunk up to an offset. The acknowledgement is sent with the next fetch or by
@@ -226,7 +227,7 @@ impl ShareConsumer {
     pub fn acknowledge(&mut self, chunk: &ShareChunk, up_to: Offset, what: AcknowledgeType) {
         let Some(session) = self.sessions.get_mut(&chunk.leader) else { return };
         for range in chunk.acquired.iter().filter(|range| range.first <= up_to) {
-            session.acknowledge(&chunk.place, range.first, range.last.min(up_to), what);
+            session.acknowledge(&chunk.topic_partition, range.first, range.last.min(up_to), what);
         }
     }
 
@@ -308,7 +309,7 @@ impl ShareConsumer {
         let interval = interval.clamp(UNTIL_ASSIGNED, Duration::from_secs(15));
         let known = self.assigned.clone();
         if let Some(assignment) = &answer.assignment {
-            self.assigned = self.places(assignment).await?;
+            self.assigned = self.partitions_of(assignment).await?;
         }
         if !self.assigned.is_empty() {
             self.was_assigned = true;
@@ -330,7 +331,7 @@ impl ShareConsumer {
     }
 
     /// Converts an assignment, which identifies topics by id.
-    async fn places(&self, assignment: &Assignment) -> Result<BTreeSet<TopicPartition>, Error> {
+    async fn partitions_of(&self, assignment: &Assignment) -> Result<BTreeSet<TopicPartition>, Error> {
         let is_known = |topics: &BTreeMap<TopicId, Arc<str>>| {
             assignment.topic_partitions.iter().all(|part| topics.contains_key(&TopicId(part.topic_id)))
         };
@@ -340,14 +341,14 @@ impl ShareConsumer {
             self.client.refresh(Topics::Named(&names), self.client.options().request_timeout).await?;
             topics = self.topic_ids();
         }
-        let mut places = BTreeSet::new();
+        let mut partitions = BTreeSet::new();
         for part in &assignment.topic_partitions {
             // A topic that was deleted in the meantime will be missing in the next assignment.
             let Some(name) = topics.get(&TopicId(part.topic_id)) else { continue };
-            let place = |index: &i32| TopicPartition::new(Arc::clone(name), PartitionId(*index));
-            places.extend(part.partitions.iter().map(place));
+            let partition = |index: &i32| TopicPartition::new(Arc::clone(name), PartitionId(*index));
+            partitions.extend(part.partitions.iter().map(partition));
         }
-        Ok(places)
+        Ok(partitions)
     }
 
     fn topic_ids(&self) -> BTreeMap<TopicId, Arc<str>> {
@@ -360,10 +361,10 @@ impl ShareConsumer {
     fn send_fetches(&mut self) -> Instant {
         let now = Instant::now();
         let mut by_leader: BTreeMap<NodeId, BTreeSet<TopicPartition>> = BTreeMap::new();
-        for place in &self.assigned {
-            match self.client.view().leader(&place.topic, place.partition) {
+        for topic_partition in &self.assigned {
+            match self.client.view().leader(&topic_partition.topic, topic_partition.partition) {
                 Some((leader, _)) => {
-                    by_leader.entry(leader).or_default().insert(place.clone());
+                    by_leader.entry(leader).or_default().insert(topic_partition.clone());
                 }
                 None => {
                     self.stale_at.get_or_insert(now + self.client.options().retry_backoff);
@@ -429,9 +430,14 @@ impl ShareConsumer {
         let has_records = answer.partitions.iter().any(|partition| !partition.acquired.is_empty());
         session.succeed(has_records, self.client.options());
         for partition in answer.partitions {
-            let place = partition.place.clone();
+            let topic_partition = partition.topic_partition.clone();
             if let Some((leader, epoch)) = partition.current_leader {
-                self.client.view().learn_leader(&place.topic, place.partition, leader, epoch);
+                self.client.view().learn_leader(
+                    &topic_partition.topic,
+                    topic_partition.partition,
+                    leader,
+                    epoch,
+                );
             }
             if let Some(error) = partition.lost {
                 self.ready.push_back(ShareEvent::Lost(error));
@@ -440,14 +446,14 @@ impl ShareConsumer {
                 if retry::after(&error, 0) == RetryDecision::GiveUp {
                     return Err(error);
                 }
-                session.forget(&place);
+                session.forget(&topic_partition);
                 self.stale_at = Some(Instant::now() + self.client.options().retry_backoff);
             } else if !partition.acquired.is_empty() {
                 let ranges: Vec<_> =
                     partition.acquired.iter().map(|range| (range.first, range.last)).collect();
                 let limit = self.options.batch_max_bytes;
-                let batches = decode_ranges(&place, &partition.records, &ranges, limit)?;
-                let chunk = ShareChunk { place, batches, acquired: partition.acquired, leader };
+                let batches = decode_ranges(&topic_partition, &partition.records, &ranges, limit)?;
+                let chunk = ShareChunk { topic_partition, batches, acquired: partition.acquired, leader };
                 self.ready.push_back(ShareEvent::Records(chunk));
             }
         }

@@ -82,7 +82,7 @@ pub(super) struct ShareFetchResult {
 /// Response of a leader for one partition.
 #[derive(Debug)]
 pub(super) struct SharePartitionResult {
-    pub place: TopicPartition,
+    pub topic_partition: TopicPartition,
     /// Error of the fetch, if any.
     pub error: Option<Error>,
     /// Error of the acknowledgements, if any.
@@ -96,12 +96,12 @@ impl Session {
     /// Stores the acknowledgement of a range of offsets.
     pub fn acknowledge(
         &mut self,
-        place: &TopicPartition,
+        partition: &TopicPartition,
         first: Offset,
         last: Offset,
         what: AcknowledgeType,
     ) {
-        self.dealt.entry(place.clone()).or_default().push(AcknowledgedRange { first, last, what });
+        self.dealt.entry(partition.clone()).or_default().push(AcknowledgedRange { first, last, what });
     }
 
     /// Returns the end of the pause before the next fetch, or `None` if there is no pause.
@@ -120,8 +120,8 @@ impl Session {
     }
 
     /// Removes a partition that the leader no longer leads. It is added again if the leader returns.
-    pub fn forget(&mut self, place: &TopicPartition) {
-        self.known.remove(place);
+    pub fn forget(&mut self, partition: &TopicPartition) {
+        self.known.remove(partition);
     }
 
     /// Returns true if the session has been failing for the timeout of a call.
@@ -171,21 +171,21 @@ impl Session {
         let mut topics: BTreeMap<TopicId, Vec<FetchPartition>> = BTreeMap::new();
         let mut names = BTreeMap::new();
         let mut gone: BTreeMap<TopicId, Vec<i32>> = BTreeMap::new();
-        for (place, id) in &self.known {
-            names.insert(*id, Arc::clone(&place.topic));
-            if !wanted.contains(place) {
-                gone.entry(*id).or_default().push(place.partition.0);
+        for (topic_partition, id) in &self.known {
+            names.insert(*id, Arc::clone(&topic_partition.topic));
+            if !wanted.contains(topic_partition) {
+                gone.entry(*id).or_default().push(topic_partition.partition.0);
             }
-            if let Some(dealt) = dealt.remove(place) {
-                topics.entry(*id).or_default().push(partition(place, &dealt));
+            if let Some(dealt) = dealt.remove(topic_partition) {
+                topics.entry(*id).or_default().push(partition(topic_partition, &dealt));
             }
         }
-        self.known.retain(|place, _| wanted.contains(place));
-        for place in wanted {
-            let Some(id) = ids.get(&place.topic) else { continue };
-            if self.known.insert(place.clone(), *id).is_none() {
-                names.insert(*id, Arc::clone(&place.topic));
-                topics.entry(*id).or_default().push(partition(place, &[]));
+        self.known.retain(|topic_partition, _| wanted.contains(topic_partition));
+        for topic_partition in wanted {
+            let Some(id) = ids.get(&topic_partition.topic) else { continue };
+            if self.known.insert(topic_partition.clone(), *id).is_none() {
+                names.insert(*id, Arc::clone(&topic_partition.topic));
+                topics.entry(*id).or_default().push(partition(topic_partition, &[]));
             }
         }
         (self.is_fetching, self.asked_at) = (true, Some(Instant::now()));
@@ -222,8 +222,8 @@ impl Session {
             return Ok(());
         }
         let mut topics: BTreeMap<TopicId, Vec<AcknowledgePartition>> = BTreeMap::new();
-        for (place, dealt) in &self.dealt {
-            let Some(id) = self.known.get(place) else { continue };
+        for (topic_partition, dealt) in &self.dealt {
+            let Some(id) = self.known.get(topic_partition) else { continue };
             let batch = |dealt: &AcknowledgedRange| {
                 FinalBatch::default()
                     .with_first_offset(dealt.first.0)
@@ -231,7 +231,7 @@ impl Session {
                     .with_acknowledge_types(vec![dealt.what as i8])
             };
             let partition = AcknowledgePartition::default()
-                .with_partition_index(place.partition.0)
+                .with_partition_index(topic_partition.partition.0)
                 .with_acknowledgement_batches(dealt.iter().map(batch).collect());
             topics.entry(*id).or_default().push(partition);
         }
@@ -258,7 +258,7 @@ impl Session {
     }
 }
 
-fn partition(place: &TopicPartition, dealt: &[AcknowledgedRange]) -> FetchPartition {
+fn partition(topic_partition: &TopicPartition, dealt: &[AcknowledgedRange]) -> FetchPartition {
     let batch = |dealt: &AcknowledgedRange| {
         AcknowledgementBatch::default()
             .with_first_offset(dealt.first.0)
@@ -266,7 +266,7 @@ fn partition(place: &TopicPartition, dealt: &[AcknowledgedRange]) -> FetchPartit
             .with_acknowledge_types(vec![dealt.what as i8])
     };
     FetchPartition::default()
-        .with_partition_index(place.partition.0)
+        .with_partition_index(topic_partition.partition.0)
         .with_acknowledgement_batches(dealt.iter().map(batch).collect())
 }
 
@@ -306,9 +306,9 @@ fn read(
 }
 
 fn part(topic: &Arc<str>, partition: &PartitionData) -> SharePartitionResult {
-    let place = TopicPartition::new(Arc::clone(topic), PartitionId(partition.partition_index));
+    let topic_partition = TopicPartition::new(Arc::clone(topic), PartitionId(partition.partition_index));
     let failure = |verb: &str, code: i16, message: &Option<StrBytes>| {
-        (code != 0).then(|| refusal(&format!("{verb} {place}"), code, message.as_ref()))
+        (code != 0).then(|| refusal(&format!("{verb} {topic_partition}"), code, message.as_ref()))
     };
     let range = |range: &kr_wire::messages::share_fetch_response::AcquiredRecords| AcquiredRecords {
         first: Offset(range.first_offset),
@@ -326,7 +326,7 @@ fn part(topic: &Arc<str>, partition: &PartitionData) -> SharePartitionResult {
         current_leader: NodeId::from_wire(leader.leader_id).zip(LeaderEpoch::from_wire(leader.leader_epoch)),
         records: partition.records.clone().unwrap_or_default(),
         acquired: partition.acquired_records.iter().map(range).collect(),
-        place,
+        topic_partition,
     }
 }
 

@@ -177,8 +177,8 @@ async fn groups_with_the_same_coordinator_share_one_request() {
     let client = connect(&cluster).await;
     let offsets = client.committed_offsets_of(&ids).await;
     assert_eq!(offsets.len(), ids.len());
-    let place = TopicPartition::new("t", PartitionId(0));
-    assert_eq!(offsets["g299"].as_ref().unwrap()[&place].offset.0, 299);
+    let partition = TopicPartition::new("t", PartitionId(0));
+    assert_eq!(offsets["g299"].as_ref().unwrap()[&partition].offset.0, 299);
     assert_eq!((cluster.count(10), cluster.count(9)), (1, 1));
 }
 
@@ -222,9 +222,9 @@ async fn offset_commit_waits_for_the_coordinator_and_reports_each_partition() {
     let cluster = FakeCluster::start(1);
     cluster.world().refuse_offset.insert(("t".to_owned(), 1), ErrorCode::OFFSET_METADATA_TOO_LARGE.0);
     let client = connect(&cluster).await;
-    let place = |index| TopicPartition::new("t", PartitionId(index));
+    let partition = |index| TopicPartition::new("t", PartitionId(index));
     let new = |offset| kr_client::admin::NewOffset::of(kr_wire::ids::Offset(offset));
-    let wanted = [(place(0), new(4)), (place(1), new(5))].into();
+    let wanted = [(partition(0), new(4)), (partition(1), new(5))].into();
     let results = client.set_group_offsets("g", &wanted).await.unwrap();
     assert!(results[0].1.is_ok());
     assert_eq!(results[1].1.as_ref().unwrap_err().code(), Some(ErrorCode::OFFSET_METADATA_TOO_LARGE));

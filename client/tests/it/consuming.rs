@@ -17,7 +17,7 @@ use kr_wire::message;
 use super::fake::{FakeCluster, Reply, batch};
 use super::{connect, options};
 
-fn place(partition: i32) -> TopicPartition {
+fn topic_partition(partition: i32) -> TopicPartition {
     TopicPartition::new("t", PartitionId(partition))
 }
 
@@ -50,7 +50,7 @@ async fn drain(consumer: &mut Consumer) -> Result<BTreeMap<i32, Vec<i64>>, Error
     while let Some(chunk) = consumer.next().await? {
         let records = chunk.to_records()?;
         let read = records.iter().map(|record| record.offset.0);
-        offsets.entry(chunk.place.partition.0).or_default().extend(read);
+        offsets.entry(chunk.topic_partition.partition.0).or_default().extend(read);
     }
     Ok(offsets)
 }
@@ -64,7 +64,7 @@ fn chunk_of(event: ReadEvent) -> Chunk {
 }
 
 fn whole(partition: i32, to_the_end: bool) -> ReadPlan {
-    ReadPlan { place: place(partition), start: StartAt::Earliest, to_the_end, stop: None }
+    ReadPlan { topic_partition: topic_partition(partition), start: StartAt::Earliest, to_the_end, stop: None }
 }
 
 /// Returns the offsets read from each partition, and the partitions that were lost.
@@ -73,9 +73,10 @@ async fn read_available(consumer: &mut Consumer) -> (BTreeMap<i32, usize>, Vec<(
     while let Some(event) = consumer.next_event().await.unwrap() {
         match event {
             ReadEvent::Records(chunk) => {
-                *read.entry(chunk.place.partition.0).or_default() += chunk.to_records().unwrap().len();
+                *read.entry(chunk.topic_partition.partition.0).or_default() +=
+                    chunk.to_records().unwrap().len();
             }
-            ReadEvent::Lost { place, error } => lost.push((place, error)),
+            ReadEvent::Lost { topic_partition, error } => lost.push((topic_partition, error)),
             _ => {}
         }
     }
@@ -91,8 +92,9 @@ async fn partition_without_a_leader_is_lost_and_the_others_are_read() {
     consumer.add(vec![whole(0, true), whole(1, true)]);
     let (read, lost) = read_available(&mut consumer).await;
     assert_eq!(read, BTreeMap::from([(0, 20)]));
-    let lost: Vec<_> = lost.iter().map(|(place, error)| (place.clone(), error.code())).collect();
-    assert_eq!(lost, [(place(1), Some(ErrorCode::LEADER_NOT_AVAILABLE))]);
+    let lost: Vec<_> =
+        lost.iter().map(|(topic_partition, error)| (topic_partition.clone(), error.code())).collect();
+    assert_eq!(lost, [(topic_partition(1), Some(ErrorCode::LEADER_NOT_AVAILABLE))]);
 }
 
 #[tokio::test]
@@ -113,7 +115,10 @@ async fn partition_that_goes_offline_midway_is_lost_and_the_others_are_read() {
     consumer.add(vec![whole(0, true), whole(1, true)]);
     let (read, lost) = read_available(&mut consumer).await;
     assert_eq!(read, BTreeMap::from([(0, 20)]));
-    assert_eq!(lost.iter().map(|(place, _)| place.clone()).collect::<Vec<_>>(), [place(1)]);
+    assert_eq!(
+        lost.iter().map(|(topic_partition, _)| topic_partition.clone()).collect::<Vec<_>>(),
+        [topic_partition(1)]
+    );
 }
 
 #[tokio::test]
@@ -127,7 +132,7 @@ async fn partition_that_regains_a_leader_is_read_from_its_start_position() {
     while read.get(&1) != Some(&20) {
         let event = tokio::time::timeout(Duration::from_secs(20), consumer.next_event()).await;
         if let ReadEvent::Records(chunk) = event.unwrap().unwrap().expect("a follower has no end") {
-            *read.entry(chunk.place.partition.0).or_default() += chunk.to_records().unwrap().len();
+            *read.entry(chunk.topic_partition.partition.0).or_default() += chunk.to_records().unwrap().len();
             if read.get(&0) == Some(&20) && !read.contains_key(&1) {
                 let mut world = cluster.world();
                 let partition = world.partition("t", 1);
@@ -162,7 +167,7 @@ async fn members_wait_for_offsets_that_a_transaction_is_about_to_commit() {
 async fn consumer_stops_at_the_initial_end_offsets() {
     let cluster = cluster_with_records();
     let client = connect(&cluster).await;
-    let starts = [(place(0), StartAt::Earliest), (place(1), StartAt::Tail(3))];
+    let starts = [(topic_partition(0), StartAt::Earliest), (topic_partition(1), StartAt::Tail(3))];
     let mut consumer = consumer(&client, &starts, true).await;
     // Records appended later are not read.
     cluster.world().partition("t", 0).append(&batch(&["late"], Codec::None)).unwrap();
@@ -189,7 +194,7 @@ async fn consumer_continues_at_the_new_leader() {
         }
         None
     });
-    let starts = [(place(0), StartAt::Earliest), (place(1), StartAt::Earliest)];
+    let starts = [(topic_partition(0), StartAt::Earliest), (topic_partition(1), StartAt::Earliest)];
     let offsets = drain(&mut consumer(&client, &starts, true).await).await.unwrap();
     assert_eq!(offsets[&0], (0..20).collect::<Vec<i64>>());
     assert_eq!(offsets[&1], (0..20).collect::<Vec<i64>>());
@@ -201,7 +206,7 @@ async fn consumer_abandons_an_unresponsive_leader_once_it_is_fenced() {
     let cluster = cluster_with_records();
     let options = Options { request_timeout: Duration::from_secs(4), ..options(&cluster) };
     let client = Client::connect(options).await.unwrap();
-    let mut consumer = consumer(&client, &[(place(0), StartAt::Earliest)], true).await;
+    let mut consumer = consumer(&client, &[(topic_partition(0), StartAt::Earliest)], true).await;
     let leader = cluster.world().partition("t", 0).leader;
     cluster.script(move |seen, _| (seen.node == leader).then_some(Reply::Silence));
     let mut world = cluster.world();
@@ -220,7 +225,7 @@ async fn consumer_abandons_an_unresponsive_leader_once_it_is_fenced() {
 async fn a_leader_that_is_not_listed_is_looked_up_again() {
     let cluster = cluster_with_records();
     let client = connect(&cluster).await;
-    let mut consumer = consumer(&client, &[(place(0), StartAt::Earliest)], true).await;
+    let mut consumer = consumer(&client, &[(topic_partition(0), StartAt::Earliest)], true).await;
     let leader = std::mem::replace(&mut cluster.world().partition("t", 0).leader, 9);
     client.describe_topics(&["t"]).await.unwrap();
     let mut asked = 0;
@@ -238,7 +243,7 @@ async fn a_leader_that_is_not_listed_is_looked_up_again() {
 async fn consumer_reports_and_skips_deleted_records() {
     let cluster = cluster_with_records();
     let client = connect(&cluster).await;
-    let mut consumer = consumer(&client, &[(place(0), StartAt::Earliest)], true).await;
+    let mut consumer = consumer(&client, &[(topic_partition(0), StartAt::Earliest)], true).await;
     {
         let mut world = cluster.world();
         let partition = world.partition("t", 0);
@@ -280,7 +285,8 @@ async fn consumer_returns_to_the_offset_at_which_a_new_leader_diverges() {
         partition.diverging_epoch = Some(EpochEndOffset { epoch: LeaderEpoch(2), end_offset: Offset(2) });
         Reply::Raw(response.encode(seen.header.correlation_id, version).unwrap().concat())
     });
-    let mut consumer = consumer(&connect(&cluster).await, &[(place(0), StartAt::Earliest)], true).await;
+    let mut consumer =
+        consumer(&connect(&cluster).await, &[(topic_partition(0), StartAt::Earliest)], true).await;
     assert_eq!(next_notice(&mut consumer).await, ReadNotice::Truncated(Offset(2)..Offset(4)));
     assert_eq!(consumer.next().await.unwrap().unwrap().from, Offset(2));
 }
@@ -289,7 +295,7 @@ async fn consumer_returns_to_the_offset_at_which_a_new_leader_diverges() {
 async fn partition_whose_fetches_are_all_throttled_is_lost_with_the_quota_as_reason() {
     let cluster = cluster_with_records();
     let client = Client::connect(Options { timeout: Duration::from_secs(1), ..options(&cluster) }).await;
-    let mut consumer = consumer(&client.unwrap(), &[(place(0), StartAt::Earliest)], true).await;
+    let mut consumer = consumer(&client.unwrap(), &[(topic_partition(0), StartAt::Earliest)], true).await;
     cluster.script(|seen, _| {
         let throttled: FetchResponse = FetchResponse { throttle_time_ms: 300, ..FetchResponse::default() };
         let frame =
@@ -304,7 +310,7 @@ async fn partition_whose_fetches_are_all_throttled_is_lost_with_the_quota_as_rea
 async fn topic_that_is_created_again_is_not_read_from_the_old_offset() {
     let cluster = cluster_with_records();
     let client = connect(&cluster).await;
-    let mut consumer = consumer(&client, &[(place(0), StartAt::Latest)], false).await;
+    let mut consumer = consumer(&client, &[(topic_partition(0), StartAt::Latest)], false).await;
     let mut is_first = true;
     cluster.script(move |seen, world| {
         if seen.header.api_key == 1 && std::mem::take(&mut is_first) {
@@ -333,7 +339,7 @@ async fn following_member_outlasts_an_unavailable_coordinator() {
 async fn a_topic_that_is_deleted_while_read_ends_in_an_error() {
     let cluster = cluster_with_records();
     let client = connect(&cluster).await;
-    let mut consumer = consumer(&client, &[(place(0), StartAt::Earliest)], true).await;
+    let mut consumer = consumer(&client, &[(topic_partition(0), StartAt::Earliest)], true).await;
     cluster.world().topics.clear();
     let error =
         tokio::time::timeout(Duration::from_secs(10), drain(&mut consumer)).await.unwrap().unwrap_err();
@@ -360,12 +366,14 @@ async fn member_reads_its_assignment_and_commits_only_on_request() {
     let mut positions = BTreeMap::new();
     while let Some(event) = member.next().await.unwrap() {
         match event {
-            GroupEvent::Assigned(places) => assert_eq!(places, [place(0), place(1)]),
+            GroupEvent::Assigned(partitions) => {
+                assert_eq!(partitions, [topic_partition(0), topic_partition(1)])
+            }
             GroupEvent::Read(event) => {
                 let chunk = chunk_of(event);
                 let records = chunk.to_records().unwrap();
                 read.extend(records.iter().map(|record| (record.partition.0, record.offset.0)));
-                positions.insert(chunk.place, chunk.next);
+                positions.insert(chunk.topic_partition, chunk.next);
             }
             GroupEvent::Revoking | GroupEvent::Delayed(_) => panic!("{event:?}"),
             GroupEvent::Idle => {}
@@ -435,7 +443,7 @@ async fn member_reports_a_rebalance_and_rejoins() {
             }
             GroupEvent::Read(event) => {
                 let chunk = chunk_of(event);
-                next.insert(chunk.place, chunk.next);
+                next.insert(chunk.topic_partition, chunk.next);
             }
             GroupEvent::Idle | GroupEvent::Delayed(_) => {}
         }

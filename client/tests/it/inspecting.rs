@@ -61,8 +61,8 @@ async fn epoch_history_is_read_backwards_from_the_leader() {
         Some(respond(seen, OffsetForLeaderEpochResponse::default().with_topics(vec![topic]).into()))
     });
     let client = connect(&cluster).await;
-    let place = TopicPartition::new("t", PartitionId(1));
-    let history = client.epoch_history(&place, LeaderEpoch(3), Offset(0), 50).await.unwrap();
+    let partition = TopicPartition::new("t", PartitionId(1));
+    let history = client.epoch_history(&partition, LeaderEpoch(3), Offset(0), 50).await.unwrap();
     let steps: Vec<(i32, Option<i64>, i64)> = history
         .steps
         .iter()
@@ -98,15 +98,19 @@ async fn replicas_report_log_end_offsets_and_the_leader_reports_the_high_waterma
         partition.ends.insert(2, 1);
     }
     let client = connect(&cluster).await;
-    let place = [(TopicPartition::new("t", PartitionId(0)), OffsetSpec::Latest)];
+    let topic_partition = [(TopicPartition::new("t", PartitionId(0)), OffsetSpec::Latest)];
     for (broker, end) in [(1, 2), (2, 1)] {
-        let found = client.offsets_of_replica(NodeId(broker), &place).await;
-        assert_eq!(found[&place[0].0].as_ref().unwrap().offset, Some(Offset(end)), "broker {broker}");
+        let found = client.offsets_of_replica(NodeId(broker), &topic_partition).await;
+        assert_eq!(
+            found[&topic_partition[0].0].as_ref().unwrap().offset,
+            Some(Offset(end)),
+            "broker {broker}"
+        );
     }
-    let found = client.offsets_at_leader(NodeId(1), &place).await;
-    assert_eq!(found[&place[0].0].as_ref().unwrap().offset, Some(Offset(2)));
-    let found = client.offsets_at_leader(NodeId(2), &place).await;
-    let error = found[&place[0].0].as_ref().unwrap_err();
+    let found = client.offsets_at_leader(NodeId(1), &topic_partition).await;
+    assert_eq!(found[&topic_partition[0].0].as_ref().unwrap().offset, Some(Offset(2)));
+    let found = client.offsets_at_leader(NodeId(2), &topic_partition).await;
+    let error = found[&topic_partition[0].0].as_ref().unwrap_err();
     assert_eq!(error.code(), Some(ErrorCode::NOT_LEADER_OR_FOLLOWER));
 }
 

@@ -9,12 +9,12 @@ use std::time::{Duration, Instant};
 use kr_node::Level;
 use tokio::sync::{broadcast, mpsc, oneshot, watch};
 
+use crate::cluster_dir::{ClusterDir, ClusterLock};
 use crate::dispatcher::{Command, NodeSnapshot, Notice};
 use crate::error::UpError;
 use crate::links::Cuts;
 use crate::logs;
 use crate::lookup;
-use crate::place::{ClusterDir, ClusterLock};
 use crate::readiness::{self, Seen};
 use crate::spec::TopicSpec;
 use crate::state_file::State;
@@ -59,7 +59,7 @@ pub struct Cluster {
 }
 
 pub(crate) struct Inner {
-    pub(crate) place: ClusterDir,
+    pub(crate) cluster_dir: ClusterDir,
     pub(crate) state: State,
     pub(crate) commands: mpsc::Sender<Command>,
     pub(crate) notices: broadcast::Sender<Notice>,
@@ -83,8 +83,8 @@ impl Cluster {
     }
 
     /// Returns the directory of the cluster.
-    pub fn place(&self) -> &ClusterDir {
-        &self.inner.place
+    pub fn cluster_dir(&self) -> &ClusterDir {
+        &self.inner.cluster_dir
     }
 
     /// Returns the addresses for clients, as in `bootstrap.servers`.
@@ -164,7 +164,7 @@ impl Cluster {
             pid: Some(std::process::id()),
             uptime_ms: Some(self.inner.started.elapsed().as_millis() as u64),
             controller: readiness::controller(&seen),
-            ..ClusterStatus::down(state, self.inner.place.dir().display().to_string())
+            ..ClusterStatus::down(state, self.inner.cluster_dir.dir().display().to_string())
         };
         if let Some(cluster) = readiness::controller_status(&seen) {
             status.offline_partitions = Some(cluster.offline);
@@ -320,15 +320,15 @@ impl Cluster {
         let lock = self.inner.lock.lock().unwrap_or_else(PoisonError::into_inner).take();
         // If the directory was deleted and created again, its content belongs to another process.
         if lock.as_ref().is_some_and(ClusterLock::is_in_place) {
-            let place = &self.inner.place;
-            let _ = fs::remove_file(place.control_socket());
+            let cluster_dir = &self.inner.cluster_dir;
+            let _ = fs::remove_file(cluster_dir.control_socket());
             if self.inner.state.ephemeral {
-                let _ = place.remove();
+                let _ = cluster_dir.remove();
             } else {
                 // The pid is only for information. An error, such as a full disk, must not prevent the shutdown.
                 let mut state = self.inner.state.clone();
                 state.pid = None;
-                let _ = state.write(place.dir());
+                let _ = state.write(cluster_dir.dir());
             }
         }
         drop(lock);
@@ -341,7 +341,7 @@ impl Cluster {
     }
 
     fn log(&self, level: Level, message: &str) {
-        logs::sink(&self.inner.place.logs(), logs::SUPERVISOR)(level, message);
+        logs::sink(&self.inner.cluster_dir.logs(), logs::SUPERVISOR)(level, message);
     }
 
     async fn act_on_all(&self, action: Action) -> Vec<NodeReport> {
@@ -384,7 +384,7 @@ pub(crate) async fn watch_directory(inner: Weak<Inner>) {
 
 impl fmt::Debug for Cluster {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "Cluster({}, {})", self.inner.state.name, self.inner.place.dir().display())
+        write!(f, "Cluster({}, {})", self.inner.state.name, self.inner.cluster_dir.dir().display())
     }
 }
 
@@ -392,7 +392,7 @@ impl Drop for Inner {
     fn drop(&mut self) {
         let lock = self.lock.get_mut().unwrap_or_else(PoisonError::into_inner);
         if lock.as_ref().is_some_and(ClusterLock::is_in_place) {
-            let _ = fs::remove_file(self.place.control_socket());
+            let _ = fs::remove_file(self.cluster_dir.control_socket());
         }
     }
 }

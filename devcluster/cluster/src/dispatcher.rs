@@ -78,7 +78,7 @@ impl Dispatcher {
         notices: broadcast::Sender<Notice>,
     ) -> Self {
         let hosts = hosts.into_iter().map(|host| (host.node.id, host)).collect();
-        let log = logs::sink(&site.place.logs(), logs::SUPERVISOR);
+        let log = logs::sink(&site.cluster_dir.logs(), logs::SUPERVISOR);
         Self { site, hosts, cuts: Cuts::default(), commands, waiting: Vec::new(), notices, log }
     }
 

@@ -12,9 +12,9 @@ use kr_server::{Exit, FlushPool, Limits, LockedNode, NodeHandle, ServerConfig};
 use kr_wire::ids::{DirectoryId, NodeId, Uuid};
 use kr_wire::time::Now;
 
+use crate::cluster_dir::ClusterDir;
 use crate::logs;
 use crate::open_files::Shares;
-use crate::place::ClusterDir;
 use crate::ports::Port;
 use crate::state_file::{NodeState, State};
 
@@ -27,7 +27,7 @@ pub(crate) type Handle = Arc<NodeHandle<NodeStatus>>;
 /// Settings that all nodes of a cluster share.
 #[derive(Debug)]
 pub(crate) struct Site {
-    pub(crate) place: ClusterDir,
+    pub(crate) cluster_dir: ClusterDir,
     pub(crate) state: State,
     pub(crate) disk: RealDisk,
     pub(crate) flush: FlushPool,
@@ -46,8 +46,8 @@ impl Site {
         let mut properties = self.defaults();
         properties.extend(self.state.properties.iter().map(|(name, value)| (name.clone(), value.clone())));
         let names = node.log_dir_names(self.state.log_dirs);
-        let mut log_dirs = names.iter().map(|name| self.place.dir().join(name));
-        let first = log_dirs.next().unwrap_or_else(|| self.place.dir().join(node.dir_name()));
+        let mut log_dirs = names.iter().map(|name| self.cluster_dir.dir().join(name));
+        let first = log_dirs.next().unwrap_or_else(|| self.cluster_dir.dir().join(node.dir_name()));
         NodeConfig {
             more_log_dirs: log_dirs.collect(),
             host: HOST.to_owned(),
@@ -156,7 +156,7 @@ impl Host {
             listeners,
             limits,
             flush: site.flush.clone(),
-            log: logs::sink(&site.place.logs(), &logs::node_log(self.node.id)),
+            log: logs::sink(&site.cluster_dir.logs(), &logs::node_log(self.node.id)),
         };
         let disk = site.disk.clone();
         let handle = LockedNode::spawn(server, Box::new(move |now| start_node(config, disk, now)))?;

@@ -11,7 +11,7 @@ use std::time::{Duration, Instant};
 
 use rustix::process::{Pid, Signal, kill_process};
 
-use crate::place::ClusterDir;
+use crate::cluster_dir::ClusterDir;
 
 /// Environment variable with the cluster's id. `kr dev run` sets it for its command, so that all descendants of the
 /// command can be found.
@@ -29,33 +29,36 @@ const TERM_POLL: Duration = Duration::from_millis(10);
 /// `own_run` is the value of [`RUN_VARIABLE`] for this process. Processes of this run are not ended.
 pub async fn remove_leftovers(root: &Path, own_run: Option<&str>) -> Vec<String> {
     let mut removed = Vec::new();
-    for place in ClusterDir::all_directories(root) {
-        if !is_leftover(&place) {
+    for cluster_dir in ClusterDir::all_directories(root) {
+        if !is_leftover(&cluster_dir) {
             continue;
         }
-        let Ok(Some(_lock)) = place.lock() else { continue };
+        let Ok(Some(_lock)) = cluster_dir.lock() else { continue };
         // Another process may have started a cluster here before this one got the lock.
-        if !is_leftover(&place) {
+        if !is_leftover(&cluster_dir) {
             continue;
         }
-        if let Ok(Some(state)) = place.state()
+        if let Ok(Some(state)) = cluster_dir.state()
             && own_run != Some(state.cluster_id.as_str())
         {
             end_processes(&state.cluster_id).await;
         }
-        if place.remove().is_ok() {
-            removed.push(place.name());
+        if cluster_dir.remove().is_ok() {
+            removed.push(cluster_dir.name());
         }
     }
     removed
 }
 
 /// Returns true if the directory can be deleted once its lock is free.
-fn is_leftover(place: &ClusterDir) -> bool {
-    match place.state() {
+fn is_leftover(cluster_dir: &ClusterDir) -> bool {
+    match cluster_dir.state() {
         Ok(Some(state)) => state.ephemeral,
         // The run was killed before it wrote a state file.
-        Ok(None) => place.name().starts_with(RUN_PREFIX) && matches!(place.holds_foreign_files(), Ok(None)),
+        Ok(None) => {
+            cluster_dir.name().starts_with(RUN_PREFIX)
+                && matches!(cluster_dir.holds_foreign_files(), Ok(None))
+        }
         Err(_) => false,
     }
 }
@@ -118,12 +121,12 @@ mod tests {
     use super::*;
     use crate::state_file::State;
 
-    fn place(root: &Path, name: &str, ephemeral: bool) -> ClusterDir {
-        let place = ClusterDir::of(root, name);
-        place.create().expect("created");
+    fn cluster_dir(root: &Path, name: &str, ephemeral: bool) -> ClusterDir {
+        let cluster_dir = ClusterDir::of(root, name);
+        cluster_dir.create().expect("created");
         let state = State::new(name.to_owned(), format!("id-of-{name}"), Profile::Fast, ephemeral);
-        state.write(place.dir()).expect("written");
-        place
+        state.write(cluster_dir.dir()).expect("written");
+        cluster_dir
     }
 
     #[test]
@@ -150,10 +153,10 @@ mod tests {
     #[tokio::test]
     async fn only_ephemeral_clusters_without_a_process_are_removed() {
         let root = tempfile::tempdir().expect("a directory");
-        let kept = place(root.path(), "kept", false);
-        let running = place(root.path(), "run-1", true);
+        let kept = cluster_dir(root.path(), "kept", false);
+        let running = cluster_dir(root.path(), "run-1", true);
         let _lock = running.lock().expect("lockable").expect("free");
-        let dead = place(root.path(), "run-2", true);
+        let dead = cluster_dir(root.path(), "run-2", true);
         let unborn = ClusterDir::of(root.path(), "run-3");
         unborn.create().expect("created");
         assert_eq!(remove_leftovers(root.path(), None).await, ["run-2", "run-3"]);

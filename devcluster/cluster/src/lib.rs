@@ -6,6 +6,7 @@
 //! The behaviour of the nodes is defined in `kr_node`.
 
 mod cluster;
+mod cluster_dir;
 mod control;
 mod detach;
 mod dispatcher;
@@ -18,7 +19,6 @@ mod listen;
 mod logs;
 mod lookup;
 mod open_files;
-mod place;
 mod plan;
 mod ports;
 mod properties;
@@ -33,6 +33,7 @@ mod up;
 pub use kr_node::Profile;
 
 pub use crate::cluster::{Cluster, End};
+pub use crate::cluster_dir::{ClusterDir, PROCESS_LOG};
 pub use crate::control::{Remote, RemoteError, Reply, Request};
 pub use crate::detach::{leave_session, release_stdout};
 pub use crate::dispatcher::Notice;
@@ -41,7 +42,6 @@ pub use crate::leftovers::{RUN_PREFIX, RUN_VARIABLE, remove_leftovers};
 pub use crate::listen::{AdvertisedAddress, BadAddress, is_localhost};
 pub use crate::logs::{LogLine, Reader as LogReader, SUPERVISOR, node_log};
 pub use crate::open_files::TooFew;
-pub use crate::place::{ClusterDir, PROCESS_LOG};
 pub use crate::plan::{PlanError, check};
 pub use crate::ports::PortError;
 pub use crate::properties::without_effect;

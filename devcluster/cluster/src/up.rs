@@ -14,13 +14,13 @@ use kr_server::FlushPool;
 use tokio::sync::{broadcast, mpsc, watch};
 
 use crate::cluster::{self, Cluster, Inner};
+use crate::cluster_dir::{ClusterDir, ClusterLock};
 use crate::control::{self, Remote};
 use crate::dispatcher::{COMMANDS, Dispatcher};
 use crate::error::UpError;
 use crate::host::{Host, Site, random_id};
 use crate::listen::addresses;
 use crate::open_files;
-use crate::place::{ClusterDir, ClusterLock};
 use crate::plan::{self, NodePlan, Plan, PortRule};
 use crate::ports::{Port, PortError};
 use crate::running;
@@ -53,30 +53,30 @@ pub async fn up(root: &Path, spec: &Spec) -> Result<Up, UpError> {
     let started = Instant::now();
     plan::check(spec)?;
     let seed = spec.metadata.as_deref().map(seed).transpose()?;
-    let place = ClusterDir::of(root, &spec.name);
-    let Some(lock) = lock(&place, &spec.name).await? else {
+    let cluster_dir = ClusterDir::of(root, &spec.name);
+    let Some(lock) = lock(&cluster_dir, &spec.name).await? else {
         // If there is no state file, the other process is about to end.
-        if let Ok(Some(state)) = place.state() {
+        if let Ok(Some(state)) = cluster_dir.state() {
             running::check(spec, &state)?;
         }
-        return Ok(Up::Running(Remote::new(place.control_socket())));
+        return Ok(Up::Running(Remote::new(cluster_dir.control_socket())));
     };
-    let observed = match existing_state(&place, spec) {
+    let observed = match existing_state(&cluster_dir, spec) {
         Ok(observed) => observed,
         Err(error) => {
-            if !place.holds_state() {
-                place.vacate();
+            if !cluster_dir.holds_state() {
+                cluster_dir.vacate();
             }
             return Err(error);
         }
     };
     let is_new = observed.is_none();
     let begun = StartInputs { seed, observed, started };
-    let started = plan_and_start(root, spec, &place, lock.clone(), begun).await;
+    let started = plan_and_start(root, spec, &cluster_dir, lock.clone(), begun).await;
     if started.is_err() && is_new {
         // A new cluster that failed to start leaves no files behind. Errors are ignored, because leftover files do no
         // harm. The lock is still held, so no other process can start a cluster here in the meantime.
-        let _ = place.remove();
+        let _ = cluster_dir.remove();
     }
     Ok(Up::Started(started?))
 }
@@ -107,7 +107,7 @@ struct StartInputs {
 async fn plan_and_start(
     root: &Path,
     spec: &Spec,
-    place: &ClusterDir,
+    cluster_dir: &ClusterDir,
     lock: ClusterLock,
     StartInputs { seed, observed, started }: StartInputs,
 ) -> Result<Cluster, UpError> {
@@ -115,23 +115,23 @@ async fn plan_and_start(
     let taken = others.keys().copied().collect();
     let new_id = kr_wire::ids::uuid_text(random_id());
     let plan = plan::plan(spec, seed.as_deref(), observed.as_ref(), &taken, new_id)?;
-    start(place.clone(), lock, (plan, seed), &others, started).await
+    start(cluster_dir.clone(), lock, (plan, seed), &others, started).await
 }
 
 /// Creates the directory and takes its lock. Returns `None` if another process holds the lock and responds.
-async fn lock(place: &ClusterDir, name: &str) -> Result<Option<ClusterLock>, UpError> {
+async fn lock(cluster_dir: &ClusterDir, name: &str) -> Result<Option<ClusterLock>, UpError> {
     let began = Instant::now();
-    let remote = Remote::new(place.control_socket());
+    let remote = Remote::new(cluster_dir.control_socket());
     loop {
-        place.create()?;
-        match place.lock() {
+        cluster_dir.create()?;
+        match cluster_dir.lock() {
             Ok(Some(lock)) => return Ok(Some(lock)),
             Ok(None) => {}
             // An ephemeral cluster that was ending has deleted the directory.
             Err(error) if error.kind() == io::ErrorKind::NotFound && began.elapsed() < BUSY_TIMEOUT => {
                 continue;
             }
-            Err(source) => return Err(UpError::disk("lock", place.dir(), source)),
+            Err(source) => return Err(UpError::disk("lock", cluster_dir.dir(), source)),
         }
         if remote.status().await.is_ok() {
             return Ok(None);
@@ -144,9 +144,9 @@ async fn lock(place: &ClusterDir, name: &str) -> Result<Option<ClusterLock>, UpE
 }
 
 /// Returns the state of the existing cluster, if any. Data that must not be kept is deleted first.
-fn existing_state(place: &ClusterDir, spec: &Spec) -> Result<Option<State>, UpError> {
-    let dir = place.dir();
-    let state = match place.state() {
+fn existing_state(cluster_dir: &ClusterDir, spec: &Spec) -> Result<Option<State>, UpError> {
+    let dir = cluster_dir.dir();
+    let state = match cluster_dir.state() {
         Ok(state) => state,
         // With `--fresh`, an unreadable state is deleted.
         Err(_) if spec.fresh => None,
@@ -157,13 +157,14 @@ fn existing_state(place: &ClusterDir, spec: &Spec) -> Result<Option<State>, UpEr
         }
     };
     let is_leftover = state.as_ref().is_some_and(|state| state.ephemeral);
-    let is_ours = state.is_some() || place.holds_state();
+    let is_ours = state.is_some() || cluster_dir.holds_state();
     if is_ours && (spec.fresh || is_leftover) {
-        place.wipe().map_err(|source| UpError::disk("empty", dir, source))?;
+        cluster_dir.wipe().map_err(|source| UpError::disk("empty", dir, source))?;
         return Ok(None);
     }
     if state.is_none() {
-        let foreign = place.holds_foreign_files().map_err(|source| UpError::disk("read", dir, source))?;
+        let foreign =
+            cluster_dir.holds_foreign_files().map_err(|source| UpError::disk("read", dir, source))?;
         if let Some(name) = foreign {
             let why = format!("it contains {name} but no {}", crate::state_file::FILE_NAME);
             return Err(UpError::Foreign { path: dir.to_owned(), why });
@@ -174,10 +175,10 @@ fn existing_state(place: &ClusterDir, spec: &Spec) -> Result<Option<State>, UpEr
 
 /// Returns the ports that are reserved for other clusters, with the names of these clusters.
 fn ports_of_other_clusters(root: &Path, name: &str) -> BTreeMap<u16, String> {
-    let states = ClusterDir::all(root).into_iter().filter_map(|place| {
-        let state = place.state().ok()??;
+    let states = ClusterDir::all(root).into_iter().filter_map(|cluster_dir| {
+        let state = cluster_dir.state().ok()??;
         // An ephemeral cluster that is not running keeps no ports.
-        (state.name != name && (!state.ephemeral || place.is_running())).then_some(state)
+        (state.name != name && (!state.ephemeral || cluster_dir.is_running())).then_some(state)
     });
     states
         .flat_map(|state| state.ports().map(|port| (port, state.name.clone())).collect::<Vec<_>>())
@@ -185,7 +186,7 @@ fn ports_of_other_clusters(root: &Path, name: &str) -> BTreeMap<u16, String> {
 }
 
 async fn start(
-    place: ClusterDir,
+    cluster_dir: ClusterDir,
     lock: ClusterLock,
     (plan, seed): (Plan, Option<Arc<Seed>>),
     others: &BTreeMap<u16, String>,
@@ -195,25 +196,31 @@ async fn start(
     let mut state = plan.state;
     let disk = RealDisk::new(shares.data_files);
     for planned in &plan.nodes {
-        check_identity(&place, &state, planned, &disk)?;
+        check_identity(&cluster_dir, &state, planned, &disk)?;
     }
     let hosts = reserve_ports_with_retry(&plan.nodes, others, state.listen).await?;
     state.nodes = hosts.iter().map(|host| host.node.clone()).collect();
     state.pid = Some(std::process::id());
-    state.write(place.dir()).map_err(|source| UpError::disk("write", place.dir(), source))?;
-    let path = place.control_socket();
+    state.write(cluster_dir.dir()).map_err(|source| UpError::disk("write", cluster_dir.dir(), source))?;
+    let path = cluster_dir.control_socket();
     let socket = control::bind(&path).map_err(|source| UpError::disk("listen on", &path, source))?;
 
     let (commands, inbox) = mpsc::channel(COMMANDS);
     let (notices, _) = broadcast::channel(NOTICES);
-    let site =
-        Site { place: place.clone(), state: state.clone(), disk, flush: FlushPool::default(), shares, seed };
+    let site = Site {
+        cluster_dir: cluster_dir.clone(),
+        state: state.clone(),
+        disk,
+        flush: FlushPool::default(),
+        shares,
+        seed,
+    };
     let mut dispatcher = Dispatcher::new(site, hosts, commands.downgrade(), notices.clone());
     dispatcher.start_all();
     tokio::spawn(dispatcher.run(inbox));
     let (ended, _) = watch::channel(None);
     let lock = Mutex::new(Some(lock));
-    let inner = Arc::new(Inner { place, state, commands, notices, started, lock, ended });
+    let inner = Arc::new(Inner { cluster_dir, state, commands, notices, started, lock, ended });
     tokio::spawn(control::serve(socket, Arc::downgrade(&inner)));
     tokio::spawn(cluster::watch_directory(Arc::downgrade(&inner)));
     Ok(Cluster::new(inner))
@@ -221,12 +228,12 @@ async fn start(
 
 /// Rejects a node directory that was formatted for another node or cluster, before anything is changed.
 fn check_identity(
-    place: &ClusterDir,
+    cluster_dir: &ClusterDir,
     state: &State,
     planned: &NodePlan,
     disk: &RealDisk,
 ) -> Result<(), UpError> {
-    let path = place.dir().join(planned.node.dir_name());
+    let path = cluster_dir.dir().join(planned.node.dir_name());
     let foreign = |why: String| UpError::Foreign { path: path.clone(), why };
     let Some(meta) = MetaProperties::read(disk, &path).map_err(|error| foreign(error.to_string()))? else {
         return Ok(());

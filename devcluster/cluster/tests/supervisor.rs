@@ -55,7 +55,7 @@ async fn cluster_keeps_identity_and_ports_over_down_and_up() {
     assert_eq!(first.nodes.len(), 3);
     assert_eq!(cluster.status().await.state, "ready");
     cluster.down().await;
-    assert!(!cluster.place().is_running());
+    assert!(!cluster.cluster_dir().is_running());
     for node in 1..=3 {
         let error = dial(&cluster, node).expect_err("nobody listens");
         assert_eq!(error.kind(), io::ErrorKind::ConnectionRefused);
@@ -145,7 +145,7 @@ async fn controller_target_selects_the_active_controller() {
 async fn faults_reach_a_cluster_through_its_socket() {
     let root = tempfile::tempdir().expect("a directory");
     let cluster = start(root.path(), &spec()).await;
-    let remote = Remote::new(cluster.place().control_socket());
+    let remote = Remote::new(cluster.cluster_dir().control_socket());
     let reports = remote.act(Action::Kill, vec!["all".to_owned()]).await.expect("done");
     assert!(reports.iter().all(|report| report.state == "killed" && report.changed), "{reports:?}");
     let error = remote.act(Action::Kill, vec!["boss".to_owned()]).await.expect_err("no target");
@@ -163,7 +163,8 @@ async fn two_clusters_run_at_the_same_time() {
     let ports: Vec<_> = first.state().ports().chain(second.state().ports()).collect();
     let unique: std::collections::BTreeSet<_> = ports.iter().collect();
     assert_eq!(unique.len(), ports.len());
-    let names: Vec<_> = ClusterDir::all(root.path()).iter().map(|place| place.dir().to_owned()).collect();
+    let names: Vec<_> =
+        ClusterDir::all(root.path()).iter().map(|cluster_dir| cluster_dir.dir().to_owned()).collect();
     assert_eq!(names.len(), 2);
     first.down().await;
     assert_eq!(second.status().await.state, "ready");
@@ -248,7 +249,7 @@ async fn fresh_creates_a_new_cluster_and_ephemeral_leaves_no_files() {
     drop(cluster);
     let cluster = start(root.path(), &Spec { fresh: true, ephemeral: true, ..spec() }).await;
     assert_ne!(cluster.state().cluster_id, old);
-    let dir = cluster.place().dir().to_owned();
+    let dir = cluster.cluster_dir().dir().to_owned();
     assert!(State::read(&dir).expect("readable").expect("written").ephemeral);
     cluster.down().await;
     assert!(!dir.exists());
@@ -314,7 +315,7 @@ async fn heal_undoes_all_faults() {
     let cluster = start(root.path(), &spec()).await;
     act(&cluster, Action::Kill, "1").await;
     act(&cluster, Action::Pause, "2").await;
-    let remote = Remote::new(cluster.place().control_socket());
+    let remote = Remote::new(cluster.cluster_dir().control_socket());
     remote.partition(vec![vec!["3".to_owned()], vec!["1".to_owned()]]).await.expect("both are there");
     let error =
         remote.partition(vec![vec!["all".to_owned()]]).await.expect_err("the other side has no nodes");

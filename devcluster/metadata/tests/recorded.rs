@@ -104,7 +104,7 @@ fn bootstrap_records_match_recorded_checkpoints() {
 fn canonical(records: &[MetadataRecord]) -> Vec<String> {
     let mut topic = String::new();
     let mut keyed: Vec<(usize, String, String)> = Vec::new();
-    for (place, record) in records.iter().enumerate() {
+    for (index, record) in records.iter().enumerate() {
         let mut record = record.clone();
         match &mut record {
             MetadataRecord::Topic(r) => topic = r.topic_id.to_string(),
@@ -118,7 +118,7 @@ fn canonical(records: &[MetadataRecord]) -> Vec<String> {
             MetadataRecord::FeatureLevel(_) => (1, text.clone()),
             MetadataRecord::RegisterBroker(_) => (2, text.clone()),
             MetadataRecord::RegisterController(_) => (3, text.clone()),
-            MetadataRecord::Topic(_) | MetadataRecord::Partition(_) => (4, format!("{topic}{place:08}")),
+            MetadataRecord::Topic(_) | MetadataRecord::Partition(_) => (4, format!("{topic}{index:08}")),
             MetadataRecord::Config(_) => (5, text.clone()),
             MetadataRecord::ClientQuota(_) => (6, text.clone()),
             MetadataRecord::ProducerIds(_) => (7, text.clone()),

@@ -28,7 +28,7 @@ pub(crate) fn describe(panic: &(dyn Any + Send)) -> String {
     let text = text.or_else(|| panic.downcast_ref::<String>().cloned());
     let text = text.unwrap_or_else(|| "unknown reason".to_owned());
     match PLACE.take() {
-        Some(place) => format!("{text} ({place})"),
+        Some(location) => format!("{text} ({location})"),
         None => text,
     }
 }

@@ -168,15 +168,18 @@ fn check(members: &[Arc<Member>; 2], fault: Fault, is_idempotent: bool) {
         wanted.first()
     );
     if is_idempotent || fault == Fault::None {
-        let mut places = BTreeMap::new();
+        let mut positions = BTreeMap::new();
         let mut last = BTreeMap::new();
-        for (place, record) in log {
-            if let Some(other) = places.insert(record.clone(), place) {
-                panic!("{record:?} is at {other:?} and at {place:?} (partition, offset)");
+        for (position, record) in log {
+            if let Some(other) = positions.insert(record.clone(), position) {
+                panic!("{record:?} is at {other:?} and at {position:?} (partition, offset)");
             }
             let (codec, number) = record;
-            let before = last.insert((place.0, codec), number);
-            assert!(before.is_none_or(|before| before < number), "{number} follows {before:?} at {place:?}");
+            let before = last.insert((position.0, codec), number);
+            assert!(
+                before.is_none_or(|before| before < number),
+                "{number} follows {before:?} at {position:?}"
+            );
         }
     }
 }

@@ -105,7 +105,7 @@ fn unserved(victim: &Victim, rng: &mut ChaCha8Rng) -> usize {
 
 /// Writes the largest possible count at every position near the start of every body, in both encodings.
 fn huge_counts(victim: &Victim, _: &mut ChaCha8Rng) -> usize {
-    const PLACES: usize = 20;
+    const SLOTS: usize = 20;
     const PLAIN: &[u8] = &[0x7f, 0xff, 0xff, 0xff];
     const COMPACT: &[u8] = &[0xff, 0xff, 0xff, 0xff, 0x07];
     on_all(victim, || {
@@ -113,8 +113,8 @@ fn huge_counts(victim: &Victim, _: &mut ChaCha8Rng) -> usize {
         for row in api::rows().iter().filter(|row| !is_administration(row.key) && row.min <= row.max) {
             for version in [row.min, row.max] {
                 let count = if row.is_flexible(version) { COMPACT } else { PLAIN };
-                for place in 0..PLACES {
-                    let body = [&vec![0; place], count, &[1; 32]].concat();
+                for slot in 0..SLOTS {
+                    let body = [&vec![0; slot], count, &[1; 32]].concat();
                     frames.push(frames::with_body(row, version, &body));
                 }
             }

@@ -114,23 +114,23 @@ fn paths_in(code: &str) -> Paths<'_> {
 
 /// Returns the module that defines the item of a path in `module`, or `None` if it belongs to another crate.
 fn defining_module(path: &[&str], module: &Module, modules: &BTreeMap<Module, Paths<'_>>) -> Option<Module> {
-    let mut place = if path[0] == "crate" { Module::new() } else { module.clone() };
+    let mut resolved = if path[0] == "crate" { Module::new() } else { module.clone() };
     for name in path {
         match *name {
             "crate" | "self" => {}
-            "super" => drop(place.pop()),
-            name => place.push(name.to_owned()),
+            "super" => drop(resolved.pop()),
+            name => resolved.push(name.to_owned()),
         }
     }
     let is_own = matches!(path[0], "crate" | "self" | "super");
     let least = if is_own { 1 } else { module.len() + 1 };
     let mut item = None;
-    while place.len() >= least {
-        if let Some(paths) = modules.get(&place) {
+    while resolved.len() >= least {
+        if let Some(paths) = modules.get(&resolved) {
             let original = item.and_then(|item: String| paths.reexported.get(item.as_str()));
-            return original.and_then(|path| defining_module(path, &place, modules)).or(Some(place));
+            return original.and_then(|path| defining_module(path, &resolved, modules)).or(Some(resolved));
         }
-        item = place.pop();
+        item = resolved.pop();
     }
     None
 }

@@ -130,10 +130,10 @@ fn declared(file: &File) -> Vec<String> {
         let line = line.trim_start_matches("pub(crate) ").trim_start_matches("pub ");
         line.strip_prefix("mod ")?.strip_suffix(';')
     });
-    let places = |name: &str| {
+    let uses = |name: &str| {
         [directory.to_owned(), format!("{directory}/{own}")]
             .map(|parent| [format!("{parent}/{name}.rs"), format!("{parent}/{name}/mod.rs")])
             .concat()
     };
-    names.flat_map(places).collect()
+    names.flat_map(uses).collect()
 }

@@ -16,7 +16,7 @@ use super::consumer_groups::{ConsumerGroup, PartitionOfTopic};
 use super::streams_groups::{StreamsGroup, Task};
 
 /// Partition by topic name and index.
-pub type Place = (String, i32);
+pub type PartitionKey = (String, i32);
 
 /// Generation of a commit from outside the group.
 pub const NO_GENERATION: i32 = -1;
@@ -47,9 +47,9 @@ struct Group {
     /// Every assignment of a member in a generation.
     assigned: BTreeSet<(i32, String, Vec<u8>)>,
     /// Owner of each partition in each generation: instance id of a static member, otherwise member id.
-    owners: BTreeMap<(i32, Place), String>,
+    owners: BTreeMap<(i32, PartitionKey), String>,
     /// All commits for each partition, oldest first.
-    commits: BTreeMap<Place, Vec<Tag>>,
+    commits: BTreeMap<PartitionKey, Vec<Tag>>,
     /// State of the group if it uses the consumer protocol, which has no generations.
     consumers: Option<ConsumerGroup>,
     /// State of the group if it uses the streams protocol.
@@ -74,9 +74,9 @@ impl CommittedGroups {
                 }
                 Some(GroupRecord::OffsetCommit(key, Some(value))) => {
                     let group = self.groups.entry(key.group.clone()).or_default();
-                    let place = (key.topic, key.partition.0);
+                    let partition = (key.topic, key.partition.0);
                     group
-                        .commit(place, &value)
+                        .commit(partition, &value)
                         .map_err(|what| format!("I14: group {}: {what}", key.group))?;
                 }
                 Some(record) if self.learn_of_consumers(&record)? => {}
@@ -214,26 +214,26 @@ impl CommittedGroups {
     }
 
     /// Returns the number of commits for a partition.
-    pub fn commits(&self, group: &str, place: &Place) -> usize {
-        self.groups.get(group).and_then(|group| group.commits.get(place)).map_or(0, Vec::len)
+    pub fn commits(&self, group: &str, partition: &PartitionKey) -> usize {
+        self.groups.get(group).and_then(|group| group.commits.get(partition)).map_or(0, Vec::len)
     }
 
     /// Returns the latest commit for each partition of a group.
-    pub fn newest(&self, group: &str) -> impl Iterator<Item = (&Place, &Tag)> {
+    pub fn newest(&self, group: &str) -> impl Iterator<Item = (&PartitionKey, &Tag)> {
         let commits = self.groups.get(group).into_iter().flat_map(|group| &group.commits);
-        commits.filter_map(|(place, tags)| Some((place, tags.last()?)))
+        commits.filter_map(|(partition, tags)| Some((partition, tags.last()?)))
     }
 
     /// Checks a commit that was acknowledged to a client.
     ///
     /// # Errors
     /// Fails if it is not committed.
-    pub fn acknowledged(&self, group: &str, place: &Place, tag: &Tag) -> Result<(), String> {
-        let commits = self.groups.get(group).and_then(|group| group.commits.get(place));
+    pub fn acknowledged(&self, group: &str, partition: &PartitionKey, tag: &Tag) -> Result<(), String> {
+        let commits = self.groups.get(group).and_then(|group| group.commits.get(partition));
         match commits.is_some_and(|tags| tags.contains(tag)) {
             true => Ok(()),
             false => {
-                Err(format!("I14: the commit {tag} for {place:?} was acknowledged and is not committed"))
+                Err(format!("I14: the commit {tag} for {partition:?} was acknowledged and is not committed"))
             }
         }
     }
@@ -246,18 +246,18 @@ impl CommittedGroups {
     pub fn fetched(
         &self,
         group: &str,
-        place: &Place,
+        partition: &PartitionKey,
         floor: usize,
         found: Option<&str>,
     ) -> Result<(), String> {
-        let tags = self.groups.get(group).and_then(|group| group.commits.get(place));
+        let tags = self.groups.get(group).and_then(|group| group.commits.get(partition));
         let tags = tags.map(Vec::as_slice).unwrap_or_default();
         let known = match found {
             None => 0,
             Some(found) => {
                 let at = tags.iter().rposition(|tag| tag.to_string() == found);
                 1 + at.ok_or_else(|| {
-                    format!("I14: {found} was fetched for {place:?}, which was never committed")
+                    format!("I14: {found} was fetched for {partition:?}, which was never committed")
                 })?
             }
         };
@@ -265,7 +265,7 @@ impl CommittedGroups {
             return Ok(());
         }
         let due = &tags[floor - 1];
-        Err(format!("I14: {found:?} was fetched for {place:?} after {due} was committed"))
+        Err(format!("I14: {found:?} was fetched for {partition:?} after {due} was committed"))
     }
 
     /// Checks the assignment that a member received.
@@ -296,11 +296,12 @@ impl Group {
                 decode_assignment(&member.assignment).map_err(|e| format!("bad assignment: {e}"))?;
             let owner = member.group_instance_id.as_ref().unwrap_or(&member.member_id);
             for partition in partitions {
-                let place = (partition.topic.to_string(), partition.partition.0);
-                let known = self.owners.entry((generation, place.clone())).or_insert_with(|| owner.clone());
+                let topic_partition = (partition.topic.to_string(), partition.partition.0);
+                let known =
+                    self.owners.entry((generation, topic_partition.clone())).or_insert_with(|| owner.clone());
                 if known != owner {
                     return Err(format!(
-                        "{place:?} belongs to {known} and {owner} in generation {generation}"
+                        "{topic_partition:?} belongs to {known} and {owner} in generation {generation}"
                     ));
                 }
             }
@@ -309,23 +310,23 @@ impl Group {
         Ok(())
     }
 
-    fn commit(&mut self, place: Place, value: &OffsetCommitValue) -> Result<(), String> {
+    fn commit(&mut self, partition: PartitionKey, value: &OffsetCommitValue) -> Result<(), String> {
         let tag = Tag::parse(&value.metadata)?;
         if tag.offset != value.offset.0 {
-            return Err(format!("{tag} was committed for {place:?} as {}", value.offset));
+            return Err(format!("{tag} was committed for {partition:?} as {}", value.offset));
         }
         let topic = value.topic_id.unwrap_or(TopicId::ZERO);
         let is_member = match &self.consumers {
-            Some(consumers) => consumers.may_commit(&tag.member, tag.generation, (topic, place.1)),
+            Some(consumers) => consumers.may_commit(&tag.member, tag.generation, (topic, partition.1)),
             None => tag.generation == self.generation && self.members.contains(&tag.member),
         };
         if tag.generation != NO_GENERATION && !is_member {
             return Err(format!(
-                "{tag} was committed for {place:?} in generation {} of {:?}",
+                "{tag} was committed for {partition:?} in generation {} of {:?}",
                 self.generation, self.members
             ));
         }
-        self.commits.entry(place).or_default().push(tag);
+        self.commits.entry(partition).or_default().push(tag);
         Ok(())
     }
 }

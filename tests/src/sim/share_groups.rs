@@ -10,7 +10,7 @@ use std::sync::Arc;
 use kr_wire::ids::Offset;
 
 use super::checks::Leadership;
-use super::groups::Place;
+use super::groups::PartitionKey;
 use super::net::{ConnectionId, Network};
 
 /// Fetch in which a member acquired records of a partition.
@@ -35,7 +35,7 @@ pub struct Acquisition {
 /// Records of all partitions that the group reads.
 #[derive(Debug, Default)]
 pub struct SharedRecords {
-    partitions: BTreeMap<Place, SharedPartition>,
+    partitions: BTreeMap<PartitionKey, SharedPartition>,
 }
 
 #[derive(Debug, Default)]
@@ -65,14 +65,14 @@ impl SharedRecords {
     /// Fails if the record is finished or locked for another member.
     pub fn delivered(
         &mut self,
-        place: &Place,
+        partition: &PartitionKey,
         offset: Offset,
         deliveries: i16,
         by: &Arc<Acquisition>,
         net: &Network,
     ) -> Result<(), String> {
-        let record = self.record(place, offset);
-        let name = || format!("I23: record {offset} of {}-{}", place.0, place.1);
+        let record = self.record(partition, offset);
+        let name = || format!("I23: record {offset} of {}-{}", partition.0, partition.1);
         if by.asked.is_some() && record.finished_at.is_some_and(|at| at < by.asked_at) {
             return Err(format!("{} was delivered to {} although it is finished", name(), by.member));
         }
@@ -85,30 +85,36 @@ impl SharedRecords {
     }
 
     /// Notes that a member acknowledges a record, which ends its lock. `finishes` is false if the record is released.
-    pub fn acknowledge(&mut self, place: &Place, offset: Offset, finishes: bool) {
-        let record = self.record(place, offset);
+    pub fn acknowledge(&mut self, partition: &PartitionKey, offset: Offset, finishes: bool) {
+        let record = self.record(partition, offset);
         record.lock = None;
         record.finishing += i32::from(finishes);
     }
 
     /// Notes that an acknowledgement that finishes a record took effect.
-    pub fn finished(&mut self, place: &Place, offset: Offset, now: u64) {
-        self.record(place, offset).finished_at.get_or_insert(now);
+    pub fn finished(&mut self, partition: &PartitionKey, offset: Offset, now: u64) {
+        self.record(partition, offset).finished_at.get_or_insert(now);
     }
 
     /// Notes that an acknowledgement that finishes a record had no effect.
-    pub fn refused(&mut self, place: &Place, offset: Offset) {
-        self.record(place, offset).finishing -= 1;
+    pub fn refused(&mut self, partition: &PartitionKey, offset: Offset) {
+        self.record(partition, offset).finishing -= 1;
     }
 
     /// Notes that records may have been acquired for a member that will not learn it.
-    pub fn fetch_lost(&mut self, place: &Place) {
-        self.partitions.entry(place.clone()).or_default().unseen_fetches += 1;
+    pub fn fetch_lost(&mut self, partition: &PartitionKey) {
+        self.partitions.entry(partition.clone()).or_default().unseen_fetches += 1;
     }
 
     /// Describes the first record in a range that is not finished.
-    pub fn unfinished(&self, place: &Place, from: Offset, to: Offset, limit: i16) -> Option<String> {
-        let known = self.partitions.get(place);
+    pub fn unfinished(
+        &self,
+        topic_partition: &PartitionKey,
+        from: Offset,
+        to: Offset,
+        limit: i16,
+    ) -> Option<String> {
+        let known = self.partitions.get(topic_partition);
         let unseen = known.map_or(0, |partition| partition.unseen_fetches);
         let is_finished = |offset: &i64| {
             let record = known.and_then(|partition| partition.records.get(*offset as usize));
@@ -121,11 +127,11 @@ impl SharedRecords {
         Some(format!("record {offset} of {to} after {deliveries} deliveries and {unseen} lost fetches"))
     }
 
-    fn record(&mut self, place: &Place, offset: Offset) -> &mut SharedRecord {
-        if !self.partitions.contains_key(place) {
-            self.partitions.insert(place.clone(), SharedPartition::default());
+    fn record(&mut self, topic_partition: &PartitionKey, offset: Offset) -> &mut SharedRecord {
+        if !self.partitions.contains_key(topic_partition) {
+            self.partitions.insert(topic_partition.clone(), SharedPartition::default());
         }
-        let partition = self.partitions.get_mut(place).expect("it was just inserted");
+        let partition = self.partitions.get_mut(topic_partition).expect("it was just inserted");
         let index = offset.0 as usize;
         if partition.records.len() <= index {
             partition.records.resize(index + 1, SharedRecord::default());

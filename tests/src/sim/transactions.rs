@@ -22,7 +22,7 @@ pub const LEDGER_PARTITIONS: i32 = 2;
 const GROUP: &str = "ledger-";
 
 /// Partition by topic name and index.
-pub type Place = (String, i32);
+pub type PartitionKey = (String, i32);
 
 /// Returns the group whose offsets a client commits in its transactions.
 pub fn group_of(client: u16) -> String {
@@ -33,7 +33,7 @@ pub fn group_of(client: u16) -> String {
 #[derive(Debug, Default)]
 pub struct CommittedTransactions {
     /// Records without a marker, by partition and producer id.
-    open: BTreeMap<(Place, i64), Vec<(i64, u64)>>,
+    open: BTreeMap<(PartitionKey, i64), Vec<(i64, u64)>>,
     outcomes: BTreeMap<u64, Outcome>,
     /// Committed records of [`LEDGER`], by partition and offset.
     visible: BTreeMap<i32, BTreeMap<i64, u64>>,
@@ -46,7 +46,7 @@ pub struct CommittedTransactions {
 struct Outcome {
     commit: bool,
     /// Partitions that have a marker of the transaction.
-    places: BTreeSet<Place>,
+    partitions: BTreeSet<PartitionKey>,
 }
 
 impl CommittedTransactions {
@@ -55,12 +55,12 @@ impl CommittedTransactions {
     /// # Errors
     /// Fails if a transaction took effect partially or more than once.
     pub fn learn(&mut self, partition: i32, batch: &Batch<'_>) -> Result<(), String> {
-        let place = (LEDGER.to_owned(), partition);
+        let topic_partition = (LEDGER.to_owned(), partition);
         if batch.header.attributes.is_control() {
-            return self.end(&place, batch);
+            return self.end(&topic_partition, batch);
         }
         let id = batch.header.producer_id.ok_or("I12: a batch of the ledger without a producer")?.0;
-        self.open.entry((place, id)).or_default().extend(values_of(batch)?);
+        self.open.entry((topic_partition, id)).or_default().extend(values_of(batch)?);
         Ok(())
     }
 
@@ -68,9 +68,9 @@ impl CommittedTransactions {
     ///
     /// # Errors
     /// Fails if a transaction took effect partially or wrote unexpected data.
-    pub fn learn_offsets(&mut self, place: Place, batch: &Batch<'_>) -> Result<(), String> {
+    pub fn learn_offsets(&mut self, partition: PartitionKey, batch: &Batch<'_>) -> Result<(), String> {
         if batch.header.attributes.is_control() {
-            return self.end(&place, batch);
+            return self.end(&partition, batch);
         }
         let id = batch.header.producer_id.ok_or("I12: offsets of a transaction without a producer")?.0;
         let payload = batch.payload(Limit::default()).map_err(|e| format!("bad batch: {e}"))?;
@@ -84,14 +84,14 @@ impl CommittedTransactions {
             let client = key.group.strip_prefix(GROUP).and_then(|client| client.parse().ok());
             let client = client.ok_or_else(|| format!("I12: group {} is in a transaction", key.group))?;
             let counter = committed.offset.0;
-            let records = self.open.entry((place.clone(), id)).or_default();
+            let records = self.open.entry((partition.clone(), id)).or_default();
             records.push((counter, value(client, counter as u64)));
         }
         Ok(())
     }
 
     /// Processes a marker, which ends the open transaction of its producer in a partition.
-    fn end(&mut self, place: &Place, batch: &Batch<'_>) -> Result<(), String> {
+    fn end(&mut self, partition: &PartitionKey, batch: &Batch<'_>) -> Result<(), String> {
         let id = batch.header.producer_id.ok_or("I12: a marker without a producer")?.0;
         let payload = batch.payload(Limit::default()).map_err(|e| format!("bad marker: {e}"))?;
         let record = payload.records().next().ok_or("I12: a marker without its record")?;
@@ -99,21 +99,21 @@ impl CommittedTransactions {
         let marker =
             ControlRecord::decode(record.key, record.value).map_err(|e| format!("bad marker: {e}"))?;
         let commit = matches!(marker, ControlRecord::Commit(_));
-        for (offset, value) in self.open.remove(&(place.clone(), id)).unwrap_or_default() {
+        for (offset, value) in self.open.remove(&(partition.clone(), id)).unwrap_or_default() {
             let outcome =
-                self.outcomes.entry(value).or_insert_with(|| Outcome { commit, places: BTreeSet::new() });
+                self.outcomes.entry(value).or_insert_with(|| Outcome { commit, partitions: BTreeSet::new() });
             if outcome.commit != commit {
                 return Err(format!(
                     "I12: transaction {value:x} is committed in one partition and aborted in another"
                 ));
             }
             // A commit of offsets may be repeated after a lost response, which changes nothing.
-            if !outcome.places.insert(place.clone()) && commit && place.0 == LEDGER {
-                return Err(format!("I12: transaction {value:x} is committed twice in {place:?}"));
+            if !outcome.partitions.insert(partition.clone()) && commit && partition.0 == LEDGER {
+                return Err(format!("I12: transaction {value:x} is committed twice in {partition:?}"));
             }
-            match place.0.as_str() {
+            match partition.0.as_str() {
                 LEDGER if commit => {
-                    self.visible.entry(place.1).or_default().insert(offset, value);
+                    self.visible.entry(partition.1).or_default().insert(offset, value);
                 }
                 _ if commit => {
                     let client = super::truth::split(value).0;
@@ -136,7 +136,7 @@ impl CommittedTransactions {
                 Err(format!("I12: transaction {value:x} was acknowledged with another outcome"))
             }
             // An aborted transaction may have written to only some of the partitions.
-            Some(outcome) => Ok(!commit || outcome.places.len() == LEDGER_PARTITIONS as usize + 1),
+            Some(outcome) => Ok(!commit || outcome.partitions.len() == LEDGER_PARTITIONS as usize + 1),
         }
     }
 

@@ -15,7 +15,7 @@ const TOLD_FAILURES: usize = 5;
 type Outcome = i64;
 
 /// The record was acknowledged as a duplicate, and the broker no longer knows its offset.
-const PLACE_UNKNOWN: Outcome = -2;
+const OFFSET_UNKNOWN: Outcome = -2;
 
 /// The record failed. It may be in the log or not.
 const FAILED: Outcome = -1;
@@ -43,7 +43,7 @@ impl Ledger {
     pub(super) fn complete(&mut self, outcome: Result<Ack, Arc<Error>>, now: Instant) {
         match outcome {
             Ok(ack) => {
-                self.completed.push(ack.offset.map_or(PLACE_UNKNOWN, |offset| offset.0));
+                self.completed.push(ack.offset.map_or(OFFSET_UNKNOWN, |offset| offset.0));
                 self.note_acknowledgement(now);
             }
             Err(error) => {

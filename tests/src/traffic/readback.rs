@@ -82,11 +82,11 @@ impl fmt::Display for Findings {
 /// # Errors
 /// Fails with a description if the topic cannot be read.
 pub async fn compare(client: &Client, topic: &str, ledgers: &[Ledger]) -> Result<Findings, String> {
-    let places: Vec<(TopicPartition, StartAt)> = (0..)
+    let topic_partitions: Vec<(TopicPartition, StartAt)> = (0..)
         .zip(ledgers)
         .map(|(id, _)| (TopicPartition::new(topic, PartitionId(id)), StartAt::Earliest))
         .collect();
-    let spans = client.spans(&places, true, IsolationLevel::ReadUncommitted).await;
+    let spans = client.spans(&topic_partitions, true, IsolationLevel::ReadUncommitted).await;
     let began = Instant::now();
     let mut consumer = Consumer::new(client, ConsumerOptions::default());
     consumer.assign(spans.map_err(|error| error.to_string())?);
@@ -94,7 +94,8 @@ pub async fn compare(client: &Client, topic: &str, ledgers: &[Ledger]) -> Result
     let mut partitions: Vec<Comparison<'_>> =
         (0..).zip(ledgers).map(|(id, ledger)| Comparison::new(PartitionId(id), ledger)).collect();
     while let Some(chunk) = consumer.next().await.map_err(|error| error.to_string())? {
-        let found = usize::try_from(chunk.place.partition.0).ok().and_then(|at| partitions.get_mut(at));
+        let found =
+            usize::try_from(chunk.topic_partition.partition.0).ok().and_then(|at| partitions.get_mut(at));
         let Some(partition) = found else { continue };
         for batch in &chunk.batches {
             let batch = batch.open().map_err(|error| error.to_string())?;
@@ -165,9 +166,12 @@ impl<'a> Comparison<'a> {
         for (number, _) in (0..).zip(&self.seen).filter(|(_, seen)| !**seen) {
             if self.ledger.is_acknowledged(number) {
                 findings.lost += 1;
-                let place = self.ledger.offset(number).map_or(-1, |offset| offset.0);
+                let position = self.ledger.offset(number).map_or(-1, |offset| offset.0);
                 findings.describe(|| {
-                    format!("partition {}: record {number}, acknowledged at {place}, is lost", self.partition)
+                    format!(
+                        "partition {}: record {number}, acknowledged at {position}, is lost",
+                        self.partition
+                    )
                 });
             }
         }

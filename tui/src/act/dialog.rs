@@ -47,8 +47,8 @@ impl IncompleteChange {
                     "New position of group {group}: earliest, latest, OFFSET, +N, -N, TIME, -1h or group:OTHER"
                 )
             }
-            Self::Replicas(place) => {
-                format!("Brokers for {place}, separated by commas, the preferred leader first")
+            Self::Replicas(partition) => {
+                format!("Brokers for {partition}, separated by commas, the preferred leader first")
             }
         }
     }
@@ -62,7 +62,7 @@ impl IncompleteChange {
             }
             // The command validates the position in its dry run.
             Self::Reset(group) => Ok(ChangeRequest::ResetOffsets(group.clone(), input.to_owned())),
-            Self::Replicas(place) => {
+            Self::Replicas(partition) => {
                 let read = |id: &str| {
                     id.trim().parse().map(NodeId).map_err(|_| format!("\"{}\" is not a broker id", id.trim()))
                 };
@@ -70,7 +70,7 @@ impl IncompleteChange {
                 let twice = nodes.iter().find(|id| nodes.iter().filter(|other| other == id).count() > 1);
                 match twice {
                     Some(id) => Err(format!("broker {id} is listed twice")),
-                    None => Ok(ChangeRequest::Reassign(place.clone(), nodes)),
+                    None => Ok(ChangeRequest::Reassign(partition.clone(), nodes)),
                 }
             }
         }

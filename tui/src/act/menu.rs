@@ -14,8 +14,8 @@ use super::{ChangeRequest, Fault, RiskLevel};
 /// Returns the actions for the selected row, least risky first.
 pub fn offers(model: &Model) -> Vec<ActionEntry> {
     let mut offers = Vec::new();
-    if let Some(place) = model.subject_partition() {
-        of_partition(model, place, &mut offers);
+    if let Some(partition) = model.subject_partition() {
+        of_partition(model, partition, &mut offers);
     }
     match model.subject() {
         Some(Entity::Topic(topic)) => offers.push(delete_topic(topic)),
@@ -66,21 +66,28 @@ fn draft(title: String, draft: IncompleteChange) -> ActionEntry {
     ActionEntry { title, level: RiskLevel::Risky, begins, obstacle: None }
 }
 
-fn of_partition(model: &Model, place: &TopicPartition, offers: &mut Vec<ActionEntry>) {
-    let places = model.electable();
-    let title = match places.len() {
+fn of_partition(model: &Model, topic_partition: &TopicPartition, offers: &mut Vec<ActionEntry>) {
+    let partitions = model.electable();
+    let title = match partitions.len() {
         0 | 1 => "elect the preferred leader".to_owned(),
         count => format!("elect the preferred leaders of {count} partitions"),
     };
-    let obstacle = places.is_empty().then(|| "it is already the leader, or not in sync".to_owned());
-    offers.push(ActionEntry { obstacle, ..offer(title, ChangeRequest::ElectPreferred(places)) });
-    offers.push(draft(format!("move the replicas of {place}"), IncompleteChange::Replicas(place.clone())));
-    let has_leader = model.world().partition(place).is_none_or(|partition| partition.leader.is_some());
+    let obstacle = partitions.is_empty().then(|| "it is already the leader, or not in sync".to_owned());
+    offers.push(ActionEntry { obstacle, ..offer(title, ChangeRequest::ElectPreferred(partitions)) });
+    offers.push(draft(
+        format!("move the replicas of {topic_partition}"),
+        IncompleteChange::Replicas(topic_partition.clone()),
+    ));
+    let has_leader =
+        model.world().partition(topic_partition).is_none_or(|partition| partition.leader.is_some());
     offers.push(ActionEntry {
         obstacle: has_leader.then(|| "the partition has a leader".to_owned()),
-        ..offer("elect an unclean leader: records may be lost", ChangeRequest::ElectUnclean(place.clone()))
+        ..offer(
+            "elect an unclean leader: records may be lost",
+            ChangeRequest::ElectUnclean(topic_partition.clone()),
+        )
     });
-    offers.push(delete_topic(&place.topic));
+    offers.push(delete_topic(&topic_partition.topic));
 }
 
 fn delete_topic(topic: &Arc<str>) -> ActionEntry {

@@ -141,12 +141,12 @@ impl ChangeRequest {
     /// Returns the question of the confirmation.
     pub fn question(&self) -> String {
         match self {
-            Self::ElectPreferred(places) => match &places[..] {
-                [place] => format!("Elect the preferred leader of {place}?"),
-                _ => format!("Elect preferred leaders of {} partitions?", places.len()),
+            Self::ElectPreferred(partitions) => match &partitions[..] {
+                [partition] => format!("Elect the preferred leader of {partition}?"),
+                _ => format!("Elect preferred leaders of {} partitions?", partitions.len()),
             },
-            Self::ElectUnclean(place) => format!("Elect an unclean leader of {place}?"),
-            Self::Reassign(place, _) => format!("Move the replicas of {place}?"),
+            Self::ElectUnclean(partition) => format!("Elect an unclean leader of {partition}?"),
+            Self::Reassign(partition, _) => format!("Move the replicas of {partition}?"),
             Self::Drain(broker) => format!("Move all replicas away from broker {broker}?"),
             Self::ResetOffsets(group, _) => format!("Reset the offsets of group {group}?"),
             Self::DeleteTopic(topic) => format!("Delete topic {topic} with its records?"),
@@ -158,14 +158,14 @@ impl ChangeRequest {
     /// Returns a description of the request that will be sent.
     pub fn request(&self) -> String {
         match self {
-            Self::ElectPreferred(places) => {
-                let names: Vec<String> = places.iter().take(3).map(ToString::to_string).collect();
-                let rest = places.len().saturating_sub(names.len());
+            Self::ElectPreferred(partitions) => {
+                let names: Vec<String> = partitions.iter().take(3).map(ToString::to_string).collect();
+                let rest = partitions.len().saturating_sub(names.len());
                 let rest = if rest > 0 { format!(" and {}", count_more(rest)) } else { String::new() };
                 format!("ElectLeaders PREFERRED for {}{rest}", names.join(", "))
             }
-            Self::ElectUnclean(place) => format!("ElectLeaders UNCLEAN for {place}"),
-            Self::Reassign(place, to) => format!("AlterPartitionReassignments {place}: {}", ids(to)),
+            Self::ElectUnclean(partition) => format!("ElectLeaders UNCLEAN for {partition}"),
+            Self::Reassign(partition, to) => format!("AlterPartitionReassignments {partition}: {}", ids(to)),
             Self::Drain(_) => "AlterPartitionReassignments for each move below".to_owned(),
             Self::ResetOffsets(group, _) => format!("OffsetCommit of group {group} for each line below"),
             Self::DeleteTopic(topic) => format!("DeleteTopics {topic}"),
@@ -179,8 +179,8 @@ impl ChangeRequest {
         Some(match self {
             Self::ElectPreferred(_) | Self::Lab(..) => return None,
             // Commands ask for the same names in protected contexts.
-            Self::ElectUnclean(place) => place.topic.to_string(),
-            Self::Reassign(place, _) => place.to_string(),
+            Self::ElectUnclean(partition) => partition.topic.to_string(),
+            Self::Reassign(partition, _) => partition.to_string(),
             Self::Drain(broker) => broker.to_string(),
             Self::ResetOffsets(name, _) | Self::DeleteTopic(name) | Self::DeleteGroup(name) => {
                 name.to_string()
@@ -200,13 +200,15 @@ impl ChangeRequest {
         };
         let name = |name: &Arc<str>| [name.to_string()];
         match self {
-            Self::ElectPreferred(places) => {
-                let names: Vec<String> = places.iter().map(ToString::to_string).collect();
+            Self::ElectPreferred(partitions) => {
+                let names: Vec<String> = partitions.iter().map(ToString::to_string).collect();
                 words("partition leaders elect --preferred", &names)
             }
-            Self::ElectUnclean(place) => words("partition leaders elect --unclean", &[place.to_string()]),
-            Self::Reassign(place, to) => Command {
-                input: CommandInput::Text(plan(place, to)),
+            Self::ElectUnclean(partition) => {
+                words("partition leaders elect --unclean", &[partition.to_string()])
+            }
+            Self::Reassign(partition, to) => Command {
+                input: CommandInput::Text(plan(partition, to)),
                 ..words("reassign run --no-wait -", &[])
             },
             Self::Drain(broker) => {
@@ -250,12 +252,12 @@ impl Command {
 }
 
 /// Returns a plan for one partition in the format of `kafka-reassign-partitions`.
-fn plan(place: &TopicPartition, to: &[NodeId]) -> String {
+fn plan(topic_partition: &TopicPartition, to: &[NodeId]) -> String {
     // Topic names contain only letters, digits, dots, dashes and underscores, so nothing must be escaped.
     format!(
         r#"{{"version":1,"partitions":[{{"topic":"{}","partition":{},"replicas":[{}]}}]}}"#,
-        place.topic,
-        place.partition,
+        topic_partition.topic,
+        topic_partition.partition,
         ids(to)
     )
 }
@@ -272,18 +274,18 @@ mod tests {
 
     #[test]
     fn changes_run_the_equivalent_commands() {
-        let place = TopicPartition::new("orders", PartitionId(7));
+        let partition = TopicPartition::new("orders", PartitionId(7));
         let cases = [
             (
-                ChangeRequest::ElectPreferred(vec![place.clone()]),
+                ChangeRequest::ElectPreferred(vec![partition.clone()]),
                 "kr -c prod partition leaders elect --preferred orders-7",
             ),
             (
-                ChangeRequest::ElectUnclean(place.clone()),
+                ChangeRequest::ElectUnclean(partition.clone()),
                 "kr -c prod partition leaders elect --unclean orders-7",
             ),
             (
-                ChangeRequest::Reassign(place, vec![NodeId(2), NodeId(3)]),
+                ChangeRequest::Reassign(partition, vec![NodeId(2), NodeId(3)]),
                 r#"echo '{"version":1,"partitions":[{"topic":"orders","partition":7,"replicas":[2,3]}]}' | kr -c prod reassign run --no-wait -"#,
             ),
             (

@@ -14,7 +14,7 @@ impl ChangeRequest {
     /// Warnings about lost data or reduced safety, as sentences for the confirmation.
     pub fn warnings(&self, world: &ClusterState) -> Vec<String> {
         match self {
-            Self::Reassign(place, to) => of_replicas(world, place, to),
+            Self::Reassign(partition, to) => of_replicas(world, partition, to),
             Self::ElectUnclean(_) => {
                 vec!["records that only the missing replicas have are lost permanently".to_owned()]
             }
@@ -32,31 +32,36 @@ impl ChangeRequest {
 
     /// Expected effects, from the displayed state; other changes rely on the dry run.
     pub fn effects(&self, world: &ClusterState) -> Vec<String> {
-        let Self::ElectPreferred(places) = self else { return Vec::new() };
+        let Self::ElectPreferred(partitions) = self else { return Vec::new() };
         let one = |id: Option<NodeId>| id.map_or("none".to_owned(), |id| id.to_string());
         let mut lines =
             vec!["each partition gets a new leader; clients switch to it by themselves".to_owned()];
-        lines.extend(places.iter().take(6).filter_map(|place| {
-            let partition = world.partition(place)?;
-            Some(format!("{place}: {} > {}", one(partition.leader), one(partition.replicas.first().copied())))
+        lines.extend(partitions.iter().take(6).filter_map(|topic_partition| {
+            let partition = world.partition(topic_partition)?;
+            Some(format!(
+                "{topic_partition}: {} > {}",
+                one(partition.leader),
+                one(partition.replicas.first().copied())
+            ))
         }));
-        if places.len() > 6 {
-            lines.push(count_more(places.len() - 6));
+        if partitions.len() > 6 {
+            lines.push(count_more(partitions.len() - 6));
         }
         lines
     }
 }
 
-fn of_replicas(world: &ClusterState, place: &TopicPartition, to: &[NodeId]) -> Vec<String> {
+fn of_replicas(world: &ClusterState, topic_partition: &TopicPartition, to: &[NodeId]) -> Vec<String> {
     let mut warnings = Vec::new();
-    let adding = world.reassignment(place).map_or(&[][..], |moving| &moving.adding);
+    let adding = world.reassignment(topic_partition).map_or(&[][..], |moving| &moving.adding);
     let now = world
-        .partition(place)
+        .partition(topic_partition)
         .map_or(0, |partition| partition.replicas.iter().filter(|replica| !adding.contains(replica)).count());
     if to.len() < now {
         warnings.push(format!("fewer replicas: {now} now, {} after this", to.len()));
     }
-    let min = world.configs.get(&place.topic).and_then(|seen| seen.value.min_isr.as_ref().ok().copied());
+    let min =
+        world.configs.get(&topic_partition.topic).and_then(|seen| seen.value.min_isr.as_ref().ok().copied());
     match (to, min) {
         ([only], _) => warnings.push(format!(
             "a single replica: when broker {only} fails the partition is offline, and its disk holds the only copy"
@@ -104,10 +109,10 @@ mod tests {
         let mut world = ClusterState::default();
         world.observe(Observation::Topics(ObservedValue::new(topics, Time(1), Source::Metadata)));
         world.observe(Observation::Configs(ObservedValue::new(vec![config], Time(1), Source::Configs)));
-        let place = TopicPartition::new("orders", PartitionId(0));
+        let partition = TopicPartition::new("orders", PartitionId(0));
         let warnings = |to: &[i32]| {
             let to = to.iter().copied().map(NodeId).collect();
-            ChangeRequest::Reassign(place.clone(), to).warnings(&world)
+            ChangeRequest::Reassign(partition.clone(), to).warnings(&world)
         };
         assert_eq!(warnings(&[3, 2, 1]), [""; 0]);
         assert_eq!(

@@ -14,21 +14,23 @@ impl KnownState {
     /// leaders and replicas until the next response.
     pub fn apply(&mut self, change: &Change) {
         match change {
-            Change::Leader { place, to, to_epoch, .. } => {
-                self.change_partition(&place.topic, place.partition, |row| {
+            Change::Leader { topic_partition, to, to_epoch, .. } => {
+                self.change_partition(&topic_partition.topic, topic_partition.partition, |row| {
                     row.leader = *to;
                     row.epoch = *to_epoch;
                 });
             }
-            Change::IsrShrink(IsrChange { place, to, epoch, .. })
-            | Change::IsrExpand(IsrChange { place, to, epoch, .. }) => {
-                self.change_partition(&place.topic, place.partition, |row| {
+            Change::IsrShrink(IsrChange { topic_partition, to, epoch, .. })
+            | Change::IsrExpand(IsrChange { topic_partition, to, epoch, .. }) => {
+                self.change_partition(&topic_partition.topic, topic_partition.partition, |row| {
                     row.isr.clone_from(to);
                     row.epoch = *epoch;
                 });
             }
-            Change::Replicas { place, to, .. } => {
-                self.change_partition(&place.topic, place.partition, |row| row.replicas.clone_from(to));
+            Change::Replicas { topic_partition, to, .. } => {
+                self.change_partition(&topic_partition.topic, topic_partition.partition, |row| {
+                    row.replicas.clone_from(to)
+                });
             }
             Change::TopicCreated { topic, partitions } => self.grow(topic, *partitions, true),
             Change::PartitionsAdded { topic, to, .. } => self.grow(topic, *to, false),

@@ -84,7 +84,7 @@ pub fn alarms(world: &ClusterState) -> Vec<Alarm> {
 fn searched(diagnosis: &Diagnosis) -> impl Iterator<Item = (Tone, String)> {
     let partitions = |is_hanging: bool| -> BTreeSet<String> {
         let found = diagnosis.transactions.found.iter().filter(|found| found.is_hanging() == is_hanging);
-        found.map(|found| found.place.to_string()).collect()
+        found.map(|found| found.topic_partition.to_string()).collect()
     };
     let groups = diagnosis.rebalances.found.iter().map(|stuck| stuck.group.clone()).collect();
     let alarm = |(tone, what, names): (Tone, &str, BTreeSet<String>)| {
@@ -129,8 +129,8 @@ fn unclean(world: &ClusterState) -> Option<String> {
     match &recent[..] {
         [] => None,
         [event] => match &event.change {
-            Change::Leader { place, .. } => {
-                Some(format!("unclean leader election of {place}: records may be lost"))
+            Change::Leader { topic_partition, .. } => {
+                Some(format!("unclean leader election of {topic_partition}: records may be lost"))
             }
             _ => None,
         },
@@ -275,8 +275,8 @@ mod tests {
         let mut world = ClusterState::default();
         with_partitions(&mut world, &[(Some(1), &[1, 2])]);
         assert_eq!(texts(&world), ["1 partition under-replicated"]);
-        let place = TopicPartition::new("orders", PartitionId(0));
-        let moving = OngoingReassignment { place, adding: vec![NodeId(3)], removing: Vec::new() };
+        let topic_partition = TopicPartition::new("orders", PartitionId(0));
+        let moving = OngoingReassignment { topic_partition, adding: vec![NodeId(3)], removing: Vec::new() };
         world.observe(Observation::OngoingReassignment(ObservedValue::new(
             Ok(vec![moving]),
             Time(1),
@@ -295,7 +295,7 @@ mod tests {
             offset: None,
             batch: 1,
             change: Change::Leader {
-                place: TopicPartition::new("orders", PartitionId(partition)),
+                topic_partition: TopicPartition::new("orders", PartitionId(partition)),
                 from: None,
                 to: Some(NodeId(2)),
                 from_epoch: None,

@@ -43,8 +43,8 @@ impl Eq for EventIndex {}
 impl EventIndex {
     /// Adds the newest event.
     pub fn add(&mut self, change: &Change, number: u64) {
-        let place = change.place().map(partition);
-        self.subjects.add(place.or_else(|| change.broker().map(|id| hash(&id))), number);
+        let topic_partition = change.topic_partition().map(partition);
+        self.subjects.add(topic_partition.or_else(|| change.broker().map(|id| hash(&id))), number);
         self.topics.add(change.topic().map(hash), number);
         for id in change.brokers() {
             self.brokers.entry(id).or_default().push_back(number);
@@ -67,8 +67,8 @@ impl EventIndex {
     }
 
     /// Returns the numbers of events that may be about a partition, newest first.
-    pub fn partition(&self, place: &TopicPartition, events_seen: u64) -> impl Iterator<Item = u64> {
-        self.subjects.follow(partition(place), events_seen)
+    pub fn partition(&self, topic_partition: &TopicPartition, events_seen: u64) -> impl Iterator<Item = u64> {
+        self.subjects.follow(partition(topic_partition), events_seen)
     }
 
     /// Returns the numbers of events about a broker, newest first.
@@ -96,8 +96,8 @@ fn is_unclean(change: &Change) -> bool {
     matches!(change, Change::Leader { is_unclean: Some(true), .. })
 }
 
-fn partition(place: &TopicPartition) -> usize {
-    hash(&(&*place.topic, place.partition.0))
+fn partition(topic_partition: &TopicPartition) -> usize {
+    hash(&(&*topic_partition.topic, topic_partition.partition.0))
 }
 
 /// Returns the index of the object's list in [`ObjectEvents::heads`].
@@ -148,15 +148,15 @@ mod tests {
     const KEPT: usize = 12;
 
     fn change() -> impl Strategy<Value = Change> {
-        let place = |topic: &str, number| TopicPartition::new(topic, PartitionId(number));
+        let topic_partition = |topic: &str, number| TopicPartition::new(topic, PartitionId(number));
         let replicas = move |topic, number| Change::Replicas {
-            place: place(topic, number),
+            topic_partition: topic_partition(topic, number),
             from: Vec::new(),
             to: Vec::new(),
         };
         let fence = |id| Change::Fence(BrokerChange { broker: NodeId(id), epoch: None });
         let leader = move |from: Option<i32>, to: Option<i32>| Change::Leader {
-            place: place("a", 0),
+            topic_partition: topic_partition("a", 0),
             from: from.map(NodeId),
             to: to.map(NodeId),
             from_epoch: None,
@@ -197,9 +197,9 @@ mod tests {
                 let is_wanted = |change: &Change| change.topic() == Some(topic);
                 prop_assert_eq!(met(&mut event_index.topic(topic, seen), &is_wanted), all(&is_wanted));
                 for number in 0..2 {
-                    let place = TopicPartition::new(topic, PartitionId(number));
-                    let is_wanted = |change: &Change| change.place() == Some(&place);
-                    prop_assert_eq!(met(&mut event_index.partition(&place, seen), &is_wanted), all(&is_wanted));
+                    let topic_partition = TopicPartition::new(topic, PartitionId(number));
+                    let is_wanted = |change: &Change| change.topic_partition() == Some(&topic_partition);
+                    prop_assert_eq!(met(&mut event_index.partition(&topic_partition, seen), &is_wanted), all(&is_wanted));
                 }
             }
             for id in [1, 2].map(NodeId) {

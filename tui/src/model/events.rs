@@ -157,8 +157,10 @@ fn common_properties(world: &ClusterState, kind: EventKind, number: u64) -> Stri
 /// Returns the object of a change.
 pub fn subject(change: &Change) -> String {
     match change {
-        Change::Leader { place, .. } | Change::Replicas { place, .. } => place.to_string(),
-        Change::IsrShrink(isr) | Change::IsrExpand(isr) => isr.place.to_string(),
+        Change::Leader { topic_partition, .. } | Change::Replicas { topic_partition, .. } => {
+            topic_partition.to_string()
+        }
+        Change::IsrShrink(isr) | Change::IsrExpand(isr) => isr.topic_partition.to_string(),
         Change::Fence(broker)
         | Change::Unfence(broker)
         | Change::Shutdown(broker)
@@ -299,7 +301,7 @@ mod tests {
             offset: None,
             batch: 1,
             change: Change::Leader {
-                place: TopicPartition::new("orders", PartitionId(partition)),
+                topic_partition: TopicPartition::new("orders", PartitionId(partition)),
                 from: Some(NodeId(1)),
                 to: to.map(NodeId),
                 from_epoch: None,

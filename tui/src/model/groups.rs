@@ -210,7 +210,7 @@ mod tests {
             assignment_epoch: None,
             members: Vec::new(),
             offsets: Ok(vec![GroupOffset {
-                place: TopicPartition::new("orders", PartitionId(0)),
+                topic_partition: TopicPartition::new("orders", PartitionId(0)),
                 committed: Some(Offset(1_000)),
                 end: Ok(Offset(1_000 + lags[lags.len() - 1])),
             }]),

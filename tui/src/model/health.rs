@@ -179,8 +179,9 @@ mod tests {
             let (replicas, isr) = (nodes(replicas), nodes(isr));
             let leader = Some(NodeId(1));
             let partition = Partition { leader, epoch: None, replicas: &replicas, isr: &isr, offline: &[] };
-            let place = TopicPartition::new("orders", PartitionId(0));
-            let moving = OngoingReassignment { place, adding: nodes(adding), removing: nodes(removing) };
+            let topic_partition = TopicPartition::new("orders", PartitionId(0));
+            let moving =
+                OngoingReassignment { topic_partition, adding: nodes(adding), removing: nodes(removing) };
             let criteria = Criteria { min_isr: min_isr(2), reassignment: Some(&moving) };
             let mut counts = Counts::default();
             counts.add(&partition, &criteria);

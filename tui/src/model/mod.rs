@@ -146,7 +146,7 @@ impl Page {
                 _ => return None,
             },
             Change::Fault { node, .. } => Entity::Voter((*node)?),
-            change => Entity::Partition(change.place()?.clone()),
+            change => Entity::Partition(change.topic_partition()?.clone()),
         };
         Some(Self::Detail(entity))
     }
@@ -373,8 +373,8 @@ impl Model {
     /// Returns the partition of the page's object, if it has one.
     pub fn subject_partition(&self) -> Option<&TopicPartition> {
         match self.subject()? {
-            Entity::Partition(place) | Entity::Records(place) => Some(place),
-            Entity::Event(number) => self.world().event(*number)?.change.place(),
+            Entity::Partition(partition) | Entity::Records(partition) => Some(partition),
+            Entity::Event(number) => self.world().event(*number)?.change.topic_partition(),
             _ => None,
         }
     }
@@ -396,7 +396,7 @@ impl Model {
         let shown = list.rows.iter().filter(|_| !list.marks.is_empty());
         let mut wanted: Vec<_> = shown
             .filter_map(|row| match (table.entity)(world, *row).filter(is_marked) {
-                Some(Entity::Partition(place)) => Some(place),
+                Some(Entity::Partition(topic_partition)) => Some(topic_partition),
                 _ => None,
             })
             .collect();
@@ -405,8 +405,8 @@ impl Model {
         }
         wanted
             .into_iter()
-            .filter(|place| {
-                world.partition(place).is_some_and(|partition| {
+            .filter(|topic_partition| {
+                world.partition(topic_partition).is_some_and(|partition| {
                     let first = partition.replicas.first();
                     first.copied() != partition.leader
                         && first.is_some_and(|first| partition.isr.contains(first))

@@ -86,14 +86,14 @@ impl PartitionColumns {
 
     /// Returns the partitions of a topic by its index; empty if there is no such topic.
     pub fn topic(&self, topic: usize) -> &[Facts] {
-        let place = self.starts.get(topic).zip(self.starts.get(topic + 1));
-        place.map_or(&[], |(start, end)| &self.facts[*start as usize..*end as usize])
+        let range = self.starts.get(topic).zip(self.starts.get(topic + 1));
+        range.map_or(&[], |(start, end)| &self.facts[*start as usize..*end as usize])
     }
 
     /// Returns for each topic whether its name contains a word, which must be in lower case.
     pub fn names_containing(&self, word: &str) -> Vec<bool> {
         let ends = &self.name_starts[1..];
         let name = |(start, end): (&u32, &u32)| &self.names[*start as usize..*end as usize];
-        self.name_starts.iter().zip(ends).map(|place| name(place).contains(word)).collect()
+        self.name_starts.iter().zip(ends).map(|range| name(range).contains(word)).collect()
     }
 }

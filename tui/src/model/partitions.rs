@@ -18,9 +18,9 @@ use super::world::ClusterState;
 pub static PARTITIONS: Table = Table {
     columns: COLUMNS,
     rows,
-    entity: |world, row| place(world, row).map(Entity::Partition),
+    entity: |world, row| topic_partition(world, row).map(Entity::Partition),
     row: |world, entity| match entity {
-        Entity::Partition(place) => row_of(world, place),
+        Entity::Partition(topic_partition) => row_of(world, topic_partition),
         _ => None,
     },
     fold: None,
@@ -87,13 +87,13 @@ const COLUMNS: &[Column] = &[
     .ranked(5)
     .about("min.insync.replicas"),
     Column::number("behind", "BEHIND", 7, |world, row| {
-        Field::maybe(place(world, row).and_then(|place| world.worst_behind(&place)), "-")
+        Field::maybe(topic_partition(world, row).and_then(|topic_partition| world.worst_behind(&topic_partition)), "-")
     })
     .ranked(2)
     .filled(|world| rows_of(world, world.ends.keys()))
     .about("records that the slowest replica lacks"),
     Column::number("since", "SINCE", 6, |world, row| {
-        let when = place(world, row).and_then(|place| world.changed.get(&place).copied());
+        let when = topic_partition(world, row).and_then(|topic_partition| world.changed.get(&topic_partition).copied());
         when.map_or(Field::Missing("-"), |when| Field::Span(world.now.since(when.latest())))
     })
     .measured(Measure::Seconds)
@@ -102,7 +102,7 @@ const COLUMNS: &[Column] = &[
     .about("time since the leader or the ISR changed"),
     Column::number("size", "SIZE", 8, |world, row| {
         let leader = facts(world, row).and_then(|p| p.leader);
-        let bytes = leader.zip(place(world, row)).and_then(|(leader, place)| world.size(&place, leader));
+        let bytes = leader.zip(topic_partition(world, row)).and_then(|(leader, topic_partition)| world.size(&topic_partition, leader));
         bytes.map_or(Field::Missing("-"), Field::Bytes)
     })
     .measured(Measure::Bytes)
@@ -180,32 +180,32 @@ pub fn problem_rows(world: &ClusterState) -> Vec<RowId> {
 }
 
 /// Returns the partition of a row.
-pub fn place(world: &ClusterState, row: RowId) -> Option<TopicPartition> {
+pub fn topic_partition(world: &ClusterState, row: RowId) -> Option<TopicPartition> {
     partition_of(world, row).map(|(topic, number, _)| TopicPartition::new(topic.columns.name.clone(), number))
 }
 
-fn row_of(world: &ClusterState, place: &TopicPartition) -> Option<RowId> {
-    let index = world.topic_index(&place.topic)?;
-    world.topics[index].columns.partition(place.partition)?;
-    Some(pack(index, place.partition))
+fn row_of(world: &ClusterState, topic_partition: &TopicPartition) -> Option<RowId> {
+    let index = world.topic_index(&topic_partition.topic)?;
+    world.topics[index].columns.partition(topic_partition.partition)?;
+    Some(pack(index, topic_partition.partition))
 }
 
 /// Returns the rows of the partitions that exist, in ascending order like the input.
-fn rows_of<'a>(world: &ClusterState, places: impl Iterator<Item = &'a TopicPartition>) -> Vec<RowId> {
+fn rows_of<'a>(world: &ClusterState, partitions: impl Iterator<Item = &'a TopicPartition>) -> Vec<RowId> {
     // Consecutive partitions often belong to the same topic.
     let mut last: Option<(&str, Option<usize>)> = None;
-    let row = |place: &'a TopicPartition| {
+    let row = |topic_partition: &'a TopicPartition| {
         let index = match last {
-            Some((name, index)) if *name == *place.topic => index,
-            _ => world.topic_index(&place.topic),
+            Some((name, index)) if *name == *topic_partition.topic => index,
+            _ => world.topic_index(&topic_partition.topic),
         };
-        last = Some((&place.topic, index));
+        last = Some((&topic_partition.topic, index));
         let index = index?;
         let is_there =
-            usize::try_from(place.partition.0).is_ok_and(|n| n < world.topics[index].columns.len());
-        is_there.then(|| pack(index, place.partition))
+            usize::try_from(topic_partition.partition.0).is_ok_and(|n| n < world.topics[index].columns.len());
+        is_there.then(|| pack(index, topic_partition.partition))
     };
-    places.filter_map(row).collect()
+    partitions.filter_map(row).collect()
 }
 
 /// Returns the state of the row's partition.

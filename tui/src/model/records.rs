@@ -28,7 +28,7 @@ pub struct DisplayedRecord {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Records {
     /// Partition.
-    pub place: TopicPartition,
+    pub topic_partition: TopicPartition,
     /// Log start offset.
     pub start: Option<Offset>,
     /// Log end offset.

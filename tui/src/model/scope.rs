@@ -22,7 +22,7 @@ impl Scope {
     /// Returns true if a change belongs to the scope.
     pub fn contains(&self, change: &Change) -> bool {
         match self {
-            Self::Partition(place) => change.place() == Some(place),
+            Self::Partition(partition) => change.topic_partition() == Some(partition),
             Self::Topic(topic) => change.topic() == Some(topic),
             Self::Broker(id) => change.brokers().contains(id),
         }

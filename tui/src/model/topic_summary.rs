@@ -30,7 +30,7 @@ impl TopicCriteria {
     /// Returns the criteria for one partition.
     pub fn of(&self, number: PartitionId) -> Criteria<'_> {
         let reassignments = self.reassignments.as_deref().unwrap_or_default();
-        let found = reassignments.binary_search_by_key(&number, |moving| moving.place.partition);
+        let found = reassignments.binary_search_by_key(&number, |moving| moving.topic_partition.partition);
         Criteria { min_isr: self.min_isr, reassignment: found.ok().map(|index| &reassignments[index]) }
     }
 }
@@ -290,7 +290,7 @@ mod tests {
             }
             Step::Reassigned(name, partitions) => {
                 let moving = |number: &i32| OngoingReassignment {
-                    place: TopicPartition::new(format!("t{name}"), PartitionId(*number)),
+                    topic_partition: TopicPartition::new(format!("t{name}"), PartitionId(*number)),
                     adding: vec![NodeId(3)],
                     removing: Vec::new(),
                 };

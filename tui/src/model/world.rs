@@ -197,7 +197,10 @@ impl ClusterState {
             Observation::Ends(seen) => self.observe_ends(seen),
             Observation::Elr(seen) => {
                 for elr in seen.value {
-                    self.elr.insert(elr.place.clone(), ObservedValue::new(elr, seen.as_of, seen.source));
+                    self.elr.insert(
+                        elr.topic_partition.clone(),
+                        ObservedValue::new(elr, seen.as_of, seen.source),
+                    );
                 }
                 bound(&mut self.elr, ENDS_MAX, |seen| seen.as_of);
             }
@@ -209,7 +212,7 @@ impl ClusterState {
                 }
             }
             Observation::Epochs(seen) => {
-                self.epochs.insert(seen.value.place.clone(), seen);
+                self.epochs.insert(seen.value.topic_partition.clone(), seen);
                 bound(&mut self.epochs, ENDS_MAX, |seen| seen.as_of);
             }
             Observation::OngoingReassignment(seen) => self.observe_moving(seen),
@@ -312,15 +315,15 @@ impl ClusterState {
 
     fn observe_ends(&mut self, seen: ObservedValue<Vec<PartitionEnds>>) {
         for ends in seen.value {
-            let place = ends.place.clone();
-            let mut samples = self.ends.remove(&place).map(|track| track.samples).unwrap_or_default();
+            let partition = ends.topic_partition.clone();
+            let mut samples = self.ends.remove(&partition).map(|track| track.samples).unwrap_or_default();
             for (node, end) in &ends.ends {
                 if let Ok(end) = end {
                     samples.entry(*node).or_default().push(seen.as_of, end.0);
                 }
             }
             self.ends.insert(
-                place,
+                partition,
                 EndsTrack { latest: ObservedValue::new(ends, seen.as_of, seen.source), samples },
             );
         }
@@ -350,8 +353,8 @@ impl ClusterState {
     /// Applies events.
     pub fn apply_events(&mut self, events: Vec<Event>) {
         for event in events {
-            if let Some(place) = event.change.place() {
-                self.changed.insert(place.clone(), event.when);
+            if let Some(partition) = event.change.topic_partition() {
+                self.changed.insert(partition.clone(), event.when);
             }
             if let Change::Controller { to, to_epoch, .. } = &event.change {
                 self.set_leader_term(*to, *to_epoch, event.when);
@@ -428,8 +431,8 @@ impl ClusterState {
         match self.terms.iter_mut().find(|term| term.epoch == epoch && epoch.is_some()) {
             Some(term) => term.since = since,
             None => {
-                let place = self.terms.iter().take_while(|term| term.epoch > epoch).count();
-                self.terms.insert(place, LeaderTerm { leader, epoch, since });
+                let index = self.terms.iter().take_while(|term| term.epoch > epoch).count();
+                self.terms.insert(index, LeaderTerm { leader, epoch, since });
                 self.terms.truncate(TERMS_MAX);
             }
         }
@@ -513,7 +516,7 @@ impl ClusterState {
     /// Returns the events about a scope, newest first.
     pub fn events_about<'a>(&'a self, scope: &'a Scope) -> impl Iterator<Item = &'a Event> {
         let numbers: Box<dyn Iterator<Item = u64>> = match scope {
-            Scope::Partition(place) => Box::new(self.event_index.partition(place, self.events_seen)),
+            Scope::Partition(partition) => Box::new(self.event_index.partition(partition, self.events_seen)),
             Scope::Topic(name) => Box::new(self.event_index.topic(name, self.events_seen)),
             Scope::Broker(id) => Box::new(self.event_index.broker(*id)),
         };
@@ -569,8 +572,8 @@ impl ClusterState {
     }
 
     /// Returns the partition with this name.
-    pub fn partition(&self, place: &TopicPartition) -> Option<Partition<'_>> {
-        self.topic(&place.topic)?.columns.partition(place.partition)
+    pub fn partition(&self, topic_partition: &TopicPartition) -> Option<Partition<'_>> {
+        self.topic(&topic_partition.topic)?.columns.partition(topic_partition.partition)
     }
 
     /// Returns all partitions.
@@ -581,24 +584,24 @@ impl ClusterState {
     }
 
     /// Returns the number of records that a replica lacks compared to the leader.
-    pub fn behind(&self, place: &TopicPartition, replica: NodeId) -> Option<i64> {
-        let ends = &self.ends.get(place)?.latest.value;
-        ends.behind(self.partition(place)?.leader?, replica)
+    pub fn behind(&self, partition: &TopicPartition, replica: NodeId) -> Option<i64> {
+        let ends = &self.ends.get(partition)?.latest.value;
+        ends.behind(self.partition(partition)?.leader?, replica)
     }
 
     /// Returns the largest number of records that a replica of the partition lacks.
-    pub fn worst_behind(&self, place: &TopicPartition) -> Option<i64> {
-        let ends = &self.ends.get(place)?.latest.value;
-        let partition = self.partition(place)?;
+    pub fn worst_behind(&self, topic_partition: &TopicPartition) -> Option<i64> {
+        let ends = &self.ends.get(topic_partition)?.latest.value;
+        let partition = self.partition(topic_partition)?;
         let leader = partition.leader?;
         partition.replicas.iter().filter_map(|replica| ends.behind(leader, *replica)).max()
     }
 
     /// Returns the size of a replica's log in bytes, if log directories were requested.
-    pub fn size(&self, place: &TopicPartition, replica: NodeId) -> Option<u64> {
+    pub fn size(&self, partition: &TopicPartition, replica: NodeId) -> Option<u64> {
         let directories = self.disks.get(&replica)?.value.directories.as_ref().ok()?;
         directories.iter().find_map(|directory| {
-            let found = directory.replicas.binary_search_by(|(at, _)| at.cmp(place));
+            let found = directory.replicas.binary_search_by(|(at, _)| at.cmp(partition));
             found.ok().map(|index| directory.replicas[index].1)
         })
     }
@@ -608,8 +611,8 @@ impl ClusterState {
         let directories = self.disks.values().filter_map(|disks| disks.value.directories.as_ref().ok());
         let sizes = directories.flatten().flat_map(|directory| {
             let replicas = &directory.replicas;
-            let first = replicas.partition_point(|(place, _)| *place.topic < *topic);
-            replicas[first..].iter().take_while(|(place, _)| *place.topic == *topic)
+            let first = replicas.partition_point(|(partition, _)| *partition.topic < *topic);
+            replicas[first..].iter().take_while(|(partition, _)| *partition.topic == *topic)
         });
         sizes.map(|(_, bytes)| *bytes).reduce(|sum, bytes| sum + bytes)
     }
@@ -636,9 +639,10 @@ pub fn lag_of(detail: &GroupDetail) -> TotalLag {
 fn forget_partitions<V: Clone>(map: &mut Shared<BTreeMap<TopicPartition, V>>, topic: &Arc<str>) {
     let [first, last] =
         [i32::MIN, i32::MAX].map(|id| TopicPartition::new(Arc::clone(topic), PartitionId(id)));
-    let places: Vec<TopicPartition> = map.range(first..=last).map(|(place, _)| place.clone()).collect();
-    for place in places {
-        map.remove(&place);
+    let partitions: Vec<TopicPartition> =
+        map.range(first..=last).map(|(partition, _)| partition.clone()).collect();
+    for partition in partitions {
+        map.remove(&partition);
     }
 }
 

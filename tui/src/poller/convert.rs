@@ -164,7 +164,7 @@ pub fn group_detail(described: GroupDescription, offsets: Known<Vec<GroupOffset>
 }
 
 /// Converts the position of a group in a partition. `None` if there is no committed offset and nothing to read.
-pub fn group_offset((place, position): (TopicPartition, Position)) -> Option<GroupOffset> {
+pub fn group_offset((topic_partition, position): (TopicPartition, Position)) -> Option<GroupOffset> {
     let committed = position.offset();
     if committed.is_none() && position.unread() == Some(0) {
         return None;
@@ -175,7 +175,7 @@ pub fn group_offset((place, position): (TopicPartition, Position)) -> Option<Gro
         .ok_or_else(|| UnknownReason::Failed("the partition has no leader that answers".into()));
     // If the committed offset is below the log start offset, the group continues at the log start.
     let committed = committed.map(|at| position.log.start.map_or(at, |start| at.max(start)));
-    Some(GroupOffset { place, committed, end })
+    Some(GroupOffset { topic_partition, committed, end })
 }
 
 /// Selects the topic configs that the screen shows.

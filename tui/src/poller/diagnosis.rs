@@ -35,7 +35,7 @@ impl TransactionScan {
     ) -> Vec<Arc<TopicColumns>> {
         let all = topics.iter().as_slice();
         let mut names: BTreeSet<&Arc<str>> =
-            self.suspects.iter().chain(displayed.iter().map(|place| &place.topic)).collect();
+            self.suspects.iter().chain(displayed.iter().map(|partition| &partition.topic)).collect();
         let mut partitions = 0;
         for topic in all.iter().cycle().skip(self.next_topic).take(all.len()) {
             if partitions >= PARTITIONS_PER_POLL {
@@ -55,17 +55,17 @@ pub async fn transactions(
     topics: &[Arc<TopicColumns>],
     silent: &BTreeSet<NodeId>,
 ) -> Observation {
-    let (mut places, mut gap) = (Vec::new(), None);
+    let (mut partitions, mut gap) = (Vec::new(), None);
     for topic in topics {
         for (id, partition) in topic.partitions() {
             match partition.leader {
                 Some(leader) if silent.contains(&leader) => gap = gap.or_else(|| Some(no_answer(leader))),
-                Some(_) => places.push(TopicPartition::new(Arc::clone(&topic.name), id)),
+                Some(_) => partitions.push(TopicPartition::new(Arc::clone(&topic.name), id)),
                 None => {}
             }
         }
     }
-    let found = search(client.blocking_transactions(places).await, gap);
+    let found = search(client.blocking_transactions(partitions).await, gap);
     Observation::Transactions(ObservedValue::new(found, system_time(), Source::ListOffsets))
 }
 

@@ -144,11 +144,12 @@ impl Poller {
     /// Returns the eligible replicas of all partitions that have some, and empty entries for partitions that no longer
     /// have any.
     fn eligible(&mut self, rest: &NonTopicState) -> Vec<PartitionElr> {
-        let now: BTreeSet<TopicPartition> = rest.eligible.iter().map(|elr| elr.place.clone()).collect();
+        let now: BTreeSet<TopicPartition> =
+            rest.eligible.iter().map(|elr| elr.topic_partition.clone()).collect();
         let before = std::mem::replace(&mut self.had_eligible, now);
-        let is_over = |place: &&TopicPartition| !self.had_eligible.contains(*place);
-        let none = |place: &TopicPartition| PartitionElr {
-            place: place.clone(),
+        let is_over = |partition: &&TopicPartition| !self.had_eligible.contains(*partition);
+        let none = |partition: &TopicPartition| PartitionElr {
+            topic_partition: partition.clone(),
             eligible: Ok(Vec::new()),
             last_known: Ok(Vec::new()),
         };

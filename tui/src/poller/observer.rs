@@ -90,7 +90,7 @@ fn non_topic_state(state: &LogState) -> NonTopicState {
 /// Follows the log until the receiver is dropped.
 pub async fn run(client: Client, tell: mpsc::Sender<LogMessage>) {
     let mut observer =
-        Observer { client, tell, leader: None, place: None, failures: 0, read_at: Instant::now() };
+        Observer { client, tell, leader: None, follower: None, failures: 0, read_at: Instant::now() };
     loop {
         match observer.step().await {
             Ok(LogReading::On) => (observer.failures, observer.read_at) = (0, Instant::now()),
@@ -161,7 +161,7 @@ struct Observer {
     client: Client,
     tell: mpsc::Sender<LogMessage>,
     leader: Option<MetadataLeader>,
-    place: Option<LogFollower>,
+    follower: Option<LogFollower>,
     failures: usize,
     /// Time of the last successful read.
     read_at: Instant,
@@ -180,19 +180,19 @@ impl Observer {
                 }
                 let leader = self.client.metadata_leader().await?;
                 self.leader = Some(leader.clone());
-                if let Some(place) = &mut self.place {
-                    place.follow.led_in(leader.epoch);
+                if let Some(follower) = &mut self.follower {
+                    follower.follow.led_in(leader.epoch);
                 }
                 leader
             }
         };
-        match self.place.take() {
+        match self.follower.take() {
             None => {
                 let (follow, state) = self.begin(&leader).await?;
-                self.place = Some(LogFollower { follow, state, has_caught_up: false, has_past: false });
+                self.follower = Some(LogFollower { follow, state, has_caught_up: false, has_past: false });
                 Ok(LogReading::On)
             }
-            Some(place) => self.follow(&leader, place).await,
+            Some(follower) => self.follow(&leader, follower).await,
         }
     }
 
@@ -235,52 +235,56 @@ impl Observer {
     }
 
     /// Fetches once and forwards the result. The position is kept in case of errors.
-    async fn follow(&mut self, leader: &MetadataLeader, mut place: LogFollower) -> Result<LogReading, Error> {
-        let wanted = place.follow.wanted();
-        let brokers: Vec<NodeId> = place.state.brokers().iter().map(|broker| broker.id).collect();
+    async fn follow(
+        &mut self,
+        leader: &MetadataLeader,
+        mut follower: LogFollower,
+    ) -> Result<LogReading, Error> {
+        let wanted = follower.follow.wanted();
+        let brokers: Vec<NodeId> = follower.state.brokers().iter().map(|broker| broker.id).collect();
         let answer = tokio::select! {
             answer = self.client.read_metadata_log(&leader.address, &wanted) => answer,
             next = self.successor(leader, &brokers) => {
-                place.follow.led_in(next.epoch);
+                follower.follow.led_in(next.epoch);
                 self.leader = Some(next);
-                self.place = Some(place);
+                self.follower = Some(follower);
                 return Ok(LogReading::On);
             }
         };
         let answer = match answer {
             Ok(answer) => answer,
             Err(error) => {
-                self.place = Some(place);
+                self.follower = Some(follower);
                 return Err(error);
             }
         };
-        let batches = match place.follow.take(answer) {
+        let batches = match follower.follow.take(answer) {
             FollowResult::Committed(batches) => batches,
             FollowResult::Moved(answer) => {
                 let next = MetadataLeader::of(&answer);
                 let is_same = next.as_ref().is_some_and(|next| next == leader);
                 if let Some(next) = &next {
-                    place.follow.led_in(next.epoch);
+                    follower.follow.led_in(next.epoch);
                 }
                 self.leader = next;
-                self.place = Some(place);
+                self.follower = Some(follower);
                 return if is_same { Err(unexpected(&answer)) } else { Ok(LogReading::On) };
             }
             // The log no longer contains this position, so start again.
             FollowResult::Snapshot { .. } | FollowResult::Contradiction(_) => {
-                let what = format!("follow the metadata log at offset {}", place.follow.position());
+                let what = format!("follow the metadata log at offset {}", follower.follow.position());
                 return Err(Error::Records {
                     what,
                     reason: "the log no longer contains this offset".to_owned(),
                 });
             }
         };
-        let (mut events, past) = place.read(&batches)?;
-        if place.state.unreadable() > 0 {
+        let (mut events, past) = follower.read(&batches)?;
+        if follower.state.unreadable() > 0 {
             return Ok(LogReading::Beyond);
         }
-        let news = messages_of(&mut place, &mut events);
-        self.place = Some(place);
+        let news = messages_of(&mut follower, &mut events);
+        self.follower = Some(follower);
         let events = (!events.is_empty()).then_some(LogMessage::Events(events));
         let past = (!past.is_empty()).then_some(LogMessage::Past(past));
         for message in events.into_iter().chain(past).chain(news) {
@@ -312,27 +316,27 @@ impl Observer {
 }
 
 /// Returns the news after some batches: the whole state when the end is first reached, then changes with their events.
-fn messages_of(place: &mut LogFollower, events: &mut Vec<Event>) -> Option<LogMessage> {
-    if !place.has_caught_up {
-        if !place.follow.is_at_head() {
+fn messages_of(follower: &mut LogFollower, events: &mut Vec<Event>) -> Option<LogMessage> {
+    if !follower.has_caught_up {
+        if !follower.follow.is_at_head() {
             return None;
         }
-        place.has_caught_up = true;
-        place.state.take_brokers_changed();
+        follower.has_caught_up = true;
+        follower.state.take_brokers_changed();
         return Some(LogMessage::Caught {
-            topics: place.state.all_topics(),
-            rest: non_topic_state(&place.state),
+            topics: follower.state.all_topics(),
+            rest: non_topic_state(&follower.state),
         });
     }
-    let brokers_changed = place.state.take_brokers_changed();
-    let topics = place.state.changed_topics();
+    let brokers_changed = follower.state.take_brokers_changed();
+    let topics = follower.state.changed_topics();
     if !brokers_changed && topics.is_none() && events.is_empty() {
         return None;
     }
     Some(LogMessage::Changed {
         events: std::mem::take(events),
         topics,
-        rest: Some(non_topic_state(&place.state)),
+        rest: Some(non_topic_state(&follower.state)),
     })
 }
 

@@ -125,8 +125,8 @@ async fn run_job(
     match job {
         // This is not a request of its own: all polls become due.
         DataRequest::Everything => Ok(PollResult::Observations(Vec::new())),
-        DataRequest::Epochs(place) => {
-            let history = requests::epochs(client, &place, latest, led).await;
+        DataRequest::Epochs(partition) => {
+            let history = requests::epochs(client, &partition, latest, led).await;
             seen(Observation::Epochs(ObservedValue::new(history, system_time(), Source::EpochProbe)))
         }
         DataRequest::Reach(id) => {
@@ -154,8 +154,8 @@ async fn run_job(
             let minimum = Some(&[MIN_ISR][..]);
             Ok(PollResult::Minimums(requests::configs(client, &topics, minimum).await?))
         }
-        DataRequest::Records(place, before) => {
-            Ok(PollResult::Records(records::page(client, place, before).await))
+        DataRequest::Records(partition, before) => {
+            Ok(PollResult::Records(records::page(client, partition, before).await))
         }
     }
 }

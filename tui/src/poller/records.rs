@@ -18,8 +18,8 @@ pub const PAGE: i64 = 100;
 const KEPT_BYTES: usize = 4_096;
 
 /// Returns the records before an offset, or the newest ones. The page contains the error if they cannot be read.
-pub async fn page(client: &Client, place: TopicPartition, before: Option<Offset>) -> Records {
-    let mut page = Records { place, start: None, end: None, records: Ok(Vec::new()) };
+pub async fn page(client: &Client, topic_partition: TopicPartition, before: Option<Offset>) -> Records {
+    let mut page = Records { topic_partition, start: None, end: None, records: Ok(Vec::new()) };
     if let Err(error) = read(client, before, &mut page).await {
         page.records = Err(convert::gap(&error));
     }
@@ -27,9 +27,10 @@ pub async fn page(client: &Client, place: TopicPartition, before: Option<Offset>
 }
 
 async fn read(client: &Client, before: Option<Offset>, page: &mut Records) -> Result<(), Error> {
-    let wanted = [(page.place.clone(), StartAt::Earliest)];
+    let wanted = [(page.topic_partition.clone(), StartAt::Earliest)];
     let spans = client.spans(&wanted, true, IsolationLevel::ReadUncommitted).await?;
-    let Some(OffsetRange { place, from: start, until: Some(end) }) = spans.into_iter().next() else {
+    let Some(OffsetRange { topic_partition, from: start, until: Some(end) }) = spans.into_iter().next()
+    else {
         return Ok(());
     };
     (page.start, page.end) = (Some(start), Some(end));
@@ -39,7 +40,7 @@ async fn read(client: &Client, before: Option<Offset>, page: &mut Records) -> Re
         client,
         ConsumerOptions { isolation: IsolationLevel::ReadUncommitted, ..ConsumerOptions::default() },
     );
-    consumer.assign(vec![OffsetRange { place, from, until: Some(until) }]);
+    consumer.assign(vec![OffsetRange { topic_partition, from, until: Some(until) }]);
     let mut records = Vec::new();
     while let Some(chunk) = consumer.next().await? {
         for record in chunk.to_records()? {

@@ -180,7 +180,7 @@ pub async fn topics(
 #[derive(Clone, Debug)]
 pub struct EndOffsetsRequest {
     /// Partition.
-    pub place: TopicPartition,
+    pub topic_partition: TopicPartition,
     /// Leader.
     pub leader: Option<NodeId>,
     /// Replicas.
@@ -197,27 +197,27 @@ pub async fn ends(
     with_start: bool,
 ) -> Vec<PartitionEnds> {
     let mut questions: BTreeMap<(OffsetKind, NodeId), Vec<(TopicPartition, OffsetSpec)>> = BTreeMap::new();
-    let mut add = |kind, id: NodeId, place: &TopicPartition, at| {
-        questions.entry((kind, id)).or_default().push((place.clone(), at));
+    let mut add = |kind, id: NodeId, topic_partition: &TopicPartition, at| {
+        questions.entry((kind, id)).or_default().push((topic_partition.clone(), at));
     };
-    for EndOffsetsRequest { place, leader, replicas } in wanted {
+    for EndOffsetsRequest { topic_partition, leader, replicas } in wanted {
         for id in replicas {
-            add(OffsetKind::End, *id, place, OffsetSpec::Latest);
+            add(OffsetKind::End, *id, topic_partition, OffsetSpec::Latest);
         }
         if let Some(leader) = leader {
-            add(OffsetKind::HighWatermark, *leader, place, OffsetSpec::Latest);
+            add(OffsetKind::HighWatermark, *leader, topic_partition, OffsetSpec::Latest);
             if with_start {
-                add(OffsetKind::Start, *leader, place, OffsetSpec::Earliest);
+                add(OffsetKind::Start, *leader, topic_partition, OffsetSpec::Earliest);
             }
         }
     }
     let mut asked: JoinSet<((OffsetKind, NodeId), FoundOffsets)> = JoinSet::new();
-    for ((kind, id), places) in questions.into_iter().filter(|((_, id), _)| !silent.contains(id)) {
+    for ((kind, id), partitions) in questions.into_iter().filter(|((_, id), _)| !silent.contains(id)) {
         let client = client.clone();
         asked.spawn(async move {
             let found = match kind {
-                OffsetKind::End => timeout(ENDS_WAIT, client.offsets_of_replica(id, &places)).await,
-                _ => timeout(ENDS_WAIT, client.offsets_at_leader(id, &places)).await,
+                OffsetKind::End => timeout(ENDS_WAIT, client.offsets_of_replica(id, &partitions)).await,
+                _ => timeout(ENDS_WAIT, client.offsets_at_leader(id, &partitions)).await,
             };
             ((kind, id), found.map(offsets).unwrap_or_default())
         });
@@ -226,24 +226,24 @@ pub async fn ends(
     while let Some(answer) = asked.join_next().await {
         answers.extend(answer.ok());
     }
-    let observe = |kind, id: NodeId, place: &TopicPartition| {
-        let found = answers.get(&(kind, id)).and_then(|found| found.get(place)).cloned();
+    let observe = |kind, id: NodeId, topic_partition: &TopicPartition| {
+        let found = answers.get(&(kind, id)).and_then(|found| found.get(topic_partition)).cloned();
         found
             .unwrap_or_else(|| Err(UnknownReason::Unreachable(format!("broker {id} does not answer").into())))
     };
     let ends = |wanted: &EndOffsetsRequest| {
         let at_leader = |kind| match wanted.leader {
-            Some(leader) => observe(kind, leader, &wanted.place),
+            Some(leader) => observe(kind, leader, &wanted.topic_partition),
             None => Err(UnknownReason::Unreachable("the partition has no leader".into())),
         };
         PartitionEnds {
-            place: wanted.place.clone(),
+            topic_partition: wanted.topic_partition.clone(),
             high_watermark: at_leader(OffsetKind::HighWatermark),
             start: if with_start { at_leader(OffsetKind::Start) } else { Err(UnknownReason::NotAsked) },
             ends: wanted
                 .replicas
                 .iter()
-                .map(|id| (*id, observe(OffsetKind::End, *id, &wanted.place)))
+                .map(|id| (*id, observe(OffsetKind::End, *id, &wanted.topic_partition)))
                 .collect(),
         }
     };
@@ -262,26 +262,26 @@ fn offsets(found: BTreeMap<TopicPartition, Result<kr_client::admin::FoundOffset,
         Ok(found) => found.offset.ok_or_else(|| UnknownReason::Failed("the broker reports no offset".into())),
         Err(error) => Err(convert::gap(&error)),
     };
-    found.into_iter().map(|(place, result)| (place, known(result))).collect()
+    found.into_iter().map(|(partition, result)| (partition, known(result))).collect()
 }
 
 /// Returns the eligible leader replicas (ELR) of partitions. The request is sent for whole topics.
-pub async fn elr(client: &Client, places: &[TopicPartition]) -> Result<Vec<PartitionElr>, Error> {
-    let topics: BTreeSet<&str> = places.iter().map(|place| &*place.topic).collect();
+pub async fn elr(client: &Client, partitions: &[TopicPartition]) -> Result<Vec<PartitionElr>, Error> {
+    let topics: BTreeSet<&str> = partitions.iter().map(|partition| &*partition.topic).collect();
     let topics: Vec<&str> = topics.into_iter().collect();
     let found = client.eligible_replicas(&topics).await?;
     let unsupported = || {
         UnknownReason::Unsupported("the cluster has no eligible leader replicas (KIP-966, Kafka 4.0)".into())
     };
-    let row = |place: &TopicPartition| {
-        let replicas = found.as_ref().and_then(|found| found.get(place)).cloned().unwrap_or_default();
+    let row = |partition: &TopicPartition| {
+        let replicas = found.as_ref().and_then(|found| found.get(partition)).cloned().unwrap_or_default();
         PartitionElr {
-            place: place.clone(),
+            topic_partition: partition.clone(),
             eligible: replicas.eligible.ok_or_else(unsupported),
             last_known: replicas.last_known.ok_or_else(unsupported),
         }
     };
-    Ok(places.iter().map(row).collect())
+    Ok(partitions.iter().map(row).collect())
 }
 
 /// Returns the configs of topics: all of them, or only those with the given names.
@@ -304,10 +304,8 @@ pub async fn configs(
 /// Returns the partitions that are being reassigned.
 pub async fn moves(client: &Client) -> Result<Vec<OngoingReassignment>, Error> {
     let found = client.list_reassignments_now().await?;
-    let moving = |(place, moving): (TopicPartition, kr_client::admin::Reassignment)| OngoingReassignment {
-        place,
-        adding: moving.adding,
-        removing: moving.removing,
+    let moving = |(topic_partition, moving): (TopicPartition, kr_client::admin::Reassignment)| {
+        OngoingReassignment { topic_partition, adding: moving.adding, removing: moving.removing }
     };
     Ok(found.into_iter().map(moving).collect())
 }
@@ -374,37 +372,40 @@ pub async fn group_details(
 /// Returns the leader epochs of a partition, newest first, with the time of the first batch if it may be read.
 pub async fn epochs(
     client: &Client,
-    place: &TopicPartition,
+    partition: &TopicPartition,
     latest: Option<LeaderEpoch>,
     led: &BTreeMap<LeaderEpoch, Option<NodeId>>,
 ) -> EpochHistory {
     let epochs = match latest {
-        Some(latest) => epoch_starts(client, place, latest, led).await.map_err(|error| convert::gap(&error)),
+        Some(latest) => {
+            epoch_starts(client, partition, latest, led).await.map_err(|error| convert::gap(&error))
+        }
         None => Err(UnknownReason::Unsupported("the cluster does not report leader epochs".into())),
     };
-    EpochHistory { place: place.clone(), epochs }
+    EpochHistory { topic_partition: partition.clone(), epochs }
 }
 
 async fn epoch_starts(
     client: &Client,
-    place: &TopicPartition,
+    partition: &TopicPartition,
     latest: LeaderEpoch,
     led: &BTreeMap<LeaderEpoch, Option<NodeId>>,
 ) -> Result<Vec<EpochStart>, Error> {
-    let start =
-        client.offsets_now(&[(place.clone(), OffsetSpec::Earliest)], IsolationLevel::ReadUncommitted).await;
+    let start = client
+        .offsets_now(&[(partition.clone(), OffsetSpec::Earliest)], IsolationLevel::ReadUncommitted)
+        .await;
     let log_start = match start.into_values().next() {
         Some(found) => found?.offset.unwrap_or_default(),
         None => Offset::ZERO,
     };
-    let history = client.epoch_history(place, latest, log_start, EPOCH_STEPS).await?;
+    let history = client.epoch_history(partition, latest, log_start, EPOCH_STEPS).await?;
     let mut epochs = Vec::new();
     for step in history.steps {
         let known = led.get(&step.epoch);
         let mut at = None;
         // The newest epoch may have no records yet.
         if let Some(start) = step.start.filter(|start| *start < step.end) {
-            let wanted = [(place.clone(), start)].into();
+            let wanted = [(partition.clone(), start)].into();
             let times = client.record_times(&wanted, IsolationLevel::ReadUncommitted).await;
             let found = times.into_values().next().and_then(Result::ok).flatten();
             at = found.and_then(|time| time.timestamp_ms).map(Time);

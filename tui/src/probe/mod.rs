@@ -138,11 +138,12 @@ impl Probe {
             }
         }
         let mut consumer = Consumer::new(&reader, ConsumerOptions::default());
-        let places = (0..PARTITIONS).map(|partition| (place(partition), StartAt::Latest));
-        let spans = reader.spans(&places.collect::<Vec<_>>(), false, IsolationLevel::ReadUncommitted).await?;
+        let partitions = (0..PARTITIONS).map(|partition| (topic_partition(partition), StartAt::Latest));
+        let spans =
+            reader.spans(&partitions.collect::<Vec<_>>(), false, IsolationLevel::ReadUncommitted).await?;
         let mut ledgers = vec![Ledger::default(); PARTITIONS as usize];
         for span in &spans {
-            ledgers[span.place.partition.0 as usize].passed(span.from);
+            ledgers[span.topic_partition.partition.0 as usize].passed(span.from);
         }
         consumer.assign(spans);
         Ok(Self {
@@ -229,7 +230,7 @@ impl Probe {
     }
 
     fn read(&mut self, chunk: &Chunk) {
-        let Some(ledger) = self.ledgers.get_mut(chunk.place.partition.0 as usize) else { return };
+        let Some(ledger) = self.ledgers.get_mut(chunk.topic_partition.partition.0 as usize) else { return };
         match chunk.to_records() {
             Ok(records) => {
                 for record in records {
@@ -250,14 +251,15 @@ impl Probe {
     async fn read_again(&mut self, error: &Error) {
         self.error = Some(chain(error));
         sleep(REQUEST_WAIT / 5).await;
-        let places: Vec<_> = (0..PARTITIONS).map(|partition| (place(partition), StartAt::Latest)).collect();
-        let ends = self.reader.spans(&places, false, IsolationLevel::ReadUncommitted).await;
+        let partitions: Vec<_> =
+            (0..PARTITIONS).map(|partition| (topic_partition(partition), StartAt::Latest)).collect();
+        let ends = self.reader.spans(&partitions, false, IsolationLevel::ReadUncommitted).await;
         let ends = ends.unwrap_or_default();
         let span = |(partition, ledger): (usize, &Ledger)| {
-            let place = place(partition as i32);
-            let end = ends.iter().find(|span| span.place == place).map(|span| span.from);
+            let topic_partition = topic_partition(partition as i32);
+            let end = ends.iter().find(|span| span.topic_partition == topic_partition).map(|span| span.from);
             let from = end.map_or(ledger.position(), |end| end.min(ledger.position()));
-            OffsetRange { place, from, until: None }
+            OffsetRange { topic_partition, from, until: None }
         };
         let spans = self.ledgers.iter().enumerate().map(span).collect();
         self.consumer = Consumer::new(&self.reader, ConsumerOptions::default());
@@ -283,6 +285,6 @@ impl Probe {
     }
 }
 
-fn place(partition: i32) -> TopicPartition {
+fn topic_partition(partition: i32) -> TopicPartition {
     TopicPartition::new(TOPIC, PartitionId(partition))
 }

@@ -139,7 +139,7 @@ mod tests {
     #[test]
     fn entries_with_a_diagnosis_keep_their_bytes() {
         let transaction = BlockingTransaction {
-            place: TopicPartition::new("t", PartitionId(1)),
+            topic_partition: TopicPartition::new("t", PartitionId(1)),
             producer_id: 2,
             last_stable_offset: 3,
             held_back: 4,

@@ -20,12 +20,14 @@ use super::painter::{Line, TIE};
 pub fn of(model: &Model, entity: &Entity, width: u16) -> (String, Vec<Line>) {
     let world = model.world();
     match entity {
-        Entity::Partition(place) => (place.to_string(), partition(model, place, width)),
+        Entity::Partition(topic_partition) => {
+            (topic_partition.to_string(), partition(model, topic_partition, width))
+        }
         Entity::Broker(id) => (format!("broker {id}"), broker(model, *id, width)),
         Entity::Voter(id) => (format!("node {id}"), voter(model, *id, width)),
         Entity::Topic(name) => (name.to_string(), topic(model, name, width)),
         Entity::Group(id) => (id.to_string(), super::group::lines(world, id, width)),
-        Entity::Records(place) => super::records::of(model, place, width),
+        Entity::Records(topic_partition) => super::records::of(model, topic_partition, width),
         Entity::Event(number) => ("event".to_owned(), event(model, *number, width)),
     }
 }
@@ -46,28 +48,28 @@ pub fn add(lines: &mut Vec<Line>, line: Line, width: u16, indent: usize) {
     lines.extend(line.wrapped(width, indent));
 }
 
-fn partition(model: &Model, place: &TopicPartition, width: u16) -> Vec<Line> {
+fn partition(model: &Model, topic_partition: &TopicPartition, width: u16) -> Vec<Line> {
     let world = model.world();
     let mut lines = Vec::new();
-    let Some(partition) = world.partition(place) else {
+    let Some(partition) = world.partition(topic_partition) else {
         return vec![Line::dim(" does not exist, or has not been loaded yet")];
     };
-    add(&mut lines, facts(world, place, &partition), width, 1);
-    if let Some(text) = why::next_failure(world, place) {
+    add(&mut lines, facts(world, topic_partition, &partition), width, 1);
+    if let Some(text) = why::next_failure(world, topic_partition) {
         add(&mut lines, Line::dim(format!(" {text}")), width, 3);
     }
     lines.push(section(model, "Replicas, each with its own log end", width));
-    lines.extend(super::replicas::lines(world, place, &partition, width));
-    findings(model, place, width, &mut lines);
+    lines.extend(super::replicas::lines(world, topic_partition, &partition, width));
+    findings(model, topic_partition, width, &mut lines);
     lines.push(section(model, "Leader epochs", width));
-    lines.extend(super::replicas::epochs(world, place));
+    lines.extend(super::replicas::epochs(world, topic_partition));
     lines.push(section(model, "Events of this partition", width));
-    add_newest_events(model, &Scope::Partition(place.clone()), width, &mut lines);
+    add_newest_events(model, &Scope::Partition(topic_partition.clone()), width, &mut lines);
     lines
 }
 
-fn facts(world: &ClusterState, place: &TopicPartition, partition: &Partition<'_>) -> Line {
-    let health = world.health(place).unwrap_or(Health::Well);
+fn facts(world: &ClusterState, topic_partition: &TopicPartition, partition: &Partition<'_>) -> Line {
+    let health = world.health(topic_partition).unwrap_or(Health::Well);
     let leader = partition.leader.map_or("none".to_owned(), |id| id.to_string());
     let preferred = match (partition.leader, partition.replicas.first()) {
         (Some(leader), Some(first)) if leader == *first => format!("{TIE}(preferred)"),
@@ -75,7 +77,7 @@ fn facts(world: &ClusterState, place: &TopicPartition, partition: &Partition<'_>
         _ => String::new(),
     };
     let epoch = partition.epoch.map_or("?".to_owned(), |epoch| epoch.to_string());
-    let min = world.min_isr(place).map_or("?".to_owned(), |min| min.to_string());
+    let min = world.min_isr(topic_partition).map_or("?".to_owned(), |min| min.to_string());
     let mut line = Line::plain(" ")
         .and(health.word(), partitions::tone(health))
         .and(format!("  leader{TIE}"), Tone::Dim)
@@ -89,14 +91,14 @@ fn facts(world: &ClusterState, place: &TopicPartition, partition: &Partition<'_>
         .and(crate::model::words::ids(partition.replicas), Tone::Plain)
         .and(format!("  min.isr{TIE}"), Tone::Dim)
         .and(min, Tone::Plain);
-    if let Some(elr) = world.elr.get(place) {
+    if let Some(elr) = world.elr.get(topic_partition) {
         let told = |nodes: &Known<Vec<NodeId>>| match nodes {
             Ok(nodes) => crate::model::words::ids(nodes),
             Err(gap) => format!("? ({gap})"),
         };
         line = line.and(format!("  ELR{TIE}"), Tone::Dim).and(told(&elr.value.eligible), Tone::Plain);
     }
-    if let Some(track) = world.ends.get(place) {
+    if let Some(track) = world.ends.get(topic_partition) {
         let mark = match &track.latest.value.high_watermark {
             Ok(mark) => clock::count(mark.0),
             Err(gap) => format!("? ({gap})"),
@@ -106,12 +108,12 @@ fn facts(world: &ClusterState, place: &TopicPartition, partition: &Partition<'_>
     line
 }
 
-fn findings(model: &Model, place: &TopicPartition, width: u16, lines: &mut Vec<Line>) {
+fn findings(model: &Model, topic_partition: &TopicPartition, width: u16, lines: &mut Vec<Line>) {
     let world = model.world();
-    let all = why::explain(world, place);
-    if all.is_empty() && world.partition(place).is_some() {
+    let all = why::explain(world, topic_partition);
+    if all.is_empty() && world.partition(topic_partition).is_some() {
         lines.push(section(model, "Why?", width));
-        let isr = world.partition(place).map_or(&[][..], |partition| partition.isr);
+        let isr = world.partition(topic_partition).map_or(&[][..], |partition| partition.isr);
         let silent = isr.iter().find(|id| world.is_silent(**id));
         let doubt = match (silent, &world.diagnosis.transactions.gap) {
             (Some(id), _) => Some(format!("broker {id} does not answer")),
@@ -403,8 +405,8 @@ fn event(model: &Model, number: u64, width: u16) -> Vec<Line> {
             add(&mut lines, event_line(world, other, true), width, 3);
         }
     }
-    if let Some(place) = event.change.place() {
-        findings(model, place, width, &mut lines);
+    if let Some(partition) = event.change.topic_partition() {
+        findings(model, partition, width, &mut lines);
     }
     lines
 }

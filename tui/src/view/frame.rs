@@ -201,7 +201,9 @@ pub fn oldest(model: &Model) -> Option<Time> {
         {
             topics
         }
-        (Page::Detail(Entity::Partition(place)), _) => world.topic(&place.topic).map(|topic| topic.as_of),
+        (Page::Detail(Entity::Partition(partition)), _) => {
+            world.topic(&partition.topic).map(|topic| topic.as_of)
+        }
         // Records are read only once and show their own time.
         (Page::Detail(Entity::Records(_)), _) => quorum.or(cluster),
         (Page::Detail(Entity::Group(id)), _) => world.group_details.get(id).map(|track| track.latest.as_of),
@@ -211,8 +213,8 @@ pub fn oldest(model: &Model) -> Option<Time> {
         (_, Screen::Topics | Screen::Partitions) => {
             let shown = model.list().rows.iter().skip(model.list().top).take(usize::from(model.size.1));
             // The sort key of the topic column is the index of the topic.
-            let place = model.screen().table().column("topic").and_then(|column| column.order);
-            let ages = shown.filter_map(|row| Some(world.topics.get(place?(*row) as usize)?.as_of));
+            let partition = model.screen().table().column("topic").and_then(|column| column.order);
+            let ages = shown.filter_map(|row| Some(world.topics.get(partition?(*row) as usize)?.as_of));
             ages.min().or(topics)
         }
         (_, Screen::Lab) => world.lab.as_of,
@@ -252,21 +254,23 @@ fn crumbs(model: &Model, room: usize, mark: &str) -> String {
                 let of = match scope {
                     Scope::Topic(name) => name.to_string(),
                     Scope::Broker(id) => format!("broker {id}"),
-                    Scope::Partition(place) => place.to_string(),
+                    Scope::Partition(topic_partition) => topic_partition.to_string(),
                 };
                 if *screen == Screen::Partitions { of } else { format!("{} of {of}", screen.name()) }
             }
             Page::Detail(Entity::Broker(id)) => format!("broker {id}"),
             Page::Detail(Entity::Voter(id)) => format!("node {id}"),
             Page::Detail(Entity::Topic(name) | Entity::Group(name)) => name.to_string(),
-            Page::Detail(Entity::Partition(place)) => match model.path.iter().rev().nth(1) {
-                Some(Page::List { scope: Some(Scope::Topic(_)), .. }) => place.partition.to_string(),
-                _ => place.to_string(),
+            Page::Detail(Entity::Partition(topic_partition)) => match model.path.iter().rev().nth(1) {
+                Some(Page::List { scope: Some(Scope::Topic(_)), .. }) => {
+                    topic_partition.partition.to_string()
+                }
+                _ => topic_partition.to_string(),
             },
             Page::Detail(Entity::Event(number)) => format!("event {number}"),
-            Page::Detail(Entity::Records(place)) => match model.path.iter().rev().nth(1) {
+            Page::Detail(Entity::Records(topic_partition)) => match model.path.iter().rev().nth(1) {
                 Some(Page::Detail(Entity::Partition(_))) => "records".to_owned(),
-                _ => format!("records of {place}"),
+                _ => format!("records of {topic_partition}"),
             },
         };
         words.push(word);

@@ -43,11 +43,13 @@ pub fn lines(world: &ClusterState, id: &str, width: u16) -> Vec<Line> {
             lines.push(Line::default().part(head, Part::Head));
             lines.extend(offsets.iter().take(SHOWN_MAX).map(|offset| self::offset(offset, is_narrow)));
             // Assigned partitions without a committed offset are being read as well.
-            let is_new =
-                |place: &&TopicPartition| offsets.binary_search_by(|offset| offset.place.cmp(place)).is_err();
+            let is_new = |partition: &&TopicPartition| {
+                offsets.binary_search_by(|offset| offset.topic_partition.cmp(partition)).is_err()
+            };
             let assigned = detail.members.iter().flat_map(|member| &member.assigned).filter(is_new);
-            let new =
-                |place: &TopicPartition| Line::plain(row(&place.to_string(), ["none", "-", "-"], is_narrow));
+            let new = |partition: &TopicPartition| {
+                Line::plain(row(&partition.to_string(), ["none", "-", "-"], is_narrow))
+            };
             lines.extend(assigned.take(SHOWN_MAX).map(new));
             if offsets.len() > SHOWN_MAX {
                 let more = offsets.len() - SHOWN_MAX;
@@ -138,7 +140,7 @@ fn offset(offset: &GroupOffset, is_narrow: bool) -> Line {
         (Ok(end), None) => (clock::count(end.0), "-".to_owned()),
         (Err(_), _) => ("?".to_owned(), "?".to_owned()),
     };
-    Line::plain(row(&offset.place.to_string(), [&committed, &end, &lag], is_narrow))
+    Line::plain(row(&offset.topic_partition.to_string(), [&committed, &end, &lag], is_narrow))
 }
 
 #[cfg(test)]

@@ -38,12 +38,12 @@ pub fn draw(painter: &mut Painter<'_>, model: &Model, list: &List, table: &Table
     let rows: Vec<RowId> = list.rows.iter().skip(top).take(height).copied().collect();
     let room = area.width.saturating_sub(3);
     let chosen = chosen(list, table, room);
-    let places = column_layouts(list, chosen, room, |column| {
+    let layouts = column_layouts(list, chosen, room, |column| {
         rows.iter().map(|row| format_value(&(column.value)(world, *row))).collect()
     });
     let wanted = table.columns.iter().filter(|column| !list.hidden.contains(column.id)).count();
-    let left_out = wanted - places.len();
-    heads(painter, list, &places, area, left_out);
+    let left_out = wanted - layouts.len();
+    heads(painter, list, &layouts, area, left_out);
     for (row_index, row) in rows.iter().enumerate() {
         let y = row_index as u16 + 1;
         let is_cursor = top + row_index == list.position;
@@ -56,14 +56,14 @@ pub fn draw(painter: &mut Painter<'_>, model: &Model, list: &List, table: &Table
             (false, false) => "  ",
         };
         painter.text(area, y, sign, painter.theme.part(Part::Key));
-        for place in &places {
-            let cell = Rect { x: area.x + 3 + place.x, width: place.width, ..area };
-            let style = painter.theme.tone((place.column.tone)(world, *row));
-            let text = &place.cells[row_index];
-            if place.column.is_right {
+        for layout in &layouts {
+            let cell = Rect { x: area.x + 3 + layout.x, width: layout.width, ..area };
+            let style = painter.theme.tone((layout.column.tone)(world, *row));
+            let text = &layout.cells[row_index];
+            if layout.column.is_right {
                 painter.right(cell, y, text, style);
-            } else if place.column.has_names && columns_of(text) > usize::from(place.width) {
-                painter.text(cell, y, &shortened(text, place.width, painter.theme.cut()), style);
+            } else if layout.column.has_names && columns_of(text) > usize::from(layout.width) {
+                painter.text(cell, y, &shortened(text, layout.width, painter.theme.cut()), style);
             } else {
                 painter.text(cell, y, text, style);
             }
@@ -75,10 +75,10 @@ pub fn draw(painter: &mut Painter<'_>, model: &Model, list: &List, table: &Table
     }
 }
 
-fn heads(painter: &mut Painter<'_>, list: &List, places: &[ColumnLayout], area: Rect, left_out: usize) {
-    for place in places {
-        let column = place.column;
-        let cell = Rect { x: area.x + 3 + place.x, width: place.width, ..area };
+fn heads(painter: &mut Painter<'_>, list: &List, layouts: &[ColumnLayout], area: Rect, left_out: usize) {
+    for layout in layouts {
+        let column = layout.column;
+        let cell = Rect { x: area.x + 3 + layout.x, width: layout.width, ..area };
         let style = painter.theme.part(Part::Head);
         let sign = match list.sort {
             Some((id, largest_first)) if id == column.id => {
@@ -98,7 +98,7 @@ fn heads(painter: &mut Painter<'_>, list: &List, places: &[ColumnLayout], area: 
         }
     }
     if left_out > 0 {
-        let end = places.last().map_or(0, |place| 3 + place.x + place.width);
+        let end = layouts.last().map_or(0, |layout| 3 + layout.x + layout.width);
         let text = format!("+{left_out}");
         // If there is no room beside the headings, it is drawn in the title above.
         let has_room = end + 1 + text.len() as u16 <= area.width;
@@ -133,8 +133,8 @@ fn chosen(list: &List, table: &Table, room: u16) -> Vec<&'static Column> {
         table.columns.iter().filter(|column| !list.hidden.contains(column.id)).collect();
     while total_minimum_width(list, &chosen) > room && chosen.len() > 1 {
         // Columns of rank 0 are dropped last, from the right.
-        let worst = (0..chosen.len()).max_by_key(|place| chosen[*place].rank);
-        chosen.remove(worst.filter(|place| chosen[*place].rank > 0).unwrap_or(chosen.len() - 1));
+        let worst = (0..chosen.len()).max_by_key(|layout| chosen[*layout].rank);
+        chosen.remove(worst.filter(|layout| chosen[*layout].rank > 0).unwrap_or(chosen.len() - 1));
     }
     chosen
 }
@@ -147,29 +147,29 @@ fn column_layouts(
     cells: impl Fn(&Column) -> Vec<String>,
 ) -> Vec<ColumnLayout> {
     let mut spare = room.saturating_sub(total_minimum_width(list, &chosen));
-    let place = |column: &'static Column| ColumnLayout {
+    let layout = |column: &'static Column| ColumnLayout {
         column,
         x: 0,
         width: minimum_width(list, column),
         cells: cells(column),
     };
-    let mut places: Vec<ColumnLayout> = chosen.into_iter().map(place).collect();
+    let mut layouts: Vec<ColumnLayout> = chosen.into_iter().map(layout).collect();
     // Distribute the width to normal columns first, then to the growing one.
     for is_growing in [false, true] {
-        for place in places.iter_mut().filter(|place| place.column.grows == is_growing) {
-            let content = place.cells.iter().map(|cell| columns_of(cell)).max().unwrap_or(0).min(400) as u16;
+        for layout in layouts.iter_mut().filter(|layout| layout.column.grows == is_growing) {
+            let content = layout.cells.iter().map(|cell| columns_of(cell)).max().unwrap_or(0).min(400) as u16;
             let most = if is_growing { u16::MAX } else { WIDEST };
-            let more = content.min(most).saturating_sub(place.width).min(spare);
-            place.width += more;
+            let more = content.min(most).saturating_sub(layout.width).min(spare);
+            layout.width += more;
             spare -= more;
         }
     }
     let mut x = 0;
-    places.retain_mut(|place| {
-        place.x = x;
-        place.width = place.width.min(room.saturating_sub(x));
-        x += place.width + GAP;
-        place.width > 0
+    layouts.retain_mut(|layout| {
+        layout.x = x;
+        layout.width = layout.width.min(room.saturating_sub(x));
+        x += layout.width + GAP;
+        layout.width > 0
     });
-    places
+    layouts
 }

@@ -10,16 +10,16 @@ use crate::theme::{Part, Tone};
 use super::painter::Line;
 
 /// Returns the title and lines of the page.
-pub fn of(model: &Model, place: &TopicPartition, width: u16) -> (String, Vec<Line>) {
+pub fn of(model: &Model, partition: &TopicPartition, width: u16) -> (String, Vec<Line>) {
     let world = model.world();
-    let Some(page) = world.records.as_ref().filter(|page| page.place == *place) else {
-        return (format!("{place}: records"), vec![Line::dim(" reading")]);
+    let Some(page) = world.records.as_ref().filter(|page| page.topic_partition == *partition) else {
+        return (format!("{partition}: records"), vec![Line::dim(" reading")]);
     };
     let records = match &page.records {
         Ok(records) => records,
         Err(gap) => {
             let line = Line::default().and(format!(" cannot be read: {gap}"), Tone::Warn);
-            return (format!("{place}: records"), line.wrapped(width, 1));
+            return (format!("{partition}: records"), line.wrapped(width, 1));
         }
     };
     let range = match (page.start, page.end) {
@@ -28,7 +28,7 @@ pub fn of(model: &Model, place: &TopicPartition, width: u16) -> (String, Vec<Lin
         }
         _ => String::new(),
     };
-    let title = format!("{place}: {}{range}", clock::counted(records.len() as i64, "record"));
+    let title = format!("{partition}: {}{range}", clock::counted(records.len() as i64, "record"));
     let mut lines =
         vec![Line::default().part(format!(" {:>12}  {:<12}  key  value", "offset", "time"), Part::Head)];
     for record in records.iter().rev() {

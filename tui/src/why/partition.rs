@@ -17,19 +17,24 @@ use crate::snapshot::{Partition, Reachability, Source};
 use super::{Confidence, Evidence, Explanation, fence_of, reach_of, shutdown_before};
 
 /// Returns explanations of a partition's state, most certain first. Empty for a healthy partition.
-pub fn explain(world: &ClusterState, place: &TopicPartition) -> Vec<Explanation> {
-    let (Some(partition), Some(health)) = (world.partition(place), world.health(place)) else {
+pub fn explain(world: &ClusterState, topic_partition: &TopicPartition) -> Vec<Explanation> {
+    let (Some(partition), Some(health)) = (world.partition(topic_partition), world.health(topic_partition))
+    else {
         return Vec::new();
     };
     let mut explanations = Vec::new();
-    explanations.extend(reassignment(world, place, &partition));
-    explanations.extend(impossible_min(world, place, &partition));
-    explanations
-        .extend(findings(world, place).iter().map(|finding| cause(world, place, &partition, finding)));
-    let blocking = world.diagnosis.transactions.found.iter().filter(|found| found.place == *place);
+    explanations.extend(reassignment(world, topic_partition, &partition));
+    explanations.extend(impossible_min(world, topic_partition, &partition));
+    explanations.extend(
+        findings(world, topic_partition)
+            .iter()
+            .map(|finding| cause(world, topic_partition, &partition, finding)),
+    );
+    let blocking =
+        world.diagnosis.transactions.found.iter().filter(|found| found.topic_partition == *topic_partition);
     explanations.extend(blocking.map(transaction));
     if health == Health::NotPreferred {
-        explanations.push(not_preferred(world, place, &partition));
+        explanations.push(not_preferred(world, topic_partition, &partition));
     }
     // The reason for a missing leader comes first.
     explanations.sort_by_key(|explanation| (explanation.rule != "R1", explanation.confidence));
@@ -37,29 +42,29 @@ pub fn explain(world: &ClusterState, place: &TopicPartition) -> Vec<Explanation>
 }
 
 /// Returns why a partition has no leader, and why replicas are not in sync. All commands use the same rules.
-pub fn findings(world: &ClusterState, place: &TopicPartition) -> Vec<Finding> {
-    let Some(partition) = world.partition(place) else { return Vec::new() };
-    let adding = world.reassignment(place).map_or(&[][..], |moving| &moving.adding);
+pub fn findings(world: &ClusterState, topic_partition: &TopicPartition) -> Vec<Finding> {
+    let Some(partition) = world.partition(topic_partition) else { return Vec::new() };
+    let adding = world.reassignment(topic_partition).map_or(&[][..], |moving| &moving.adding);
     let (leader, replicas, isr) = (partition.leader, partition.replicas, partition.isr);
     let replication = Replication { leader, replicas, isr, adding };
-    let elr = world.elr.get(place).and_then(|seen| seen.value.eligible.as_ref().ok());
-    health::diagnose(replication, elr.map(Vec::as_slice), |id| facts(world, place, &partition, id))
+    let elr = world.elr.get(topic_partition).and_then(|seen| seen.value.eligible.as_ref().ok());
+    health::diagnose(replication, elr.map(Vec::as_slice), |id| facts(world, topic_partition, &partition, id))
 }
 
 /// Returns the facts about the replica on a broker.
 fn facts(
     world: &ClusterState,
-    place: &TopicPartition,
+    topic_partition: &TopicPartition,
     partition: &Partition<'_>,
     id: NodeId,
 ) -> ReplicaFacts {
-    let rate = |node: NodeId| world.ends.get(place)?.samples.get(&node)?.rate();
+    let rate = |node: NodeId| world.ends.get(topic_partition)?.samples.get(&node)?.rate();
     let of_leader = partition.leader.and_then(rate).unwrap_or(0.0);
     let own = rate(id);
     ReplicaFacts {
         broker: broker_state(world, id),
         is_offline: partition.offline.contains(&id),
-        behind: world.behind(place, id),
+        behind: world.behind(topic_partition, id),
         gain: own.map(|own| own - of_leader),
         is_copying: own.is_some_and(|own| own > 0.01),
         ..ReplicaFacts::default()
@@ -82,11 +87,11 @@ fn broker_state(world: &ClusterState, id: NodeId) -> BrokerState {
 /// Adds the evidence to a finding.
 fn cause(
     world: &ClusterState,
-    place: &TopicPartition,
+    topic_partition: &TopicPartition,
     partition: &Partition<'_>,
     finding: &Finding,
 ) -> Explanation {
-    let scope = Scope::Partition(place.clone());
+    let scope = Scope::Partition(topic_partition.clone());
     let (rule, evidence) = match (&finding.cause, finding.broker) {
         (Cause::NoLeader(candidates), _) => {
             ("R1", offline(world, partition, candidates.can_lead.as_deref().unwrap_or_default()))
@@ -118,7 +123,7 @@ fn cause(
                 explanation.next.push(format!("or move its replicas: kr reassign plan drain {id}"));
             }
         }
-        (_, Some(id)) => explanation.evidence = lagging(world, place, partition, id),
+        (_, Some(id)) => explanation.evidence = lagging(world, topic_partition, partition, id),
         _ => {}
     }
     explanation
@@ -179,17 +184,17 @@ fn shrink_of<'a>(world: &'a ClusterState, scope: &'a Scope, id: NodeId) -> Optio
 /// unknown.
 fn lagging(
     world: &ClusterState,
-    place: &TopicPartition,
+    topic_partition: &TopicPartition,
     partition: &Partition<'_>,
     id: NodeId,
 ) -> Vec<Evidence> {
-    let scope = Scope::Partition(place.clone());
+    let scope = Scope::Partition(topic_partition.clone());
     let shrink = shrink_of(world, &scope, id);
     let left =
         |event: &Event| Evidence::at(event.when, format!("broker {id} left the ISR without being fenced"));
     let mut evidence: Vec<Evidence> = shrink.map(left).into_iter().collect();
-    let rate = |node: NodeId| world.ends.get(place)?.samples.get(&node)?.rate();
-    evidence.push(Evidence::now(match (world.behind(place, id), rate(id)) {
+    let rate = |node: NodeId| world.ends.get(topic_partition)?.samples.get(&node)?.rate();
+    evidence.push(Evidence::now(match (world.behind(topic_partition, id), rate(id)) {
         (None, _) => "its log end offset is not known yet".to_owned(),
         (Some(behind), None) => {
             format!("it is {} behind; its rate is not known yet", clock::counted(behind, "record"))
@@ -278,10 +283,10 @@ fn common_cause(world: &ClusterState, id: NodeId) -> Option<Evidence> {
 /// Explains R6: replicas are being reassigned.
 fn reassignment(
     world: &ClusterState,
-    place: &TopicPartition,
+    topic_partition: &TopicPartition,
     partition: &Partition<'_>,
 ) -> Option<Explanation> {
-    let moving = world.reassignment(place)?;
+    let moving = world.reassignment(topic_partition)?;
     let mut evidence = vec![Evidence::now(format!(
         "a reassignment is in progress: adding {}, removing {}",
         ids(&moving.adding),
@@ -290,7 +295,7 @@ fn reassignment(
     let copying: Vec<NodeId> =
         moving.adding.iter().filter(|id| !partition.isr.contains(id)).copied().collect();
     for id in &copying {
-        if let Some(behind) = world.behind(place, *id) {
+        if let Some(behind) = world.behind(topic_partition, *id) {
             let text = format!("broker {id} still has {} to copy", clock::counted(behind, "record"));
             evidence.push(Evidence::now(text));
         }
@@ -312,10 +317,10 @@ fn reassignment(
 /// Explains R7: `min.insync.replicas` can never be reached.
 fn impossible_min(
     world: &ClusterState,
-    place: &TopicPartition,
+    topic_partition: &TopicPartition,
     partition: &Partition<'_>,
 ) -> Option<Explanation> {
-    let min = world.min_isr(place)?;
+    let min = world.min_isr(topic_partition)?;
     let replicas = partition.replicas.len();
     (min as usize > replicas).then(|| Explanation {
         rule: "R7",
@@ -325,15 +330,22 @@ fn impossible_min(
             counted(replicas, "replica")
         ))],
         conclusion: "writes with acks=all are always refused".to_owned(),
-        next: vec![format!("kr topic config set {} min.insync.replicas={replicas}", operand(&place.topic))],
+        next: vec![format!(
+            "kr topic config set {} min.insync.replicas={replicas}",
+            operand(&topic_partition.topic)
+        )],
     })
 }
 
 /// Explains R8: the preferred replica is not the leader.
-fn not_preferred(world: &ClusterState, place: &TopicPartition, partition: &Partition<'_>) -> Explanation {
+fn not_preferred(
+    world: &ClusterState,
+    topic_partition: &TopicPartition,
+    partition: &Partition<'_>,
+) -> Explanation {
     let preferred = partition.replicas.first().copied();
     let mut evidence = Vec::new();
-    let scope = Scope::Partition(place.clone());
+    let scope = Scope::Partition(topic_partition.clone());
     let moved = world
         .events_about(&scope)
         .find(|event| matches!(&event.change, Change::Leader { from, .. } if *from == preferred));
@@ -384,14 +396,14 @@ pub fn blast(world: &ClusterState, id: NodeId) -> BrokerLossImpact {
 }
 
 /// Describes the effect of one more failure on a partition, or of those that have already happened.
-pub fn next_failure(world: &ClusterState, place: &TopicPartition) -> Option<String> {
-    let partition = world.partition(place)?;
+pub fn next_failure(world: &ClusterState, topic_partition: &TopicPartition) -> Option<String> {
+    let partition = world.partition(topic_partition)?;
     if partition.leader.is_none() {
         return Some("offline: it can be neither read nor written".to_owned());
     }
     let in_sync = partition.isr.len() as i64;
     let isr = ids(partition.isr);
-    let Some(min) = world.min_isr(place).map(i64::from) else {
+    let Some(min) = world.min_isr(topic_partition).map(i64::from) else {
         return Some(match in_sync {
             1 => format!("if broker {isr} fails, it goes offline"),
             _ => format!("{in_sync} in sync; min.insync.replicas is not known yet"),

@@ -165,7 +165,7 @@ fn nodes(ids: &[i32]) -> Vec<NodeId> {
     ids.iter().copied().map(NodeId).collect()
 }
 
-pub fn place(topic: &str, partition: i32) -> TopicPartition {
+pub fn topic_partition(topic: &str, partition: i32) -> TopicPartition {
     TopicPartition::new(topic, PartitionId(partition))
 }
 
@@ -330,7 +330,7 @@ fn pulses() -> Vec<BrokerPulse> {
 fn ends(more: i64) -> Vec<PartitionEnds> {
     (0..12)
         .map(|number| PartitionEnds {
-            place: place("orders", number),
+            topic_partition: topic_partition("orders", number),
             high_watermark: Ok(Offset(9_412_871 + 2 * more)),
             start: Ok(Offset(0)),
             ends: vec![
@@ -343,7 +343,11 @@ fn ends(more: i64) -> Vec<PartitionEnds> {
 }
 
 fn elr() -> PartitionElr {
-    PartitionElr { place: place("orders", 7), eligible: Ok(Vec::new()), last_known: Ok(Vec::new()) }
+    PartitionElr {
+        topic_partition: topic_partition("orders", 7),
+        eligible: Ok(Vec::new()),
+        last_known: Ok(Vec::new()),
+    }
 }
 
 fn epochs() -> EpochHistory {
@@ -359,7 +363,7 @@ fn epochs() -> EpochHistory {
         start(12, Some(2), 8_870_113, Source::MetadataLog),
         start(11, None, 7_002_371, Source::EpochProbe),
     ];
-    EpochHistory { place: place("orders", 7), epochs: Ok(epochs) }
+    EpochHistory { topic_partition: topic_partition("orders", 7), epochs: Ok(epochs) }
 }
 
 fn groups() -> Vec<Group> {
@@ -374,7 +378,7 @@ fn groups() -> Vec<Group> {
 
 fn billing(lag: i64) -> GroupDetail {
     let offset = GroupOffset {
-        place: place("orders", 0),
+        topic_partition: topic_partition("orders", 0),
         committed: Some(Offset(9_412_880 - lag)),
         end: Ok(Offset(9_412_880)),
     };
@@ -384,8 +388,8 @@ fn billing(lag: i64) -> GroupDetail {
         client: "billing-1".into(),
         host: "/127.0.0.1".into(),
         epoch: Some(90),
-        assigned: vec![place("orders", 0)],
-        target: Some(vec![place("orders", 0), place("orders", 1)]),
+        assigned: vec![topic_partition("orders", 0)],
+        target: Some(vec![topic_partition("orders", 0), topic_partition("orders", 1)]),
     };
     GroupDetail {
         id: "billing".into(),
@@ -423,14 +427,19 @@ pub fn events() -> Vec<Event> {
     for number in 0..12 {
         let replicas = nodes(&[[1, 2, 3], [2, 3, 1], [3, 1, 2]][number % 3]);
         let to: Vec<NodeId> = replicas.iter().filter(|id| id.0 != 2).copied().collect();
-        let place = place("orders", number as i32);
+        let topic_partition = topic_partition("orders", number as i32);
         let epoch = Some(LeaderEpoch(10 + number as i32 % 4));
-        let isr = IsrChange { place: place.clone(), from: replicas.clone(), to: to.clone(), epoch };
+        let isr = IsrChange {
+            topic_partition: topic_partition.clone(),
+            from: replicas.clone(),
+            to: to.clone(),
+            epoch,
+        };
         events.push(event(11_000, 9, Change::IsrShrink(isr)));
     }
     for number in [1, 4, 7, 10] {
         let change = Change::Leader {
-            place: place("orders", number),
+            topic_partition: topic_partition("orders", number),
             from: Some(node(2)),
             to: Some(node(3)),
             from_epoch: Some(LeaderEpoch(9 + number % 4)),

@@ -28,7 +28,7 @@ const FENCED: NodeId = NodeId(17);
 
 fn replicas(topic: i32, partition: i32) -> Vec<NodeId> {
     let first = topic * 7 + partition;
-    (0..3).map(|place| NodeId((first + place * (1 + topic % 9)) % BROKERS + 1)).collect()
+    (0..3).map(|index| NodeId((first + index * (1 + topic % 9)) % BROKERS + 1)).collect()
 }
 
 /// Returns a topic with ten partitions in the given leader epoch.
@@ -133,8 +133,13 @@ fn events(at: Time) -> Msg {
         }
         let to = from.iter().copied().filter(|id| *id != FENCED).collect();
         let name = format!("events.region-{}.stream-{number:05}", number % 7);
-        let place = TopicPartition::new(name, PartitionId(partition));
-        events.push(event(Change::IsrShrink(IsrChange { place, from, to, epoch: Some(LeaderEpoch(4)) })));
+        let topic_partition = TopicPartition::new(name, PartitionId(partition));
+        events.push(event(Change::IsrShrink(IsrChange {
+            topic_partition,
+            from,
+            to,
+            epoch: Some(LeaderEpoch(4)),
+        })));
     }
     Msg::Events(events)
 }

@@ -104,8 +104,8 @@ async fn leader_change_is_an_event_with_an_interval() {
     let event = polled.event("the leader", |change| matches!(change, Change::Leader { .. })).await;
     let EventTime::Between(from, to) = event.when else { panic!("{event:?}") };
     assert!(from <= to && to.since(from) < Duration::from_secs(20));
-    let Change::Leader { place, from, to, .. } = event.change else { unreachable!() };
-    assert_eq!((place.partition, from, to), (PartitionId(1), Some(NodeId(2)), Some(NodeId(1))));
+    let Change::Leader { topic_partition, from, to, .. } = event.change else { unreachable!() };
+    assert_eq!((topic_partition.partition, from, to), (PartitionId(1), Some(NodeId(2)), Some(NodeId(1))));
 }
 
 #[tokio::test]
@@ -211,8 +211,8 @@ async fn each_replica_is_asked_for_its_log_end_offset() {
         partition.ends.insert(2, 1);
     }
     let mut polled = poll(&cluster.bootstrap());
-    let place = TopicPartition::new("t", PartitionId(0));
-    let focus = DisplayedContent { partitions: vec![place.clone()], ..DisplayedContent::default() };
+    let topic_partition = TopicPartition::new("t", PartitionId(0));
+    let focus = DisplayedContent { partitions: vec![topic_partition.clone()], ..DisplayedContent::default() };
     polled.wants.send(PollerCommand::Focus(focus)).unwrap();
     let ends: PartitionEnds = polled
         .observed("ends", |seen| match seen {
@@ -220,7 +220,7 @@ async fn each_replica_is_asked_for_its_log_end_offset() {
             _ => None,
         })
         .await;
-    assert_eq!(ends.place, place);
+    assert_eq!(ends.topic_partition, topic_partition);
     assert_eq!(ends.high_watermark, Ok(Offset(3)));
     assert_eq!(ends.ends, [(NodeId(1), Ok(Offset(3))), (NodeId(2), Ok(Offset(1)))]);
 }
@@ -300,9 +300,9 @@ async fn epochs_start_with_their_first_batch_if_there_is_one() {
     let mut options = Options::default();
     options.set_bootstrap(&cluster.bootstrap()).unwrap();
     let client = Client::connect(options).await.unwrap();
-    let place = TopicPartition::new("t", PartitionId(0));
+    let partition = TopicPartition::new("t", PartitionId(0));
     let led = [2, 7].map(|epoch| (LeaderEpoch(epoch), Some(NodeId(1)))).into();
-    let history = requests::epochs(&client, &place, Some(LeaderEpoch(7)), &led).await;
+    let history = requests::epochs(&client, &partition, Some(LeaderEpoch(7)), &led).await;
     let epochs = history.epochs.unwrap().into_iter().map(|epoch| (epoch.epoch.0, epoch.start, epoch.at));
     let written = Some(Time(1_700_000_000_000));
     assert_eq!(epochs.collect::<Vec<_>>(), [(7, Ok(Offset(3)), None), (2, Ok(Offset(0)), written)]);

@@ -14,7 +14,7 @@ use kr_tui::snapshot::{
 use kr_tui::theme::Palette;
 use kr_wire::ids::NodeId;
 
-use crate::fixture::{NOW, Robot, events, place};
+use crate::fixture::{NOW, Robot, events, topic_partition};
 use kr_tui::requests::{Failure, Purpose};
 
 /// Command, keys that run it, and a text that is on the screen afterwards.
@@ -110,7 +110,7 @@ fn every_command_can_be_run_from_the_palette() {
 fn hanging_transaction_and_stuck_rebalance_are_alarms_with_explanations() {
     let mut robot = Robot::new(160, 48, Palette::Mono);
     let transaction = BlockingTransaction {
-        place: place("audit", 0),
+        topic_partition: topic_partition("audit", 0),
         producer_id: 7,
         last_stable_offset: 4,
         held_back: 6,
@@ -197,7 +197,10 @@ fn opening_a_partition_requests_its_details() {
 fn focus_contains_only_displayed_partitions() {
     let mut robot = Robot::new(80, 24, Palette::Mono);
     robot.press("5 / p a y enter");
-    assert_eq!(robot.model.focus.partitions, [place("pay.settled.v2", 0), place("pay.settled.v2", 1)]);
+    assert_eq!(
+        robot.model.focus.partitions,
+        [topic_partition("pay.settled.v2", 0), topic_partition("pay.settled.v2", 1)]
+    );
     robot.press("2");
     assert!(robot.model.focus.partitions.is_empty());
 }

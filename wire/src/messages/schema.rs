@@ -351,9 +351,9 @@ pub fn read_fields(
     }
     let frame = input.frame;
     input.reader.tags(|tag, reader| {
-        let place = rows.iter().position(|row| row.tag == Some(tag) && row.is_in(version));
-        match place {
-            Some(place) => fields[place].read(&mut Input { reader, frame, version }).map(|()| true),
+        let index = rows.iter().position(|row| row.tag == Some(tag) && row.is_in(version));
+        match index {
+            Some(index) => fields[index].read(&mut Input { reader, frame, version }).map(|()| true),
             None => Ok(false),
         }
     })

@@ -185,13 +185,13 @@ fn to_send(changes: &[KeyChange]) -> Edits {
 /// Groups edits by their resource.
 pub fn by_target(edits: impl Iterator<Item = (ConfigTarget, ConfigEdit)>) -> Edits {
     let mut grouped = Edits::new();
-    let mut places = BTreeMap::new();
+    let mut indexes = BTreeMap::new();
     for (target, edit) in edits {
-        let place = *places.entry(target.clone()).or_insert_with(|| {
+        let index = *indexes.entry(target.clone()).or_insert_with(|| {
             grouped.push((target, Vec::new()));
             grouped.len() - 1
         });
-        grouped[place].1.push(edit);
+        grouped[index].1.push(edit);
     }
     grouped
 }

@@ -1,7 +1,7 @@
 //! `kr consume` reads to the log end offsets at its start, or continues with `-F`. `kr tail` prints the last 10 records
 //! and follows.
 //!
-//! `-g` joins a group; offsets are committed only with `--commit`. [`place`] parses start and end positions,
+//! `-g` joins a group; offsets are committed only with `--commit`. [`window`] parses start and end positions,
 //! [`layout`] selects the text form, [`run`] contains the main loop, and [`newest`] finds the last records of all partitions.
 //! [`partitions`] selects partitions, and [`notices`] says what is left out. [`share`] supports share groups, whose records are acknowledged individually.
 
@@ -9,9 +9,9 @@ mod layout;
 mod newest;
 mod notices;
 mod partitions;
-pub mod place;
 mod run;
 pub mod share;
+pub mod window;
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -32,8 +32,8 @@ use kr_records::output::{RecordOutput, RecordSelection};
 use kr_records::rate::{Rate, RateLimiter, parse_rate};
 
 use partitions::{PartitionSelection, SizedTopic};
-use place::{PlaceError, Until, Window};
 use run::{EndReason, Run};
+use window::{Until, Window, WindowError};
 
 /// Number of records that `kr tail` prints first.
 const TAIL: usize = 10;
@@ -187,11 +187,11 @@ impl ConsumeArgs {
     /// Returns the range to read. `--until` takes precedence over the end in `-o FROM:UNTIL`.
     fn window(&self, now: Timestamp) -> Result<Window, CliError> {
         let mut window = match &self.offset {
-            Some(text) => place::parse(text, now)?,
+            Some(text) => window::parse(text, now)?,
             None => Window { start: StartAt::Earliest, until: None },
         };
         if let Some(text) = &self.until {
-            window.until = Some(place::parse_until(text, now)?);
+            window.until = Some(window::parse_until(text, now)?);
         }
         if self.group.is_some() && window.until.is_some() {
             return Err(CliError::usage("--until and an end in -o do not work with -g")
@@ -334,20 +334,21 @@ async fn read_without_group(
             () = crate::signals::interrupted() => return Ok(EndReason::Interrupted),
         };
         // A run that follows reports these errors when the partition remains unavailable.
-        for (place, error) in found.lost.iter().filter(|_| is_enough || !args.follow) {
-            run.lose(place, error, context);
+        for (partition, error) in found.lost.iter().filter(|_| is_enough || !args.follow) {
+            run.lose(partition, error, context);
         }
         if is_enough {
             return Ok(EndReason::Counted);
         }
         if !args.follow {
-            for (place, notice) in found.notices {
-                run.notice(place, notice, context);
+            for (partition, notice) in found.notices {
+                run.notice(partition, notice, context);
             }
             return Ok(EndReason::Reached);
         }
         for plan in &mut plans {
-            plan.start = found.ends.get(&plan.place).map_or(StartAt::Latest, |end| StartAt::Offset(*end));
+            plan.start =
+                found.ends.get(&plan.topic_partition).map_or(StartAt::Latest, |end| StartAt::Offset(*end));
         }
     }
     let mut consumer = Consumer::new(client, options);
@@ -371,7 +372,7 @@ async fn check_start(
     if is_explicit || !may_be_time(offset.0) {
         return Ok(());
     }
-    let ends: Vec<_> = plans.iter().map(|plan| (plan.place.clone(), OffsetSpec::Latest)).collect();
+    let ends: Vec<_> = plans.iter().map(|plan| (plan.topic_partition.clone(), OffsetSpec::Latest)).collect();
     let found = client.offsets_now(&ends, isolation).await;
     let ends = found.into_values().filter_map(|found| found.ok()?.offset).map(|end| end.0);
     check_offset(offset.0, ends).map_err(|error| CliError::usage(format!("-o {error}")))
@@ -412,8 +413,8 @@ async fn readable_topics(
     Ok(readable)
 }
 
-impl From<PlaceError> for CliError {
-    fn from(error: PlaceError) -> Self {
+impl From<WindowError> for CliError {
+    fn from(error: WindowError) -> Self {
         let hint = error.hint();
         hint.into_iter().fold(CliError::usage(error.to_string()), CliError::hint)
     }

@@ -62,51 +62,54 @@ pub async fn records(
     let whole: Vec<ReadPlan> = plans.iter().map(whole).collect();
     let mut found = Newest::default();
     let mut ends = Vec::new();
-    for (place, span) in client.spans_now(&whole, options.isolation).await {
+    for (topic_partition, span) in client.spans_now(&whole, options.isolation).await {
         match span {
             Ok(span) => {
-                found.notices.extend(span.open_transaction().map(|notice| (place, notice)));
+                found.notices.extend(span.open_transaction().map(|notice| (topic_partition, notice)));
                 ends.push(span.range);
             }
-            Err(error) => found.lost.push((place, error)),
+            Err(error) => found.lost.push((topic_partition, error)),
         }
     }
-    found.ends = ends.iter().map(|span| (span.place.clone(), span.until.unwrap_or(span.from))).collect();
+    found.ends =
+        ends.iter().map(|span| (span.topic_partition.clone(), span.until.unwrap_or(span.from))).collect();
     let width = i64::try_from(count).unwrap_or(i64::MAX / 2).saturating_add(SLACK);
     let mut searches: BTreeMap<TopicPartition, Search> =
-        ends.iter().map(|span| (span.place.clone(), Search::new(span, width))).collect();
+        ends.iter().map(|span| (span.topic_partition.clone(), Search::new(span, width))).collect();
     if count == 0 {
         return Ok(found);
     }
     let mut newest: BinaryHeap<Reverse<Ranked>> = BinaryHeap::new();
     loop {
-        let windows: Vec<OffsetRange> =
-            searches.iter_mut().filter_map(|(place, search)| search.next_window(place, count)).collect();
+        let windows: Vec<OffsetRange> = searches
+            .iter_mut()
+            .filter_map(|(topic_partition, search)| search.next_window(topic_partition, count))
+            .collect();
         if windows.is_empty() {
             break;
         }
         let mut consumer = Consumer::new(client, options.clone());
         consumer.assign(windows);
         while let Some(event) = consumer.next_event().await? {
-            let (place, read) = match event {
+            let (topic_partition, read) = match event {
                 ReadEvent::Records(chunk) => {
-                    (chunk.place.clone(), add_records(&mut newest, &chunk, count, selection))
+                    (chunk.topic_partition.clone(), add_records(&mut newest, &chunk, count, selection))
                 }
-                ReadEvent::Lost { place, error } => (place, Err(error)),
-                ReadEvent::Notice { place, notice } => {
-                    found.notices.push((place, notice));
+                ReadEvent::Lost { topic_partition, error } => (topic_partition, Err(error)),
+                ReadEvent::Notice { topic_partition, notice } => {
+                    found.notices.push((topic_partition, notice));
                     continue;
                 }
                 ReadEvent::Delayed { .. } | ReadEvent::Grown { .. } => continue,
             };
             match read {
                 Ok(matching) => {
-                    searches.get_mut(&place).into_iter().for_each(|search| search.found += matching)
+                    searches.get_mut(&topic_partition).into_iter().for_each(|search| search.found += matching)
                 }
                 Err(error) => {
-                    searches.remove(&place);
-                    consumer.finish(&place);
-                    found.lost.push((place, error));
+                    searches.remove(&topic_partition);
+                    consumer.finish(&topic_partition);
+                    found.lost.push((topic_partition, error));
                 }
             }
         }
@@ -130,7 +133,7 @@ fn add_records(
                 continue;
             }
             matching += 1;
-            let rank = (record.timestamp_ms.unwrap_or(-1), chunk.place.clone(), record.offset);
+            let rank = (record.timestamp_ms.unwrap_or(-1), chunk.topic_partition.clone(), record.offset);
             let is_old = newest.len() >= count && newest.peek().is_some_and(|Reverse(old)| rank < old.rank);
             if !is_old {
                 keep(newest, Ranked { rank, record: record.to_record() }, count);
@@ -155,14 +158,14 @@ impl Search {
     }
 
     /// Returns the window before the last one, if more records are needed and available.
-    fn next_window(&mut self, place: &TopicPartition, count: usize) -> Option<OffsetRange> {
+    fn next_window(&mut self, partition: &TopicPartition, count: usize) -> Option<OffsetRange> {
         if self.found >= count || self.from <= self.begin {
             return None;
         }
         let until = self.from;
         self.from = Offset(until.0.saturating_sub(self.width)).max(self.begin);
         self.width = self.width.saturating_mul(GROWTH);
-        Some(OffsetRange { place: place.clone(), from: self.from, until: Some(until) })
+        Some(OffsetRange { topic_partition: partition.clone(), from: self.from, until: Some(until) })
     }
 }
 

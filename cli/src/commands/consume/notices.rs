@@ -12,24 +12,24 @@ use crate::commands::prelude::*;
 const LISTED_MAX: usize = 5;
 
 /// Prints the warning for a notice.
-pub fn warn(place: &TopicPartition, notice: &ReadNotice, context: &mut Context) {
+pub fn warn(partition: &TopicPartition, notice: &ReadNotice, context: &mut Context) {
     let text = match notice {
         ReadNotice::BehindTransaction(hidden) => {
-            return warn_of_transactions(&[(place.clone(), hidden.clone())], context);
+            return warn_of_transactions(&[(partition.clone(), hidden.clone())], context);
         }
         ReadNotice::Deleted(deleted) => {
-            format!("skipped {} of {place}: the records have been deleted", show_offsets(deleted))
+            format!("skipped {} of {partition}: the records have been deleted", show_offsets(deleted))
         }
         ReadNotice::Truncated(lost) => format!(
-            "{place} was truncated and has lost the records at {}; reading continues at offset {}",
+            "{partition} was truncated and has lost the records at {}; reading continues at offset {}",
             show_offsets(lost),
             lost.start
         ),
         ReadNotice::StartPastEnd { start, end } => {
-            format!("cannot start {place} at offset {start}: it ends at offset {end}")
+            format!("cannot start {partition} at offset {start}: it ends at offset {end}")
         }
         ReadNotice::CommitPastEnd { committed, end, from } => format!(
-            "the committed offset {committed} of {place} is after its end at {end}; reading starts at offset {from}"
+            "the committed offset {committed} of {partition} is after its end at {end}; reading starts at offset {from}"
         ),
     };
     context.warn(&format!("warning: {text}"));
@@ -37,8 +37,8 @@ pub fn warn(place: &TopicPartition, notice: &ReadNotice, context: &mut Context) 
 
 /// Prints the offsets that open transactions hide, if there are any.
 pub fn warn_of_transactions(hidden: &[(TopicPartition, Range<Offset>)], context: &mut Context) {
-    for (place, offsets) in hidden.iter().take(LISTED_MAX) {
-        context.warn(&format!("warning: an open transaction hides {} of {place}", show_offsets(offsets)));
+    for (partition, offsets) in hidden.iter().take(LISTED_MAX) {
+        context.warn(&format!("warning: an open transaction hides {} of {partition}", show_offsets(offsets)));
     }
     if hidden.len() > LISTED_MAX {
         let others = counted(hidden.len() - LISTED_MAX, "more partition");

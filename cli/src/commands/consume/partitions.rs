@@ -9,7 +9,7 @@ use kr_client::{Consumer, ReadPlan, StartAt, StopBefore};
 use kr_wire::ids::{Offset, PartitionId};
 
 use super::ConsumeArgs;
-use super::place::{Until, Window};
+use super::window::{Until, Window};
 use crate::commands::prelude::*;
 
 /// Name of a topic with its number of partitions.
@@ -35,7 +35,8 @@ impl PartitionSelection<'_> {
                 return Err(CliError::failed(format!("topic \"{name}\" has no partition {missing}"))
                     .hint(format!("it has {}, counted from 0", counted(*count, "partition"))));
             }
-            plans.extend(self.selected(name, *count).map(|place| self.plan(place, self.window.start)));
+            plans
+                .extend(self.selected(name, *count).map(|partition| self.plan(partition, self.window.start)));
         }
         Ok(plans)
     }
@@ -47,15 +48,18 @@ impl PartitionSelection<'_> {
 
     /// Adds the partitions that are selected after a topic has grown from `before` partitions.
     pub fn extend(&self, consumer: &mut Consumer, (name, count): &SizedTopic, before: usize) {
-        let is_read = |place: &TopicPartition| consumer.assignment().any(|read| read == place);
-        let plan = |place: TopicPartition| match self.window.start {
-            start @ StartAt::Timestamp(_) if place.partition.0 >= as_id(before) => {
-                Some(self.plan(place, start))
+        let is_read =
+            |topic_partition: &TopicPartition| consumer.assignment().any(|read| read == topic_partition);
+        let plan = |topic_partition: TopicPartition| match self.window.start {
+            start @ StartAt::Timestamp(_) if topic_partition.partition.0 >= as_id(before) => {
+                Some(self.plan(topic_partition, start))
             }
-            _ if place.partition.0 >= as_id(before) => Some(self.plan(place, StartAt::Earliest)),
+            _ if topic_partition.partition.0 >= as_id(before) => {
+                Some(self.plan(topic_partition, StartAt::Earliest))
+            }
             // The key now belongs to another of the old partitions.
-            _ if self.partition_of_key(*count).is_some() && !is_read(&place) => {
-                Some(self.plan(place, StartAt::Timestamp(self.launch.as_millisecond())))
+            _ if self.partition_of_key(*count).is_some() && !is_read(&topic_partition) => {
+                Some(self.plan(topic_partition, StartAt::Timestamp(self.launch.as_millisecond())))
             }
             _ => None,
         };
@@ -70,12 +74,12 @@ impl PartitionSelection<'_> {
             Some(format!("{name}-{partition}"))
         };
         let searched: Vec<String> = topics.iter().filter_map(searched).collect();
-        let places = match &searched[..] {
+        let subject = match &searched[..] {
             [] => return,
-            [place] => format!("partition {place}"),
+            [topic_partition] => format!("partition {topic_partition}"),
             all => format!("one partition of each of {} topics", all.len()),
         };
-        context.warn(&format!("warning: --key reads only {places}"));
+        context.warn(&format!("warning: --key reads only {subject}"));
         context.warn(
             "hint: the key is elsewhere if its producer has another partitioner or partitions were added; \
             --partitioner random searches all partitions",
@@ -99,14 +103,14 @@ impl PartitionSelection<'_> {
             .map(move |id| TopicPartition::new(Arc::clone(name), id))
     }
 
-    fn plan(&self, place: TopicPartition, start: StartAt) -> ReadPlan {
+    fn plan(&self, topic_partition: TopicPartition, start: StartAt) -> ReadPlan {
         let (is_end, stop) = match self.window.until {
             None => (false, None),
             Some(Until::End) => (true, None),
             Some(Until::Offset(offset)) => (false, Some(StopBefore::Offset(Offset(offset)))),
             Some(Until::Timestamp(ms)) => (false, Some(StopBefore::Timestamp(ms))),
         };
-        ReadPlan { place, start, to_the_end: !self.args.follow || is_end, stop }
+        ReadPlan { topic_partition, start, to_the_end: !self.args.follow || is_end, stop }
     }
 }
 

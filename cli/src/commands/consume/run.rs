@@ -83,8 +83,8 @@ impl Run {
     }
 
     /// Reports that a topic or partition can no longer be read. The others continue.
-    pub fn lose(&mut self, place: &impl ToString, error: &kr_client::Error, context: &mut Context) {
-        let mut failure = Failure::of(place.to_string(), error);
+    pub fn lose(&mut self, partition: &impl ToString, error: &kr_client::Error, context: &mut Context) {
+        let mut failure = Failure::of(partition.to_string(), error);
         if matches!(error, kr_client::Error::Records { .. }) {
             failure.hint =
                 Some("the rest of this partition was not read; -p and -o start at a later offset".to_owned());
@@ -94,15 +94,15 @@ impl Run {
     }
 
     /// Reports records of a partition that are skipped, repeated or not visible.
-    pub fn notice(&mut self, place: TopicPartition, notice: ReadNotice, context: &mut Context) {
+    pub fn notice(&mut self, partition: TopicPartition, notice: ReadNotice, context: &mut Context) {
         match notice {
-            ReadNotice::BehindTransaction(offsets) if !self.follows => self.hidden.push((place, offsets)),
+            ReadNotice::BehindTransaction(offsets) if !self.follows => self.hidden.push((partition, offsets)),
             notice => {
-                notices::warn(&place, &notice, context);
+                notices::warn(&partition, &notice, context);
                 if let ReadNotice::Truncated(Range { start: from, .. })
                 | ReadNotice::CommitPastEnd { from, .. } = notice
                 {
-                    self.positions.insert(place, from);
+                    self.positions.insert(partition, from);
                 }
             }
         }
@@ -131,14 +131,14 @@ impl Run {
     fn records_of(&mut self, event: ReadEvent, context: &mut Context) -> Option<Chunk> {
         match event {
             ReadEvent::Records(chunk) => return Some(chunk),
-            ReadEvent::Delayed { place, reason } => {
-                context.warn(&format!("warning: cannot read {place} yet: {reason}; retrying"));
+            ReadEvent::Delayed { topic_partition, reason } => {
+                context.warn(&format!("warning: cannot read {topic_partition} yet: {reason}; retrying"));
             }
-            ReadEvent::Notice { place, notice } => self.notice(place, notice, context),
+            ReadEvent::Notice { topic_partition, notice } => self.notice(topic_partition, notice, context),
             ReadEvent::Grown { topic, count, .. } => {
                 context.note(&format!("topic \"{topic}\" now has {count} partitions"));
             }
-            ReadEvent::Lost { place, error } => self.lose(&place, &error, context),
+            ReadEvent::Lost { topic_partition, error } => self.lose(&topic_partition, &error, context),
         }
         None
     }
@@ -172,11 +172,11 @@ impl Run {
             let Some(chunk) = self.records_of(event, context) else { continue };
             match self.print(&chunk, None, context).await? {
                 PrintResult::Enough => return Ok(EndReason::Counted),
-                PrintResult::Unreadable => consumer.finish(&chunk.place),
+                PrintResult::Unreadable => consumer.finish(&chunk.topic_partition),
                 PrintResult::All | PrintResult::CutShort => {}
             }
-            if self.output.is_partition_complete(&chunk.place) {
-                consumer.finish(&chunk.place);
+            if self.output.is_partition_complete(&chunk.topic_partition) {
+                consumer.finish(&chunk.topic_partition);
                 if consumer.assignment().next().is_none() {
                     return Ok(EndReason::Counted);
                 }
@@ -232,7 +232,7 @@ impl Run {
         while let Some(event) = member.next().await? {
             match event {
                 GroupEvent::Assigned(partitions) => {
-                    self.positions.retain(|place, _| member.has_kept(place));
+                    self.positions.retain(|partition, _| member.has_kept(partition));
                     self.hidden.clear();
                     is_behind = commits;
                     context.note(&format!("joined the group; {}", counted(partitions.len(), "partition")));
@@ -247,11 +247,11 @@ impl Run {
                     match self.print(&chunk, Some(&mut *member), context).await? {
                         PrintResult::Enough => return Ok(EndReason::Counted),
                         PrintResult::CutShort => {
-                            let printed = self.positions.get(&chunk.place).copied();
+                            let printed = self.positions.get(&chunk.topic_partition).copied();
                             member.put_back(&chunk, printed.map_or(chunk.from, |next| next.max(chunk.from)));
                             continue;
                         }
-                        PrintResult::Unreadable => member.finish(&chunk.place),
+                        PrintResult::Unreadable => member.finish(&chunk.topic_partition),
                         PrintResult::All => {}
                     }
                     is_behind = commits && committed_at.elapsed() < COMMIT_INTERVAL;
@@ -312,7 +312,7 @@ impl Run {
                 Ok(batch) => batch,
                 Err(error) => return self.lose_rest(chunk, &error, context),
             };
-            let mut cursor = BatchCursor::new(&batch, &chunk.place, chunk.marks);
+            let mut cursor = BatchCursor::new(&batch, &chunk.topic_partition, chunk.marks);
             let mut pause = Duration::ZERO;
             loop {
                 if !pause_with_heartbeats(member.as_deref_mut(), pause).await? {
@@ -320,7 +320,7 @@ impl Run {
                 }
                 let stop = self.output.append_batch(&mut cursor);
                 if let Some(next) = cursor.next_offset() {
-                    self.unflushed = Some((chunk.place.clone(), next));
+                    self.unflushed = Some((chunk.topic_partition.clone(), next));
                 }
                 pause = match stop {
                     Ok(BatchStop::End) => break,
@@ -332,7 +332,7 @@ impl Run {
                 self.flush(context)?;
             }
         }
-        self.unflushed = Some((chunk.place.clone(), chunk.next));
+        self.unflushed = Some((chunk.topic_partition.clone(), chunk.next));
         Ok(PrintResult::All)
     }
 
@@ -344,7 +344,7 @@ impl Run {
         context: &mut Context,
     ) -> Result<PrintResult, CliError> {
         self.flush(context)?;
-        self.lose(&chunk.place, error, context);
+        self.lose(&chunk.topic_partition, error, context);
         Ok(PrintResult::Unreadable)
     }
 

@@ -75,9 +75,9 @@ pub async fn read_as_share_member(
         () = signals::interrupted() => Ok(EndReason::Interrupted),
     };
     if let Ok(EndReason::Quiet) = end {
-        for place in work.member.offline() {
-            let error = Error::broker(format!("read {place}"), ErrorCode::LEADER_NOT_AVAILABLE, None);
-            run.lose(place, &error, context);
+        for partition in work.member.offline() {
+            let error = Error::broker(format!("read {partition}"), ErrorCode::LEADER_NOT_AVAILABLE, None);
+            run.lose(partition, &error, context);
         }
     }
     let closed = if let Ok(EndReason::Interrupted) = end {

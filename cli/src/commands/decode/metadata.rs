@@ -14,7 +14,7 @@ use kr_wire::compression::Limit;
 use kr_wire::ids::{LeaderEpoch, Offset, PartitionId};
 
 use super::DecodeArgs;
-use crate::commands::consume::place::{self, Until, Window};
+use crate::commands::consume::window::{self, Until, Window};
 use crate::context::Context;
 use crate::error::{CliError, Exit};
 use kr_records::decode as record_decode;
@@ -87,14 +87,14 @@ pub(super) async fn run(args: &DecodeArgs, context: &mut Context) -> Result<Exit
 fn window(args: &DecodeArgs) -> Result<Window, CliError> {
     let now = Timestamp::now();
     let mut window = match (&args.offset, args.tail) {
-        (Some(text), _) => place::parse(text, now)?,
+        (Some(text), _) => window::parse(text, now)?,
         (None, Some(count)) => {
             Window { start: StartAt::Tail(i64::try_from(count).unwrap_or(i64::MAX)), until: None }
         }
         (None, None) => Window { start: StartAt::Earliest, until: None },
     };
     if let Some(text) = &args.until {
-        window.until = Some(place::parse_until(text, now)?);
+        window.until = Some(window::parse_until(text, now)?);
     }
     Ok(window.checked()?)
 }

@@ -92,9 +92,9 @@ pub(super) fn cluster_directory(context: &Context, name: &str) -> Result<Cluster
 
 /// Returns the directory and state of an existing cluster.
 pub(super) fn existing(context: &Context, name: &str) -> Result<(ClusterDir, State), CliError> {
-    let place = cluster_directory(context, name)?;
-    match place.state() {
-        Ok(Some(state)) => Ok((place, state)),
+    let cluster_dir = cluster_directory(context, name)?;
+    match cluster_dir.state() {
+        Ok(Some(state)) => Ok((cluster_dir, state)),
         Ok(None) => Err(CliError::failed(format!("there is no cluster \"{name}\""))
             .hint("list the clusters with `kr dev list`, or create it with `kr dev up`")),
         Err(error) => {
@@ -105,22 +105,22 @@ pub(super) fn existing(context: &Context, name: &str) -> Result<(ClusterDir, Sta
 
 /// Returns the supervisor of a cluster, which need not be running.
 pub fn supervisor(context: &Context, name: &str) -> Option<Remote> {
-    cluster_directory(context, name).ok().map(|place| Remote::new(place.control_socket()))
+    cluster_directory(context, name).ok().map(|cluster_dir| Remote::new(cluster_dir.control_socket()))
 }
 
 /// Returns the running cluster with this name.
 pub(super) fn running(context: &Context, name: &str) -> Result<Remote, CliError> {
-    let (place, _) = existing(context, name)?;
-    if !place.is_running() {
+    let (cluster_dir, _) = existing(context, name)?;
+    if !cluster_dir.is_running() {
         let error = CliError::new(Kind::Unreachable, format!("cluster \"{name}\" is not running"));
         return Err(error.hint(format!("start it with `kr dev up{}`", name_option(name))));
     }
-    Ok(remote(&place, context))
+    Ok(remote(&cluster_dir, context))
 }
 
 /// Returns the supervisor in a directory, with the time limit of `--timeout`.
-pub(super) fn remote(place: &ClusterDir, context: &Context) -> Remote {
-    Remote::new(place.control_socket()).with_timeout(context.global.timeout)
+pub(super) fn remote(cluster_dir: &ClusterDir, context: &Context) -> Remote {
+    Remote::new(cluster_dir.control_socket()).with_timeout(context.global.timeout)
 }
 
 /// Returns the time to wait until a cluster is ready: the shorter of `--wait` and `--timeout`, or the default.

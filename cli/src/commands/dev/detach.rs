@@ -39,10 +39,10 @@ pub(super) async fn start_supervisor(
 ) -> Result<ReadyCluster, CliError> {
     check(&args.spec()).map_err(|error| up_error(error.into()))?;
     remove_leftovers(context).await?;
-    let place = cluster_directory(context, args.name.as_str())?;
-    place.create().map_err(up_error)?;
-    let log = place.process_log().map_err(up_error)?;
-    let mut child = spawn(args, &place, log, context).map_err(|error| {
+    let cluster_dir = cluster_directory(context, args.name.as_str())?;
+    cluster_dir.create().map_err(up_error)?;
+    let log = cluster_dir.process_log().map_err(up_error)?;
+    let mut child = spawn(args, &cluster_dir, log, context).map_err(|error| {
         CliError::internal("cannot start the process that runs the cluster").caused_by(error)
     })?;
     let mut signals = take_signals()?;
@@ -63,7 +63,7 @@ pub(super) async fn start_supervisor(
             Err(hints.into_iter().fold(error, CliError::hint))
         }
         Err(error) => {
-            let log = place.logs().join(PROCESS_LOG);
+            let log = cluster_dir.logs().join(PROCESS_LOG);
             let error =
                 CliError::failed("the cluster process ended before the cluster was ready").caused_by(error);
             Err(error.hint(format!("see {}", log.display())))
@@ -71,7 +71,7 @@ pub(super) async fn start_supervisor(
     }
 }
 
-fn spawn(args: &UpArgs, place: &ClusterDir, log: File, context: &Context) -> io::Result<Child> {
+fn spawn(args: &UpArgs, cluster_dir: &ClusterDir, log: File, context: &Context) -> io::Result<Child> {
     let config = context.global.config.as_ref().map(std::path::absolute).transpose()?;
     Command::new(std::env::current_exe()?)
         .args(["dev", "supervise"])
@@ -82,7 +82,7 @@ fn spawn(args: &UpArgs, place: &ClusterDir, log: File, context: &Context) -> io:
         .envs(context.environment.variables())
         // The cluster continues after the `kr dev run` in which it may have been started.
         .env_remove(RUN_VARIABLE)
-        .current_dir(place.root())
+        .current_dir(cluster_dir.root())
         .stdin(Stdio::null())
         .stdout(Stdio::piped())
         .stderr(log)

@@ -63,15 +63,17 @@ published!(StoppedCluster, "dev down");
 
 /// Runs `kr dev down`.
 pub async fn run(args: DownArgs, context: &mut Context) -> Result<Exit, CliError> {
-    let places = if args.all {
+    let cluster_dirs = if args.all {
         ClusterDir::all(&root(context)?)
     } else {
         vec![existing(context, &args.name.name(context)?)?.0]
     };
     if args.delete {
-        let losses: Vec<_> =
-            places.iter().map(|place| format!("all data in {}", place.dir().display())).collect();
-        let action = format!("delete {}", counted(places.len(), "dev cluster"));
+        let losses: Vec<_> = cluster_dirs
+            .iter()
+            .map(|cluster_dir| format!("all data in {}", cluster_dir.dir().display()))
+            .collect();
+        let action = format!("delete {}", counted(cluster_dirs.len(), "dev cluster"));
         let question = Question {
             action: &action,
             effects: &losses,
@@ -82,25 +84,26 @@ pub async fn run(args: DownArgs, context: &mut Context) -> Result<Exit, CliError
         confirm(context, &question, args.confirm.yes)?;
     }
     let mut downed = Vec::new();
-    for place in places {
-        downed.push(down(&place, args.delete, context).await?);
+    for cluster_dir in cluster_dirs {
+        downed.push(down(&cluster_dir, args.delete, context).await?);
     }
     context.show(&Report::of(downed))
 }
 
-async fn down(place: &ClusterDir, delete: bool, context: &Context) -> Result<StoppedCluster, CliError> {
-    let name = place.dir().file_name().map(|name| name.to_string_lossy().into_owned()).unwrap_or_default();
-    let was_running = place.is_running();
+async fn down(cluster_dir: &ClusterDir, delete: bool, context: &Context) -> Result<StoppedCluster, CliError> {
+    let name =
+        cluster_dir.dir().file_name().map(|name| name.to_string_lossy().into_owned()).unwrap_or_default();
+    let was_running = cluster_dir.is_running();
     if was_running {
-        remote(place, context).down().await.map_err(remote_error)?;
-        wait_until_gone(place, &name).await?;
+        remote(cluster_dir, context).down().await.map_err(remote_error)?;
+        wait_until_gone(cluster_dir, &name).await?;
     }
     // The files of an ephemeral cluster whose process was killed are no longer needed.
-    let delete = delete || matches!(place.state(), Ok(Some(state)) if state.ephemeral);
-    let is_gone = !place.dir().exists();
+    let delete = delete || matches!(cluster_dir.state(), Ok(Some(state)) if state.ephemeral);
+    let is_gone = !cluster_dir.dir().exists();
     if delete && !is_gone {
-        place.remove().map_err(|error| {
-            CliError::failed(format!("cannot remove {}", place.dir().display())).caused_by(error)
+        cluster_dir.remove().map_err(|error| {
+            CliError::failed(format!("cannot remove {}", cluster_dir.dir().display())).caused_by(error)
         })?;
     }
     if delete || is_gone {
@@ -109,9 +112,9 @@ async fn down(place: &ClusterDir, delete: bool, context: &Context) -> Result<Sto
     Ok(StoppedCluster { name, was_running, deleted: delete || is_gone })
 }
 
-async fn wait_until_gone(place: &ClusterDir, name: &str) -> Result<(), CliError> {
+async fn wait_until_gone(cluster_dir: &ClusterDir, name: &str) -> Result<(), CliError> {
     let began = Instant::now();
-    while place.is_running() {
+    while cluster_dir.is_running() {
         if began.elapsed() > EXIT_TIMEOUT {
             let message = format!("the process of cluster \"{name}\" does not exit");
             return Err(CliError::new(Kind::Unreachable, message));

@@ -57,8 +57,8 @@ pub(super) fn variables(state: &State) -> BTreeMap<&'static str, String> {
 
 /// Runs `kr dev env`.
 pub fn run(args: &EnvArgs, context: &mut Context) -> Result<Exit, CliError> {
-    let (place, state) = existing(context, &args.name.name(context)?)?;
-    let running = place.is_running();
+    let (cluster_dir, state) = existing(context, &args.name.name(context)?)?;
+    let running = cluster_dir.is_running();
     if !running {
         let option = name_option(&state.name);
         context

@@ -40,11 +40,11 @@ published!(DevClusterRow, "dev list");
 /// Runs `kr dev list`.
 pub fn run(context: &mut Context) -> Result<Exit, CliError> {
     let mut report = Report::default();
-    for place in ClusterDir::all(&root(context)?) {
-        let data_dir = place.dir().display().to_string();
-        match place.state() {
+    for cluster_dir in ClusterDir::all(&root(context)?) {
+        let data_dir = cluster_dir.dir().display().to_string();
+        match cluster_dir.state() {
             Ok(Some(state)) => report.items.push(DevClusterRow {
-                running: place.is_running(),
+                running: cluster_dir.is_running(),
                 nodes: state.nodes.len(),
                 bootstrap_servers: state.bootstrap(),
                 cluster_id: state.cluster_id,

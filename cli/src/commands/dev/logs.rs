@@ -34,7 +34,7 @@ pub struct LogsArgs {
 
 /// Runs `kr dev logs`.
 pub async fn run(args: LogsArgs, context: &mut Context) -> Result<Exit, CliError> {
-    let (place, state) = existing(context, &args.name.name(context)?)?;
+    let (cluster_dir, state) = existing(context, &args.name.name(context)?)?;
     let ids: Vec<i32> = state.nodes.iter().map(|node| node.id).collect();
     let wanted: Vec<i32> = BrokerSet::ids(&args.nodes).into_iter().map(|id| id.0).collect();
     if let Some(unknown) = wanted.iter().find(|id| !ids.contains(id)) {
@@ -47,7 +47,7 @@ pub async fn run(args: LogsArgs, context: &mut Context) -> Result<Exit, CliError
         wanted.into_iter().map(node_log).collect()
     };
     let width = names.iter().map(String::len).max().unwrap_or(0);
-    let mut reader = LogReader::new(place.logs(), names);
+    let mut reader = LogReader::new(cluster_dir.logs(), names);
     let failed = |error: io::Error| CliError::failed("cannot read the logs").caused_by(error);
 
     let lines = reader.next_lines().map_err(failed)?;

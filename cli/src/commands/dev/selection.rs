@@ -54,7 +54,7 @@ pub(super) fn selected_cluster(name: Option<&str>, context: &Context) -> Result<
 /// Returns the name of the cluster of a context, if `kr dev` manages the context.
 pub(super) fn cluster_of_context(chosen: &ChosenContext, context: &Context) -> Option<String> {
     // If the user already has a context with the name of the cluster, the context of the cluster has a different name.
-    let is_own = cluster_directory(context, &chosen.name).is_ok_and(|place| place.dir().exists());
+    let is_own = cluster_directory(context, &chosen.name).is_ok_and(|cluster_dir| cluster_dir.dir().exists());
     let name = if is_own { &chosen.name } else { chosen.cluster() };
     chosen.is_dev.then(|| name.to_owned())
 }
@@ -63,11 +63,11 @@ pub(super) fn cluster_of_context(chosen: &ChosenContext, context: &Context) -> O
 /// has them, because several clusters can use the same ports in turn.
 pub(super) fn clusters_at(servers: &[String], context: &Context) -> Result<Vec<String>, CliError> {
     let mut found = Vec::new();
-    for place in ClusterDir::all(&root(context)?) {
-        if let Ok(Some(state)) = place.state()
+    for cluster_dir in ClusterDir::all(&root(context)?) {
+        if let Ok(Some(state)) = cluster_dir.state()
             && servers.iter().all(|server| server.parse().is_ok_and(|address| listens_at(&state, &address)))
         {
-            found.push((state.name, place.is_running()));
+            found.push((state.name, cluster_dir.is_running()));
         }
     }
     let has_running = found.iter().any(|(_, is_running)| *is_running);

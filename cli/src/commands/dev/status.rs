@@ -14,11 +14,11 @@ pub struct StatusArgs {
 
 /// Runs `kr dev status`.
 pub async fn run(args: StatusArgs, context: &mut Context) -> Result<Exit, CliError> {
-    let (place, state) = existing(context, &args.name.name(context)?)?;
-    let status = if place.is_running() {
-        remote(&place, context).status().await.map_err(remote_error)?
+    let (cluster_dir, state) = existing(context, &args.name.name(context)?)?;
+    let status = if cluster_dir.is_running() {
+        remote(&cluster_dir, context).status().await.map_err(remote_error)?
     } else {
-        ClusterStatus::down(&state, place.dir().display().to_string())
+        ClusterStatus::down(&state, cluster_dir.dir().display().to_string())
     };
     context.show(&Report::of(vec![status]))
 }

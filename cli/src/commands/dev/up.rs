@@ -425,7 +425,7 @@ async fn wait_for_new_cluster(
         pid: Some(std::process::id()),
         ready_ms: began.elapsed().as_millis() as u64,
         already_running: false,
-        data_dir: cluster.place().dir().to_owned(),
+        data_dir: cluster.cluster_dir().dir().to_owned(),
         kr_context: None,
     })
 }

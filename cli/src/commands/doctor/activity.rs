@@ -99,7 +99,7 @@ pub const CHECKS: &[Check] = &[
 
 fn transactions(evidence: &Evidence, is_hanging: bool) -> Vec<Symptom> {
     let symptom = |found: &BlockingTransaction| {
-        Symptom::of(found.place.to_string(), format!("{}; {}", found.describe(), found.effect()))
+        Symptom::of(found.topic_partition.to_string(), format!("{}; {}", found.describe(), found.effect()))
     };
     evidence.transactions.iter().filter(|found| found.is_hanging() == is_hanging).map(symptom).collect()
 }

@@ -192,8 +192,8 @@ impl Evidence {
     }
 
     async fn read_transactions(&mut self, client: &Client) {
-        let places = led_by_answering(&self.topics, |leader| self.features.contains_key(&leader));
-        let survey = client.blocking_transactions(places).await;
+        let partitions = led_by_answering(&self.topics, |leader| self.features.contains_key(&leader));
+        let survey = client.blocking_transactions(partitions).await;
         self.transactions = survey.found;
         for (target, error) in &survey.unread {
             self.gaps.add(&[Data::Transactions], Failure::of(target, error));
@@ -224,7 +224,8 @@ impl Evidence {
             return;
         }
         let eligible = client.eligible_replicas(&names).await.ok().flatten().unwrap_or_default();
-        self.eligible = eligible.into_iter().filter_map(|(place, e)| Some((place, e.eligible?))).collect();
+        self.eligible =
+            eligible.into_iter().filter_map(|(partition, e)| Some((partition, e.eligible?))).collect();
     }
 
     async fn read_configs(&mut self, client: &Client, data: Data, targets: &[ConfigTarget]) {
@@ -267,15 +268,15 @@ impl Evidence {
 
     /// Returns the leader and the replicas of a partition, including those that a reassignment adds.
     pub fn replication<'a>(&'a self, topic: &Topic, partition: &'a Partition) -> Replication<'a> {
-        let place = TopicPartition::new(topic.name.as_str(), partition.id);
-        let moving = self.under_way.as_ref().and_then(|under_way| under_way.get(&place));
+        let topic_partition = TopicPartition::new(topic.name.as_str(), partition.id);
+        let moving = self.under_way.as_ref().and_then(|under_way| under_way.get(&topic_partition));
         Replication::of(partition, moving.map_or(&[], |moving| &moving.adding))
     }
 
     /// Returns why a partition has no leader, and why replicas are not in sync.
     pub fn findings(&self, topic: &Topic, partition: &Partition) -> Vec<Finding> {
-        let place = TopicPartition::new(topic.name.as_str(), partition.id);
-        let eligible = self.eligible.get(&place).map(Vec::as_slice);
+        let topic_partition = TopicPartition::new(topic.name.as_str(), partition.id);
+        let eligible = self.eligible.get(&topic_partition).map(Vec::as_slice);
         health::diagnose(self.replication(topic, partition), eligible, |id| ReplicaFacts {
             broker: self.broker_state(id),
             is_offline: partition.offline.contains(&id),

@@ -271,8 +271,8 @@ fn replicas_on_unknown_brokers(evidence: &Evidence) -> Vec<Symptom> {
 fn uneven_replicas(evidence: &Evidence) -> Vec<Symptom> {
     let symptom = |topic: &Topic| {
         let is_moving = |partition: &Partition| {
-            let place = TopicPartition::new(topic.name.as_str(), partition.id);
-            evidence.under_way.as_ref().is_some_and(|under_way| under_way.contains_key(&place))
+            let topic_partition = TopicPartition::new(topic.name.as_str(), partition.id);
+            evidence.under_way.as_ref().is_some_and(|under_way| under_way.contains_key(&topic_partition))
         };
         let mut counts: BTreeMap<usize, usize> = BTreeMap::new();
         for partition in topic.partitions.iter().filter(|partition| !is_moving(partition)) {

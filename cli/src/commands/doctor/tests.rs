@@ -233,8 +233,8 @@ const CASES: &[Case] = &[
 ];
 
 fn transaction(doubt: Option<&str>) -> BlockingTransaction {
-    let (place, doubt) = (TopicPartition::new("orders", PartitionId(0)), doubt.map(str::to_owned));
-    BlockingTransaction { place, producer_id: 7, last_stable_offset: 4, held_back: 6, doubt }
+    let (topic_partition, doubt) = (TopicPartition::new("orders", PartitionId(0)), doubt.map(str::to_owned));
+    BlockingTransaction { topic_partition, producer_id: 7, last_stable_offset: 4, held_back: 6, doubt }
 }
 
 fn set_everywhere(evidence: &mut Evidence, key: &str, value: &str) {

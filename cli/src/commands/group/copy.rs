@@ -49,8 +49,9 @@ pub async fn run(args: &CloneArgs, context: &mut Context) -> Result<Exit, CliErr
     let client = context.client().await?;
     let mut copied = offsets_of_other(&client, &args.from).await?;
     topics::check_choices(&args.topics, copied.keys(), &format!("group \"{}\"", args.from))?;
-    copied
-        .retain(|place, _| args.topics.is_empty() || args.topics.iter().any(|choice| choice.includes(place)));
+    copied.retain(|partition, _| {
+        args.topics.is_empty() || args.topics.iter().any(|choice| choice.includes(partition))
+    });
     let (found, mut failures) = changeable::find_changeable_groups(
         &client,
         std::slice::from_ref(&args.to),
@@ -69,7 +70,7 @@ pub async fn run(args: &CloneArgs, context: &mut Context) -> Result<Exit, CliErr
         }
         let position = |committed: &CommittedOffset| RequestedPosition::Exactly(committed.offset.0);
         let positions =
-            copied.iter().map(|(place, committed)| (place.clone(), position(committed))).collect();
+            copied.iter().map(|(partition, committed)| (partition.clone(), position(committed))).collect();
         wanted.insert(group, RequestedPositions { standing, positions, offsets });
     }
     let (mut changes, more) = changes::plan(&client, wanted).await;

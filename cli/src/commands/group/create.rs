@@ -65,9 +65,9 @@ pub async fn run(args: &CreateArgs, context: &mut Context) -> Result<Exit, CliEr
             if let NewGroupType::Share = args.group_type {
                 standing.group_type = GroupType::Share;
             }
-            let (places, more) = topics::resolve(&client, &args.topics).await?;
+            let (partitions, more) = topics::resolve(&client, &args.topics).await?;
             failures.extend(more);
-            let (positions, more) = positions_for_target(&client, &args.to, &places).await?;
+            let (positions, more) = positions_for_target(&client, &args.to, &partitions).await?;
             failures.extend(more);
             wanted.insert(
                 args.name.clone(),

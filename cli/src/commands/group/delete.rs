@@ -128,8 +128,9 @@ fn plan(rows: &[GroupDeleteRow]) -> Plan<'static> {
 fn undo_data(rows: &[GroupDeleteRow], offsets: &BTreeMap<String, Offsets>) -> Option<UndoData> {
     let back = |row: &GroupDeleteRow| {
         let offsets = offsets.get(&row.group).filter(|_| row.group_type != GroupType::Share.name())?;
-        let before =
-            offsets.iter().map(|(place, committed)| apply::offset_before(place, Some(committed), None));
+        let before = offsets
+            .iter()
+            .map(|(partition, committed)| apply::offset_before(partition, Some(committed), None));
         Some((row.group.clone(), before.collect()))
     };
     apply::combine_undo_data(rows.iter().filter_map(back).collect())

@@ -81,20 +81,20 @@ pub async fn run(args: &ExportArgs, context: &mut Context) -> Result<Exit, CliEr
     }
     let mut exported: BTreeMap<String, Offsets> = BTreeMap::new();
     for (group, mut offsets) in successes(client.offsets_of_groups(&types).await, &mut report.failures) {
-        let wants = |place: &TopicPartition| {
-            args.topics.is_empty() || args.topics.iter().any(|choice| choice.includes(place))
+        let wants = |topic_partition: &TopicPartition| {
+            args.topics.is_empty() || args.topics.iter().any(|choice| choice.includes(topic_partition))
         };
-        offsets.retain(|place, _| wants(place));
+        offsets.retain(|topic_partition, _| wants(topic_partition));
         exported.insert(group, offsets);
     }
     if !args.json && context.view.format == Format::Table {
         return write_lines(context, &exported, args.pick.is_many(), &report.failures);
     }
     for (group, offsets) in exported {
-        report.items.extend(offsets.into_iter().map(|(place, committed)| ExportedOffsetRow {
+        report.items.extend(offsets.into_iter().map(|(topic_partition, committed)| ExportedOffsetRow {
             group: group.clone(),
-            topic: place.topic.to_string(),
-            partition: place.partition.0,
+            topic: topic_partition.topic.to_string(),
+            partition: topic_partition.partition.0,
             offset: committed.offset.0,
             leader_epoch: committed.leader_epoch.map(|epoch| epoch.0),
             metadata: committed.metadata,
@@ -113,10 +113,10 @@ fn write_lines(
     failures: &[Failure],
 ) -> Result<Exit, CliError> {
     let lines = exported.iter().flat_map(|(group, offsets)| {
-        offsets.iter().map(move |(place, committed)| (group.as_str(), place, committed.offset.0))
+        offsets.iter().map(move |(partition, committed)| (group.as_str(), partition, committed.offset.0))
     });
-    let names = |(group, place, _): (&str, &TopicPartition, i64)| {
-        [with_group.then_some(group), Some(&*place.topic)]
+    let names = |(group, partition, _): (&str, &TopicPartition, i64)| {
+        [with_group.then_some(group), Some(&*partition.topic)]
             .into_iter()
             .flatten()
             .find(|name| is_formula(name))

@@ -269,14 +269,15 @@ struct Times {
 impl Times {
     async fn look_up(client: &Client, groups: &BTreeMap<String, Positions>) -> Self {
         let behind = groups.values().flatten().filter(|(_, position)| position.lag() > Some(0));
-        let wanted: BTreeSet<(TopicPartition, Offset)> =
-            behind.filter_map(|(place, position)| Some((place.clone(), next_offset(position)?))).collect();
+        let wanted: BTreeSet<(TopicPartition, Offset)> = behind
+            .filter_map(|(partition, position)| Some((partition.clone(), next_offset(position)?)))
+            .collect();
         let mut times = Self { now_ms: Timestamp::now().as_millisecond(), ..Self::default() };
-        let newest: BTreeSet<&TopicPartition> = wanted.iter().map(|(place, _)| place).collect();
+        let newest: BTreeSet<&TopicPartition> = wanted.iter().map(|(partition, _)| partition).collect();
         let asked: Vec<(TopicPartition, OffsetSpec)> =
-            newest.into_iter().map(|place| (place.clone(), OffsetSpec::MaxTimestamp)).collect();
-        for (place, found) in client.offsets_now(&asked, IsolationLevel::ReadUncommitted).await {
-            times.newest.insert(place, found.ok().and_then(|found| found.timestamp_ms));
+            newest.into_iter().map(|partition| (partition.clone(), OffsetSpec::MaxTimestamp)).collect();
+        for (partition, found) in client.offsets_now(&asked, IsolationLevel::ReadUncommitted).await {
+            times.newest.insert(partition, found.ok().and_then(|found| found.timestamp_ms));
         }
         times.next = positions::record_times(client, wanted).await;
         times
@@ -285,11 +286,13 @@ impl Times {
 
 fn group_lag(group: String, positions: &Positions, times: &Times) -> GroupLag {
     let mut topics: BTreeMap<&str, Vec<(&TopicPartition, &Position)>> = BTreeMap::new();
-    for (place, position) in positions {
-        topics.entry(&place.topic).or_default().push((place, position));
+    for (topic_partition, position) in positions {
+        topics.entry(&topic_partition.topic).or_default().push((topic_partition, position));
     }
     let topic = |(topic, positions): (&str, Vec<(&TopicPartition, &Position)>)| {
-        let row = |(place, position): &(&TopicPartition, &Position)| partition_lag(place, position, times);
+        let row = |(topic_partition, position): &(&TopicPartition, &Position)| {
+            partition_lag(topic_partition, position, times)
+        };
         let partitions: Vec<PartitionLag> = positions.iter().filter_map(row).collect();
         let uncommitted = positions.iter().filter(|(_, position)| position.committed.is_none());
         let end = |position: &Position| position.log.end.map(|end| end.0);
@@ -297,7 +300,9 @@ fn group_lag(group: String, positions: &Positions, times: &Times) -> GroupLag {
             topic: topic.to_owned(),
             total: positions.iter().copied().collect(),
             behind_ms: partitions.iter().filter_map(|p| p.behind_ms).max(),
-            uncommitted: uncommitted.map(|(place, position)| (place.partition.0, end(position))).collect(),
+            uncommitted: uncommitted
+                .map(|(topic_partition, position)| (topic_partition.partition.0, end(position)))
+                .collect(),
             partitions,
         }
     };
@@ -319,15 +324,19 @@ fn next_offset(position: &Position) -> Option<Offset> {
 }
 
 /// Returns the row of a partition, or `None` without a committed offset.
-fn partition_lag(place: &TopicPartition, position: &Position, times: &Times) -> Option<PartitionLag> {
+fn partition_lag(
+    topic_partition: &TopicPartition,
+    position: &Position,
+    times: &Times,
+) -> Option<PartitionLag> {
     let committed = position.offset()?.0;
     let lag = position.lag();
-    let next = next_offset(position).and_then(|from| *times.next.get(&(place.clone(), from))?);
-    let newest = times.newest.get(place).copied().flatten();
+    let next = next_offset(position).and_then(|from| *times.next.get(&(topic_partition.clone(), from))?);
+    let newest = times.newest.get(topic_partition).copied().flatten();
     let asked = times.now_ms > 0;
     let nothing = (asked && lag == Some(0)).then_some(0);
     Some(PartitionLag {
-        partition: place.partition.0,
+        partition: topic_partition.partition.0,
         committed,
         end: position.log.end.map(|offset| offset.0),
         stable_end: position.log.stable_end.map(|offset| offset.0),
@@ -349,11 +358,11 @@ mod tests {
 
     #[test]
     fn time_lag_starts_at_the_oldest_unread_record() {
-        let place = TopicPartition::new("t", PartitionId(0));
+        let partition = TopicPartition::new("t", PartitionId(0));
         let times = Times {
             now_ms: 10_000,
-            next: [((place.clone(), Offset(5)), Some(4_000))].into(),
-            newest: [(place.clone(), Some(9_000))].into(),
+            next: [((partition.clone(), Offset(5)), Some(4_000))].into(),
+            newest: [(partition.clone(), Some(9_000))].into(),
         };
         // Offsets 3 and 4 were deleted before they were read.
         let log = LogRange { start: Some(Offset(5)), end: Some(Offset(8)), stable_end: Some(Offset(8)) };
@@ -366,11 +375,11 @@ mod tests {
             };
             Position { committed: Some(committed), log }
         };
-        let row = partition_lag(&place, &position(3), &times).unwrap();
+        let row = partition_lag(&partition, &position(3), &times).unwrap();
         assert_eq!((row.lag, row.behind_ms, row.behind_newest_ms), (Some(3), Some(6_000), Some(5_000)));
-        let row = partition_lag(&place, &position(8), &times).unwrap();
+        let row = partition_lag(&partition, &position(8), &times).unwrap();
         assert_eq!((row.lag, row.behind_ms, row.behind_newest_ms), (Some(0), Some(0), Some(0)));
-        let row = partition_lag(&place, &position(8), &Times::default()).unwrap();
+        let row = partition_lag(&partition, &position(8), &Times::default()).unwrap();
         assert_eq!((row.behind_ms, row.next_record_ms), (None, None));
     }
 }

@@ -91,14 +91,19 @@ async fn delete(args: &DeleteArgs, context: &mut Context) -> Result<Exit, CliErr
     let standing = BTreeMap::from([(args.group.clone(), ChangeableGroup { group_type, state: None })]);
     let (mut found, failures) = changes::offsets_of(&client, &standing).await;
     let offsets = found.remove(&args.group).unwrap_or_default();
-    let is_meant = |place: &TopicPartition| *all_topics || topics.iter().any(|choice| choice.includes(place));
-    let row = |(place, committed): (&TopicPartition, &kr_client::admin::CommittedOffset)| OffsetDeleteRow {
-        group: args.group.clone(),
-        topic: place.topic.to_string(),
-        partition: place.partition.0,
-        offset: committed.offset.0,
+    let is_meant = |topic_partition: &TopicPartition| {
+        *all_topics || topics.iter().any(|choice| choice.includes(topic_partition))
     };
-    let selected: Offsets = offsets.into_iter().filter(|(place, _)| is_meant(place)).collect();
+    let row = |(topic_partition, committed): (&TopicPartition, &kr_client::admin::CommittedOffset)| {
+        OffsetDeleteRow {
+            group: args.group.clone(),
+            topic: topic_partition.topic.to_string(),
+            partition: topic_partition.partition.0,
+            offset: committed.offset.0,
+        }
+    };
+    let selected: Offsets =
+        offsets.into_iter().filter(|(topic_partition, _)| is_meant(topic_partition)).collect();
     let items: Vec<OffsetDeleteRow> = selected.iter().map(row).collect();
     let mut report = Report { applied: None, failures, items };
     let plan = plan(&args.group, &report.items);
@@ -107,8 +112,9 @@ async fn delete(args: &DeleteArgs, context: &mut Context) -> Result<Exit, CliErr
     }
     change::make(context, &plan, &args.change, report, async |_, report| {
         let failed = delete_offsets(&client, &args.group, group_type, &selected).await;
-        let places: BTreeSet<String> = failed.iter().map(|(place, _)| place.to_string()).collect();
-        report.items.retain(|row| !places.contains(&row.name()));
+        let partitions: BTreeSet<String> =
+            failed.iter().map(|(topic_partition, _)| topic_partition.to_string()).collect();
+        report.items.retain(|row| !partitions.contains(&row.name()));
         report.failures.extend(failed.into_iter().map(|(_, failure)| failure));
         Ok((group_type != GroupType::Share).then(|| undo_data(&args.group, &report.items, &selected)))
     })
@@ -144,25 +150,27 @@ async fn delete_offsets(
     group_type: GroupType,
     selected: &Offsets,
 ) -> Vec<(TopicPartition, Failure)> {
-    let places: Vec<TopicPartition> = selected.keys().cloned().collect();
+    let partitions: Vec<TopicPartition> = selected.keys().cloned().collect();
     let all = |error: Error| {
-        let failure = |place: &TopicPartition| (place.clone(), Failure::of(place.to_string(), &error));
-        places.iter().map(failure).collect::<Vec<_>>()
+        let failure =
+            |partition: &TopicPartition| (partition.clone(), Failure::of(partition.to_string(), &error));
+        partitions.iter().map(failure).collect::<Vec<_>>()
     };
     if group_type != GroupType::Share {
-        let outcomes = match client.delete_group_offsets(group, &places).await {
+        let outcomes = match client.delete_group_offsets(group, &partitions).await {
             Ok(outcomes) => outcomes,
             Err(error) => return all(error),
         };
-        let failed = outcomes.into_iter().filter_map(|(place, outcome)| Some((place, outcome.err()?)));
+        let failed =
+            outcomes.into_iter().filter_map(|(partition, outcome)| Some((partition, outcome.err()?)));
         return failed
-            .map(|(place, error)| {
-                let failure = Failure::of(place.to_string(), &error);
-                (place, failure)
+            .map(|(partition, error)| {
+                let failure = Failure::of(partition.to_string(), &error);
+                (partition, failure)
             })
             .collect();
     }
-    let topics: BTreeSet<String> = places.iter().map(|place| place.topic.to_string()).collect();
+    let topics: BTreeSet<String> = partitions.iter().map(|partition| partition.topic.to_string()).collect();
     let topics: Vec<String> = topics.into_iter().collect();
     let outcomes = match client.delete_share_offsets(group, &topics).await {
         Ok(outcomes) => outcomes,
@@ -170,10 +178,10 @@ async fn delete_offsets(
     };
     let errors: BTreeMap<String, Error> =
         outcomes.into_iter().filter_map(|(topic, outcome)| Some((topic, outcome.err()?))).collect();
-    let failure = |place: &TopicPartition| {
-        Some((place.clone(), Failure::of(place.to_string(), errors.get(&*place.topic)?)))
+    let failure = |partition: &TopicPartition| {
+        Some((partition.clone(), Failure::of(partition.to_string(), errors.get(&*partition.topic)?)))
     };
-    places.iter().filter_map(failure).collect()
+    partitions.iter().filter_map(failure).collect()
 }
 
 fn plan(group: &str, rows: &[OffsetDeleteRow]) -> Plan<'static> {
@@ -191,7 +199,7 @@ fn plan(group: &str, rows: &[OffsetDeleteRow]) -> Plan<'static> {
 
 fn undo_data(group: &str, rows: &[OffsetDeleteRow], selected: &Offsets) -> UndoData {
     let gone: BTreeSet<String> = rows.iter().map(Item::name).collect();
-    let before = selected.iter().filter(|(place, _)| gone.contains(&place.to_string()));
-    let before = before.map(|(place, committed)| offset_before(place, Some(committed), None));
+    let before = selected.iter().filter(|(partition, _)| gone.contains(&partition.to_string()));
+    let before = before.map(|(partition, committed)| offset_before(partition, Some(committed), None));
     UndoData::GroupOffsets { group: group.to_owned(), offsets: before.collect() }
 }

@@ -99,9 +99,9 @@ fn of_entries(entries: Vec<Entry>) -> Result<FileOffsets, FileError> {
         if group.as_deref().map(str::trim) == Some("") {
             return Err(wrong(NO_GROUP.to_owned()));
         }
-        let place = TopicPartition::new(topic.trim(), PartitionId(index));
-        if offsets.entry(group).or_default().insert(place.clone(), offset).is_some() {
-            return Err(FileError::Document(format!("duplicate entry for {place}")));
+        let topic_partition = TopicPartition::new(topic.trim(), PartitionId(index));
+        if offsets.entry(group).or_default().insert(topic_partition.clone(), offset).is_some() {
+            return Err(FileError::Document(format!("duplicate entry for {topic_partition}")));
         }
     }
     Ok(offsets)
@@ -151,16 +151,16 @@ fn read_table(text: &str) -> Result<FileOffsets, FileError> {
             Some(_) => names::from_line(spreadsheet::original(text)),
             None => text.to_owned(),
         };
-        let place = TopicPartition::new(name(field(columns.topic)).as_str(), PartitionId(index));
-        if place.topic.is_empty() {
+        let topic_partition = TopicPartition::new(name(field(columns.topic)).as_str(), PartitionId(index));
+        if topic_partition.topic.is_empty() {
             return Err(wrong("the topic is missing".to_owned()));
         }
         let group = columns.group.map(|at| name(exact_if_quoted(record, at, text)));
         if group.as_deref() == Some("") {
             return Err(wrong(NO_GROUP.to_owned()));
         }
-        if offsets.entry(group).or_default().insert(place.clone(), offset).is_some() {
-            return Err(wrong(format!("duplicate entry for {place}")));
+        if offsets.entry(group).or_default().insert(topic_partition.clone(), offset).is_some() {
+            return Err(wrong(format!("duplicate entry for {topic_partition}")));
         }
     }
     Ok(offsets)
@@ -261,9 +261,9 @@ pub fn write_csv<'a>(
     let is_like_json = groups.clone().next().is_some_and(|group| group.starts_with('{'));
     let style = if is_like_json { csv::QuoteStyle::NonNumeric } else { quote_style(groups) };
     let mut writer = csv::WriterBuilder::new().quote_style(style).from_writer(Vec::new());
-    for (group, place, offset) in offsets {
-        let (partition, offset) = (place.partition.0.to_string(), offset.to_string());
-        let fields = [group, &*place.topic, &partition, &offset];
+    for (group, topic_partition, offset) in offsets {
+        let (partition, offset) = (topic_partition.partition.0.to_string(), offset.to_string());
+        let fields = [group, &*topic_partition.topic, &partition, &offset];
         writer.write_record(if with_group { &fields[..] } else { &fields[1..] })?;
     }
     writer.into_inner().map_err(|error| csv::Error::from(error.into_error()))
@@ -273,22 +273,25 @@ pub fn write_csv<'a>(
 mod tests {
     use super::*;
 
-    fn place(topic: &str, partition: i32) -> TopicPartition {
+    fn topic_partition(topic: &str, partition: i32) -> TopicPartition {
         TopicPartition::new(topic, PartitionId(partition))
     }
 
     #[test]
     fn both_formats_of_apache_kafka_are_accepted() {
         let read_one = read("orders,0,120\n# a note\n\norders, 1, 7\n").unwrap();
-        assert_eq!(read_one[&None], BTreeMap::from([(place("orders", 0), 120), (place("orders", 1), 7)]));
+        assert_eq!(
+            read_one[&None],
+            BTreeMap::from([(topic_partition("orders", 0), 120), (topic_partition("orders", 1), 7)])
+        );
         let read_two = read("group,topic,partition,offset\na,t,0,1\nb,t,0,2\n").unwrap();
-        assert_eq!(read_two[&Some("a".to_owned())], BTreeMap::from([(place("t", 0), 1)]));
-        assert_eq!(read_two[&Some("b".to_owned())], BTreeMap::from([(place("t", 0), 2)]));
+        assert_eq!(read_two[&Some("a".to_owned())], BTreeMap::from([(topic_partition("t", 0), 1)]));
+        assert_eq!(read_two[&Some("b".to_owned())], BTreeMap::from([(topic_partition("t", 0), 2)]));
     }
 
     #[test]
     fn written_file_can_be_read_again() {
-        let (a, b) = (place("t", 0), place("odd,name", 3));
+        let (a, b) = (topic_partition("t", 0), topic_partition("odd,name", 3));
         let bytes = write_csv([("g", &a, 5), ("g", &b, 6)], true).unwrap();
         assert_eq!(String::from_utf8(bytes.clone()).unwrap(), "g,t,0,5\ng,\"odd,name\",3,6\n");
         let offsets = read(std::str::from_utf8(&bytes).unwrap()).unwrap();
@@ -297,7 +300,7 @@ mod tests {
 
     #[test]
     fn groups_with_unusual_names_are_read_as_they_were_written() {
-        let partition = place("t", 0);
+        let partition = topic_partition("t", 0);
         for group in ["#1", " g", "g ", "{g}", "sep=;", "a,b;c;d", "\"", "a\nb", "'=1", r"a\x0ab"] {
             let bytes = write_csv([(group, &partition, 5), ("g", &partition, 6)], true).unwrap();
             let offsets = read(std::str::from_utf8(&bytes).unwrap()).unwrap();
@@ -308,7 +311,7 @@ mod tests {
     /// All these files contain the same two offsets.
     #[test]
     fn tables_from_spreadsheets_and_terminals_are_accepted() {
-        let wanted = BTreeMap::from([(place("t", 0), 5), (place("t", 1), 4)]);
+        let wanted = BTreeMap::from([(topic_partition("t", 0), 5), (topic_partition("t", 1), 4)]);
         for text in [
             "g,t,0,5\ng,t,1,4\n",
             "g;t;0;5\ng;t;1;4\n",
@@ -336,7 +339,10 @@ mod tests {
     fn json_output_of_export_is_accepted() {
         let text =
             r#"{"kind":"x","items":[{"group":"g","topic":"t","partition":1,"offset":4,"metadata":""}]}"#;
-        assert_eq!(read(text).unwrap()[&Some("g".to_owned())], BTreeMap::from([(place("t", 1), 4)]));
+        assert_eq!(
+            read(text).unwrap()[&Some("g".to_owned())],
+            BTreeMap::from([(topic_partition("t", 1), 4)])
+        );
     }
 
     #[test]

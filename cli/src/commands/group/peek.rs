@@ -97,27 +97,28 @@ pub async fn run(args: &PeekArgs, context: &mut Context) -> Result<Exit, CliErro
         ))
         .hint("list its offsets with `kr group describe`"));
     }
-    let places: ConsumedPartitions = committed.keys().map(|place| (place.clone(), None)).collect();
-    let found = client.positions(BTreeMap::from([(args.group.clone(), places)]), true).await;
+    let partitions: ConsumedPartitions =
+        committed.keys().map(|topic_partition| (topic_partition.clone(), None)).collect();
+    let found = client.positions(BTreeMap::from([(args.group.clone(), partitions)]), true).await;
     let mut spans = Vec::new();
-    for (place, position) in found.into_values().flatten() {
-        let at = committed.get(&place).copied().unwrap_or_default();
+    for (topic_partition, position) in found.into_values().flatten() {
+        let at = committed.get(&topic_partition).copied().unwrap_or_default();
         let (Some(start), Some(end)) = (position.log.start, position.log.end) else {
-            let what = format!("read {place}");
+            let what = format!("read {topic_partition}");
             let error = kr_client::Error::broker(what, kr_client::ErrorCode::LEADER_NOT_AVAILABLE, None);
-            report.failures.push(Failure::of(place.to_string(), &error));
+            report.failures.push(Failure::of(topic_partition.to_string(), &error));
             continue;
         };
         if !(start.0..=end.0).contains(&at) {
             context.warn(&format!(
-                "warning: the committed offset {at} of {place} is outside its log, which starts at {start} and ends at \
+                "warning: the committed offset {at} of {topic_partition} is outside its log, which starts at {start} and ends at \
                 {end}; auto.offset.reset decides where the group continues"
             ));
         }
         let from = at.saturating_sub(args.before.into()).max(start.0);
         let until = at.saturating_add(args.after.into()).min(end.0);
         if from < until {
-            spans.push(OffsetRange { place, from: Offset(from), until: Some(Offset(until)) });
+            spans.push(OffsetRange { topic_partition, from: Offset(from), until: Some(Offset(until)) });
         }
     }
     report.items = rows(&client, spans, &committed, &mut report.failures).await?;
@@ -136,7 +137,7 @@ async fn committed(
     }
     let mut committed = BTreeMap::new();
     for (_, offsets) in client.offsets_of_groups(&types).await {
-        committed.extend(offsets?.into_iter().map(|(place, found)| (place, found.offset.0)));
+        committed.extend(offsets?.into_iter().map(|(partition, found)| (partition, found.offset.0)));
     }
     if args.topics.is_empty() {
         return Ok(committed);
@@ -144,7 +145,7 @@ async fn committed(
     // Report misspelled topics, but ignore existing ones without committed offsets.
     let (selected, unknown) = topics::resolve(client, &args.topics).await?;
     failures.extend(unknown);
-    committed.retain(|place, _| selected.contains(place));
+    committed.retain(|partition, _| selected.contains(partition));
     Ok(committed)
 }
 
@@ -160,17 +161,17 @@ async fn rows(
     consumer.assign(spans);
     let mut rows = Vec::new();
     while let Some(event) = consumer.next_event().await? {
-        let (place, records) = match event {
-            ReadEvent::Records(chunk) => (chunk.place.clone(), chunk.to_records()),
-            ReadEvent::Lost { place, error } => (place, Err(error)),
+        let (topic_partition, records) = match event {
+            ReadEvent::Records(chunk) => (chunk.topic_partition.clone(), chunk.to_records()),
+            ReadEvent::Lost { topic_partition, error } => (topic_partition, Err(error)),
             _ => continue,
         };
         let records = records.unwrap_or_else(|error| {
-            failures.push(Failure::of(place.to_string(), &error));
-            consumer.finish(&place);
+            failures.push(Failure::of(topic_partition.to_string(), &error));
+            consumer.finish(&topic_partition);
             Vec::new()
         });
-        let at = committed.get(&place).copied().unwrap_or(0);
+        let at = committed.get(&topic_partition).copied().unwrap_or(0);
         for record in records {
             rows.push(NextRecordRow {
                 topic: record.topic.to_string(),

@@ -29,9 +29,9 @@ pub struct LagFields {
 impl<'a> FromIterator<(&'a TopicPartition, &'a Position)> for LagFields {
     fn from_iter<I: IntoIterator<Item = (&'a TopicPartition, &'a Position)>>(positions: I) -> Self {
         let mut lag_unknown_in = Vec::new();
-        let unread = positions.into_iter().map(|(place, position)| {
+        let unread = positions.into_iter().map(|(partition, position)| {
             let unread = position.unread();
-            lag_unknown_in.extend(unread.is_none().then(|| place.to_string()));
+            lag_unknown_in.extend(unread.is_none().then(|| partition.to_string()));
             unread
         });
         let total: TotalLag = unread.collect();
@@ -88,13 +88,13 @@ pub async fn record_times(
     // A fetch returns only one position per partition.
     while !wanted.is_empty() {
         let mut round: BTreeMap<TopicPartition, Offset> = BTreeMap::new();
-        for (place, offset) in &wanted {
-            round.entry(place.clone()).or_insert(*offset);
+        for (partition, offset) in &wanted {
+            round.entry(partition.clone()).or_insert(*offset);
         }
         let found = client.record_times(&round, IsolationLevel::ReadUncommitted).await;
-        for (place, offset) in round {
-            let time = found.get(&place).and_then(|found| found.as_ref().ok().copied().flatten());
-            let position = (place, offset);
+        for (partition, offset) in round {
+            let time = found.get(&partition).and_then(|found| found.as_ref().ok().copied().flatten());
+            let position = (partition, offset);
             wanted.remove(&position);
             times.insert(position, time.and_then(|time| time.timestamp_ms));
         }
@@ -131,8 +131,8 @@ mod tests {
             lag: None,
         };
         let position = |(at, committed): (usize, &Option<i64>)| {
-            let place = TopicPartition::new("t", PartitionId(at as i32));
-            (place, Position { committed: committed.map(offset), log })
+            let partition = TopicPartition::new("t", PartitionId(at as i32));
+            (partition, Position { committed: committed.map(offset), log })
         };
         committed.iter().enumerate().map(position).collect::<Positions>().iter().collect()
     }

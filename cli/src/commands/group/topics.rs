@@ -19,9 +19,9 @@ pub struct TopicChoice {
 
 impl TopicChoice {
     /// Returns true if the partition is selected.
-    pub fn includes(&self, place: &TopicPartition) -> bool {
-        let is_in = |wanted: &BTreeSet<i32>| wanted.contains(&place.partition.0);
-        *self.topic == *place.topic && self.partitions.as_ref().is_none_or(is_in)
+    pub fn includes(&self, topic_partition: &TopicPartition) -> bool {
+        let is_in = |wanted: &BTreeSet<i32>| wanted.contains(&topic_partition.partition.0);
+        *self.topic == *topic_partition.topic && self.partitions.as_ref().is_none_or(is_in)
     }
 }
 
@@ -37,10 +37,10 @@ pub fn parse(text: &str) -> Result<TopicChoice, String> {
 /// Returns an error if one of the choices selects none of the offsets that are copied from `source`.
 pub fn check_choices<'a>(
     choices: &[TopicChoice],
-    places: impl Iterator<Item = &'a TopicPartition> + Clone,
+    partitions: impl Iterator<Item = &'a TopicPartition> + Clone,
     source: &str,
 ) -> Result<(), CliError> {
-    match choices.iter().find(|choice| !places.clone().any(|place| choice.includes(place))) {
+    match choices.iter().find(|choice| !partitions.clone().any(|partition| choice.includes(partition))) {
         Some(TopicChoice { topic, .. }) => Err(CliError::failed(format!(
             "{source} has no offsets in the selected partitions of topic \"{topic}\""
         ))),
@@ -62,24 +62,24 @@ pub async fn resolve(
             .into_iter()
             .map(|(name, topic)| (name, topic.partitions.iter().map(|partition| partition.id).collect()))
             .collect();
-    let mut places = BTreeSet::new();
+    let mut partitions = BTreeSet::new();
     for choice in choices {
         let Some(existing) = known.get(&choice.topic) else { continue };
-        let place = |id: PartitionId| TopicPartition::new(choice.topic.as_str(), id);
+        let topic_partition = |id: PartitionId| TopicPartition::new(choice.topic.as_str(), id);
         match &choice.partitions {
-            None => places.extend(existing.iter().copied().map(place)),
+            None => partitions.extend(existing.iter().copied().map(topic_partition)),
             Some(wanted) => {
                 for id in wanted.iter().copied().map(PartitionId) {
                     if existing.binary_search(&id).is_ok() {
-                        places.insert(place(id));
+                        partitions.insert(topic_partition(id));
                     } else {
-                        failures.push(unknown_partition(&place(id), existing.len()));
+                        failures.push(unknown_partition(&topic_partition(id), existing.len()));
                     }
                 }
             }
         }
     }
-    Ok((places, failures))
+    Ok((partitions, failures))
 }
 
 #[cfg(test)]

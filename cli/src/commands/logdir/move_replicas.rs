@@ -37,9 +37,9 @@ impl FromStr for ReplicaMove {
 
     fn from_str(text: &str) -> Result<Self, String> {
         let wrong = || format!("`{text}` is not TOPIC-PARTITION@BROKER:/DIR, for example orders-0@2:/data/b");
-        let (partition, place) = text.rsplit_once('@').ok_or_else(wrong)?;
+        let (partition, destination) = text.rsplit_once('@').ok_or_else(wrong)?;
         let partition = parse_partition(partition).map_err(|_| wrong())?;
-        let (broker, dir) = place.split_once(':').ok_or_else(wrong)?;
+        let (broker, dir) = destination.split_once(':').ok_or_else(wrong)?;
         let broker = broker.parse().ok().filter(|broker| *broker >= 0).ok_or_else(wrong)?;
         if !dir.starts_with('/') {
             return Err(wrong());

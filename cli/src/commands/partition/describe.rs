@@ -6,7 +6,7 @@ use kr_client::admin::TopicPartition;
 use kr_wire::ids::{LeaderEpoch, PartitionId};
 
 use super::observe::{self, ReplicaRow};
-use super::places::PartitionSelection;
+use super::selection::PartitionSelection;
 use crate::commands::prelude::*;
 use crate::commands::topic::describe::PartitionRow;
 use crate::commands::topic::measure::Ends;
@@ -25,7 +25,7 @@ Examples:
 #[command(after_help = EXAMPLES)]
 pub struct DescribeArgs {
     #[command(flatten)]
-    places: PartitionSelection,
+    selection: PartitionSelection,
     /// Also show leader epochs with their first offset and the time of their first batch
     #[arg(long)]
     epochs: bool,
@@ -131,9 +131,9 @@ fn epoch_table(items: &[PartitionDescription]) -> Table {
 }
 
 /// Returns the leader epochs of a partition, as reported by its leader.
-async fn epochs(client: &Client, place: &TopicPartition, latest: Option<i32>) -> Option<Vec<EpochRow>> {
+async fn epochs(client: &Client, partition: &TopicPartition, latest: Option<i32>) -> Option<Vec<EpochRow>> {
     let history =
-        kr_tui::poller::requests::epochs(client, place, latest.map(LeaderEpoch), &BTreeMap::new()).await;
+        kr_tui::poller::requests::epochs(client, partition, latest.map(LeaderEpoch), &BTreeMap::new()).await;
     let row = |start: kr_tui::snapshot::EpochStart| EpochRow {
         epoch: start.epoch.0,
         start_offset: start.start.ok().map(|offset| offset.0),
@@ -144,36 +144,37 @@ async fn epochs(client: &Client, place: &TopicPartition, latest: Option<i32>) ->
 
 /// Runs `kr partition describe`.
 pub async fn run(args: &DescribeArgs, context: &mut Context) -> Result<Exit, CliError> {
-    if args.places.is_empty() {
+    if args.selection.is_empty() {
         return Err(CliError::usage("specify a partition")
             .hint("use TOPIC-NUMBER, or -t TOPIC for all its partitions"));
     }
     let client = context.client().await?;
     let mut report = Report::default();
-    let named = args.places.find(&client, &mut report.failures).await?;
+    let named = args.selection.find(&client, &mut report.failures).await?;
     let names: Vec<&str> = named.topics.iter().map(|topic| topic.name.as_str()).collect();
     let silence = unconfirmed::find_unconfirmed_state(&client).await;
     unconfirmed::warn_of(&silence.doubts, context);
     let (ends, eligible, mut replicas) = tokio::join!(
-        Ends::of(&client, &named.places),
+        Ends::of(&client, &named.partitions),
         client.eligible_replicas(&names),
-        observe::replicas(&client, &named.topics, &named.places, &silence.brokers),
+        observe::replicas(&client, &named.topics, &named.partitions, &silence.brokers),
     );
     let eligible = eligible.ok().flatten();
-    let row = |place: &TopicPartition| {
-        let partition = named.partition(place)?;
+    let row = |topic_partition: &TopicPartition| {
+        let partition = named.partition(topic_partition)?;
         Some(PartitionDescription {
-            topic: place.topic.to_string(),
-            partition: PartitionRow::of(place, partition, &ends, eligible.as_ref()),
-            replica_states: replicas.remove(place).unwrap_or_default(),
+            topic: topic_partition.topic.to_string(),
+            partition: PartitionRow::of(topic_partition, partition, &ends, eligible.as_ref()),
+            replica_states: replicas.remove(topic_partition).unwrap_or_default(),
             leader_epochs: None,
         })
     };
-    report.items = named.places.iter().filter_map(row).collect();
+    report.items = named.partitions.iter().filter_map(row).collect();
     if args.epochs {
         for item in &mut report.items {
-            let place = TopicPartition::new(item.topic.as_str(), PartitionId(item.partition.partition));
-            item.leader_epochs = epochs(&client, &place, item.partition.leader_epoch).await;
+            let topic_partition =
+                TopicPartition::new(item.topic.as_str(), PartitionId(item.partition.partition));
+            item.leader_epochs = epochs(&client, &topic_partition, item.partition.leader_epoch).await;
         }
     }
     context.show(&report)

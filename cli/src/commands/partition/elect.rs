@@ -10,7 +10,7 @@ use kr_client::admin::{Election, TopicPartition};
 use kr_client::cluster_view::Partition;
 use serde::Deserialize;
 
-use super::places::{PartitionSelection, SelectedPartitions};
+use super::selection::{PartitionSelection, SelectedPartitions};
 use crate::commands::names::read_text;
 use crate::commands::prelude::*;
 use crate::commands::topic::measure;
@@ -28,7 +28,7 @@ Examples:
 #[command(group(ArgGroup::new("election").args(["preferred", "unclean"]).required(true)))]
 pub struct ElectArgs {
     #[command(flatten)]
-    places: PartitionSelection,
+    selection: PartitionSelection,
     /// Elect the preferred leader: the first replica, if it is in sync
     #[arg(long)]
     preferred: bool,
@@ -36,7 +36,7 @@ pub struct ElectArgs {
     #[arg(long)]
     unclean: bool,
     /// Select all partitions that need an election
-    #[arg(long, alias = "all-topic-partitions", conflicts_with_all = ["places", "topics", "partitions"])]
+    #[arg(long, alias = "all-topic-partitions", conflicts_with_all = ["partition_names", "topics", "partitions"])]
     all: bool,
     /// Read partitions from a file in the format of kafka-leader-election; `-` is standard input
     #[arg(long, alias = "path-to-json-file", value_name = "FILE", conflicts_with = "all")]
@@ -106,8 +106,8 @@ pub async fn run(args: &ElectArgs, context: &mut Context) -> Result<Exit, CliErr
     let mut report = Report::default();
     let named = select_partitions(args, context, &client, &mut report.failures).await?;
     let mut pending = BTreeSet::new();
-    for place in &named.places {
-        let Some(partition) = named.partition(place) else { continue };
+    for topic_partition in &named.partitions {
+        let Some(partition) = named.partition(topic_partition) else { continue };
         let outlook = predict_result(election, partition);
         // With --all, partitions that need no election are not listed.
         if outlook == ExpectedResult::Unchanged && args.all {
@@ -115,12 +115,12 @@ pub async fn run(args: &ElectArgs, context: &mut Context) -> Result<Exit, CliErr
         }
         let before = partition.leader.map(|node| node.0);
         match outlook {
-            ExpectedResult::Unchanged => report.items.push(row(place, before, before, "unchanged")),
+            ExpectedResult::Unchanged => report.items.push(row(topic_partition, before, before, "unchanged")),
             ExpectedResult::Elects(leader) => {
-                pending.insert(place.clone());
-                report.items.push(row(place, before, leader, "would be elected"));
+                pending.insert(topic_partition.clone());
+                report.items.push(row(topic_partition, before, leader, "would be elected"));
             }
-            ExpectedResult::Cannot => report.failures.push(election_failure(election, place)),
+            ExpectedResult::Cannot => report.failures.push(election_failure(election, topic_partition)),
         }
     }
     let plan = plan(election, &report.items);
@@ -130,8 +130,10 @@ pub async fn run(args: &ElectArgs, context: &mut Context) -> Result<Exit, CliErr
     change::make(context, &plan, &args.change, report, async |_, report| {
         let results = client.elect_leaders(election, Some(&pending)).await?;
         let leaders = leaders(&client, &pending).await;
-        let mut results: BTreeMap<String, _> =
-            results.into_iter().map(|(place, result)| (place.to_string(), result)).collect();
+        let mut results: BTreeMap<String, _> = results
+            .into_iter()
+            .map(|(topic_partition, result)| (topic_partition.to_string(), result))
+            .collect();
         for row in report.items.iter_mut().filter(|row| row.outcome == "would be elected") {
             let name = row.name();
             let error = results.get(&name).and_then(|result| result.as_ref().err());
@@ -157,18 +159,18 @@ async fn select_partitions(
 ) -> Result<SelectedPartitions, CliError> {
     if args.all {
         let topics = client.list_topics().await?;
-        let places = measure::all_partitions(&topics);
-        return Ok(SelectedPartitions { topics, places });
+        let partitions = measure::all_partitions(&topics);
+        return Ok(SelectedPartitions { topics, partitions });
     }
-    let mut places = args.places.clone();
+    let mut partitions = args.selection.clone();
     if let Some(path) = &args.from_file {
-        places.places.extend(read_file(path, context)?);
+        partitions.partition_names.extend(read_file(path, context)?);
     }
-    if places.is_empty() {
+    if partitions.is_empty() {
         return Err(CliError::usage("specify a partition")
             .hint("use TOPIC-NUMBER, -t TOPIC for all its partitions, or --all"));
     }
-    places.find(client, failures).await
+    partitions.find(client, failures).await
 }
 
 /// Partitions in the JSON format of Apache Kafka's tool. Other fields, such as the replicas, are ignored.
@@ -195,18 +197,22 @@ fn read_file(path: &str, context: &mut Context) -> Result<Vec<String>, CliError>
     if file.partitions.is_empty() {
         return Err(CliError::usage(format!("{path} contains no partitions: its list is empty")));
     }
-    Ok(file.partitions.iter().map(|place| format!("{}-{}", place.topic, place.partition.0)).collect())
+    Ok(file
+        .partitions
+        .iter()
+        .map(|topic_partition| format!("{}-{}", topic_partition.topic, topic_partition.partition.0))
+        .collect())
 }
 
 fn row(
-    place: &TopicPartition,
+    topic_partition: &TopicPartition,
     leader_before: Option<i32>,
     leader: Option<i32>,
     outcome: &'static str,
 ) -> ElectionRow {
     ElectionRow {
-        topic: place.topic.to_string(),
-        partition: place.partition.0,
+        topic: topic_partition.topic.to_string(),
+        partition: topic_partition.partition.0,
         leader_before,
         leader,
         outcome,
@@ -214,14 +220,14 @@ fn row(
 }
 
 /// Returns the failure that the controller would report.
-fn election_failure(election: Election, place: &TopicPartition) -> Failure {
+fn election_failure(election: Election, partition: &TopicPartition) -> Failure {
     let (code, reason) = match election {
         Election::Preferred => {
             (ErrorCode::PREFERRED_LEADER_NOT_AVAILABLE, "the preferred replica is not in sync")
         }
         Election::Unclean => (ErrorCode::ELIGIBLE_LEADERS_NOT_AVAILABLE, "no replica is alive"),
     };
-    let name = place.to_string();
+    let name = partition.to_string();
     let error = kr_client::Error::broker(format!("elect a leader of {name}"), code, Some(reason));
     Failure::of(name, &error)
 }
@@ -249,17 +255,18 @@ fn plan(election: Election, rows: &[ElectionRow]) -> Plan<'static> {
 }
 
 /// Returns the current leaders of partitions.
-async fn leaders(client: &Client, places: &BTreeSet<TopicPartition>) -> BTreeMap<String, Option<i32>> {
-    let mut names: Vec<&str> = places.iter().map(|place| &*place.topic).collect();
+async fn leaders(client: &Client, partitions: &BTreeSet<TopicPartition>) -> BTreeMap<String, Option<i32>> {
+    let mut names: Vec<&str> = partitions.iter().map(|topic_partition| &*topic_partition.topic).collect();
     names.dedup();
     let topics: BTreeMap<_, _> =
         client.describe_topics(&names).await.unwrap_or_default().into_iter().collect();
-    let leader = |place: &TopicPartition| {
-        let partition = topics.get(&*place.topic)?.as_ref().ok()?.partition(place.partition)?;
+    let leader = |topic_partition: &TopicPartition| {
+        let partition =
+            topics.get(&*topic_partition.topic)?.as_ref().ok()?.partition(topic_partition.partition)?;
         let leader = partition.leader.map(|node| node.0);
-        Some((place.to_string(), leader))
+        Some((topic_partition.to_string(), leader))
     };
-    places.iter().filter_map(leader).collect()
+    partitions.iter().filter_map(leader).collect()
 }
 
 #[cfg(test)]

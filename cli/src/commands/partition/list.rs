@@ -77,14 +77,15 @@ pub async fn run(args: &ListArgs, context: &mut Context) -> Result<Exit, CliErro
             }
         }
     }
-    let places: Vec<TopicPartition> = wanted.iter().map(|(place, _)| place.clone()).collect();
-    let mut names: Vec<&str> = places.iter().map(|place| &*place.topic).collect();
+    let partitions: Vec<TopicPartition> =
+        wanted.iter().map(|(topic_partition, _)| topic_partition.clone()).collect();
+    let mut names: Vec<&str> = partitions.iter().map(|topic_partition| &*topic_partition.topic).collect();
     names.dedup();
-    let (ends, eligible) = tokio::join!(Ends::of(&client, &places), client.eligible_replicas(&names));
+    let (ends, eligible) = tokio::join!(Ends::of(&client, &partitions), client.eligible_replicas(&names));
     let eligible = eligible.ok().flatten();
-    let row = |(place, partition): &(TopicPartition, &Partition)| PartitionListRow {
-        topic: place.topic.to_string(),
-        partition: PartitionRow::of(place, partition, &ends, eligible.as_ref()),
+    let row = |(topic_partition, partition): &(TopicPartition, &Partition)| PartitionListRow {
+        topic: topic_partition.topic.to_string(),
+        partition: PartitionRow::of(topic_partition, partition, &ends, eligible.as_ref()),
     };
     report.items = wanted.iter().map(row).collect();
     if !args.health.wants_all() {

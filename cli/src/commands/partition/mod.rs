@@ -5,7 +5,7 @@ mod elect;
 pub(super) mod explain;
 mod list;
 pub(super) mod observe;
-mod places;
+mod selection;
 mod verify;
 
 use crate::commands::prelude::*;

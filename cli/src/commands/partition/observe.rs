@@ -48,12 +48,13 @@ pub type Replicas = BTreeMap<TopicPartition, Vec<ReplicaRow>>;
 pub async fn replicas(
     client: &Client,
     topics: &[Topic],
-    places: &[TopicPartition],
+    partitions: &[TopicPartition],
     silent: &BTreeSet<NodeId>,
 ) -> Replicas {
     let known: BTreeMap<&str, &Topic> = topics.iter().map(|topic| (topic.name.as_str(), topic)).collect();
-    let partition =
-        |place: &TopicPartition| known.get(&*place.topic).and_then(|topic| topic.partition(place.partition));
+    let partition = |topic_partition: &TopicPartition| {
+        known.get(&*topic_partition.topic).and_then(|topic| topic.partition(topic_partition.partition))
+    };
     let fenced: BTreeMap<NodeId, Option<bool>> = match client.describe_cluster().await {
         Ok(cluster) => cluster.brokers.into_iter().map(|broker| (broker.id, broker.is_fenced)).collect(),
         Err(_) => BTreeMap::new(),
@@ -61,10 +62,10 @@ pub async fn replicas(
     let listed = client.view().brokers().map(|broker| broker.id).collect::<BTreeSet<NodeId>>();
     let live = &listed - silent;
     let mut by_broker: BTreeMap<NodeId, Vec<TopicPartition>> = BTreeMap::new();
-    for place in places {
-        for node in partition(place).into_iter().flat_map(|partition| &partition.replicas) {
+    for topic_partition in partitions {
+        for node in partition(topic_partition).into_iter().flat_map(|partition| &partition.replicas) {
             if live.contains(node) {
-                by_broker.entry(*node).or_default().push(place.clone());
+                by_broker.entry(*node).or_default().push(topic_partition.clone());
             }
         }
     }
@@ -73,10 +74,10 @@ pub async fn replicas(
     let (ends, dirs) =
         tokio::join!(ends(client, by_broker), client.describe_log_dirs(&brokers, Some(&names)));
     let dirs = dirs_by_replica(dirs);
-    let seen = |place: &TopicPartition| {
-        let partition = partition(place)?;
+    let seen = |topic_partition: &TopicPartition| {
+        let partition = partition(topic_partition)?;
         let observe = |node: &NodeId| {
-            let row = replica_row(place, partition, *node, &ends, &dirs, &fenced, &live);
+            let row = replica_row(topic_partition, partition, *node, &ends, &dirs, &fenced, &live);
             let trouble = silent.contains(node).then(|| "no answer".to_owned());
             ReplicaRow { trouble: trouble.or(row.trouble), ..row }
         };
@@ -85,9 +86,9 @@ pub async fn replicas(
         for row in &mut rows {
             row.behind = end.zip(row.end_offset).map(|(end, own)| (end - own).max(0));
         }
-        Some((place.clone(), rows))
+        Some((topic_partition.clone(), rows))
     };
-    places.iter().filter_map(seen).collect()
+    partitions.iter().filter_map(seen).collect()
 }
 
 type ReplicaEnds = BTreeMap<(NodeId, TopicPartition), Result<i64, kr_client::Error>>;
@@ -100,7 +101,7 @@ struct Dirs {
 }
 
 fn replica_row(
-    place: &TopicPartition,
+    topic_partition: &TopicPartition,
     partition: &Partition,
     node: NodeId,
     ends: &ReplicaEnds,
@@ -108,7 +109,7 @@ fn replica_row(
     fenced: &BTreeMap<NodeId, Option<bool>>,
     live: &BTreeSet<NodeId>,
 ) -> ReplicaRow {
-    let key = (node, place.clone());
+    let key = (node, topic_partition.clone());
     let end = ends.get(&key);
     let dir = dirs.replicas.get(&key);
     let is_fenced = fenced.get(&node).copied().flatten();
@@ -133,21 +134,22 @@ fn replica_row(
 
 async fn ends(client: &Client, by_broker: BTreeMap<NodeId, Vec<TopicPartition>>) -> ReplicaEnds {
     let mut asked = JoinSet::new();
-    for (broker, places) in by_broker {
+    for (broker, partitions) in by_broker {
         let client = client.clone();
-        let places: Vec<_> = places.into_iter().map(|place| (place, OffsetSpec::Latest)).collect();
-        asked.spawn(async move { (broker, client.offsets_of_replica(broker, &places).await) });
+        let partitions: Vec<_> =
+            partitions.into_iter().map(|partition| (partition, OffsetSpec::Latest)).collect();
+        asked.spawn(async move { (broker, client.offsets_of_replica(broker, &partitions).await) });
     }
     let mut seen = ReplicaEnds::new();
     while let Some(answered) = asked.join_next().await {
         let Ok((broker, found)) = answered else { continue };
-        for (place, found) in found {
+        for (partition, found) in found {
             let missing = || kr_client::Error::Records {
-                what: format!("look up the log end offset of {place}"),
+                what: format!("look up the log end offset of {partition}"),
                 reason: "the response does not contain it".to_owned(),
             };
             let end = found.and_then(|found| found.offset.map(|offset| offset.0).ok_or_else(missing));
-            seen.insert((broker, place), end);
+            seen.insert((broker, partition), end);
         }
     }
     seen

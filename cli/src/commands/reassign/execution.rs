@@ -165,7 +165,7 @@ impl PlanExecution<'_> {
             }
             let (rows, _) = status::progress(self.client, &under_way).await;
             for row in &rows {
-                all.insert(row.place(), row.bytes_total.unwrap_or(0));
+                all.insert(row.topic_partition(), row.bytes_total.unwrap_or(0));
             }
             let total: u64 = all.values().sum();
             let left: u64 = rows.iter().map(status::StatusRow::bytes_left).sum();

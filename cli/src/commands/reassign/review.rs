@@ -216,16 +216,16 @@ mod tests {
     #[test]
     fn current_reassignment_keeps_its_original_replicas() {
         let nodes = |ids: &[i32]| ids.iter().copied().map(NodeId).collect::<Vec<_>>();
-        let place = TopicPartition::new("orders", PartitionId(0));
+        let partition = TopicPartition::new("orders", PartitionId(0));
         let now = PlanPartition { replicas: nodes(&[3, 4, 1, 2]), isr: nodes(&[1, 2]), bytes: None };
         let plan_cluster =
-            PlanCluster { partitions: [(place.clone(), now)].into(), ..PlanCluster::default() };
+            PlanCluster { partitions: [(partition.clone(), now)].into(), ..PlanCluster::default() };
         let moving =
             Reassignment { replicas: nodes(&[3, 4, 1, 2]), adding: nodes(&[3, 4]), removing: nodes(&[1, 2]) };
-        let under_way = BTreeMap::from([(place.clone(), moving)]);
+        let under_way = BTreeMap::from([(partition.clone(), moving)]);
         let from = |to: &[i32]| {
             let wanted = RequestedReplicas { replicas: nodes(to), directories: BTreeMap::new() };
-            remaining_moves(&[(place.clone(), wanted)].into(), &plan_cluster, &under_way).remove(0).from
+            remaining_moves(&[(partition.clone(), wanted)].into(), &plan_cluster, &under_way).remove(0).from
         };
         assert_eq!(from(&[3, 4]), nodes(&[1, 2]));
         assert_eq!(from(&[3, 5]), nodes(&[3, 4, 1, 2]));

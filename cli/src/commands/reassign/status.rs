@@ -29,7 +29,7 @@ pub struct StatusRow {
 
 impl StatusRow {
     /// Returns the partition.
-    pub fn place(&self) -> TopicPartition {
+    pub fn topic_partition(&self) -> TopicPartition {
         TopicPartition::new(self.topic.as_str(), PartitionId(self.partition))
     }
 

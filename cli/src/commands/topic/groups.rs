@@ -56,10 +56,11 @@ pub struct LagRow {
 impl TopicGroupRow {
     fn of(group: &GroupListing, topic: &str, positions: &Positions) -> Self {
         let first = TopicPartition::new(topic, PartitionId(i32::MIN));
-        let of_topic = || positions.range(&first..).take_while(|(place, _)| &*place.topic == topic);
-        let row = |(place, position): (&TopicPartition, &Position)| {
+        let of_topic =
+            || positions.range(&first..).take_while(|(topic_partition, _)| &*topic_partition.topic == topic);
+        let row = |(topic_partition, position): (&TopicPartition, &Position)| {
             Some(LagRow {
-                partition: place.partition.0,
+                partition: topic_partition.partition.0,
                 committed_offset: position.offset()?.0,
                 end_offset: position.log.end.map(|offset| offset.0),
                 lag: position.lag(),
@@ -121,7 +122,7 @@ pub async fn rows(
     let mut by_topic: BTreeMap<&str, Vec<TopicGroupRow>> = BTreeMap::new();
     for group in &groups {
         let Some(positions) = positions.get(&group.id) else { continue };
-        for topic in positions.keys().map(|place| &*place.topic).collect::<BTreeSet<_>>() {
+        for topic in positions.keys().map(|partition| &*partition.topic).collect::<BTreeSet<_>>() {
             by_topic.entry(topic).or_default().push(TopicGroupRow::of(group, topic, positions));
         }
     }

@@ -208,8 +208,8 @@ pub async fn run(args: &ListArgs, context: &mut Context) -> Result<Exit, CliErro
         found.overrides = Some(overrides);
     }
     if args.count {
-        let places = measure::all_partitions(topics.iter().copied());
-        found.ends = Some(Ends::of(&client, &places).await);
+        let partitions = measure::all_partitions(topics.iter().copied());
+        found.ends = Some(Ends::of(&client, &partitions).await);
     }
     if args.size {
         let (bytes, failed) = ReplicaBytes::of(&client, &topics).await;

@@ -23,12 +23,12 @@ pub type Offsets = BTreeMap<TopicPartition, Offset>;
 
 /// Returns all partitions of topics.
 pub fn all_partitions<'a>(topics: impl IntoIterator<Item = &'a Topic>) -> Vec<TopicPartition> {
-    let place = |topic: &Topic| {
+    let topic_partition = |topic: &Topic| {
         let name: Arc<str> = topic.name.as_str().into();
-        let place = |partition: &Partition| TopicPartition::new(Arc::clone(&name), partition.id);
-        topic.partitions.iter().map(place).collect::<Vec<_>>()
+        let topic_partition = |partition: &Partition| TopicPartition::new(Arc::clone(&name), partition.id);
+        topic.partitions.iter().map(topic_partition).collect::<Vec<_>>()
     };
-    topics.into_iter().flat_map(place).collect()
+    topics.into_iter().flat_map(topic_partition).collect()
 }
 
 /// Returns the partitions of topics with these numbers, or all without numbers.
@@ -36,17 +36,18 @@ pub fn selected_partitions<'a>(
     topics: impl IntoIterator<Item = &'a Topic>,
     numbers: Option<&PartitionSet>,
 ) -> Vec<TopicPartition> {
-    let mut places = all_partitions(topics);
-    places.retain(|place| numbers.is_none_or(|numbers| numbers.contains(place.partition)));
-    places
+    let mut partitions = all_partitions(topics);
+    partitions
+        .retain(|topic_partition| numbers.is_none_or(|numbers| numbers.contains(topic_partition.partition)));
+    partitions
 }
 
 /// Returns the offsets of a position in partitions. Those without a leader are skipped immediately.
-pub async fn offsets(client: &Client, places: &[TopicPartition], at: OffsetSpec) -> Offsets {
-    let wanted: Vec<_> = places.iter().map(|place| (place.clone(), at)).collect();
+pub async fn offsets(client: &Client, partitions: &[TopicPartition], at: OffsetSpec) -> Offsets {
+    let wanted: Vec<_> = partitions.iter().map(|partition| (partition.clone(), at)).collect();
     let found = client.offsets_now(&wanted, IsolationLevel::ReadUncommitted).await;
-    let known = |(place, found): (TopicPartition, Result<FoundOffset, kr_client::Error>)| {
-        Some((place, found.ok()?.offset?))
+    let known = |(partition, found): (TopicPartition, Result<FoundOffset, kr_client::Error>)| {
+        Some((partition, found.ok()?.offset?))
     };
     found.into_iter().filter_map(known).collect()
 }
@@ -62,10 +63,10 @@ pub struct Ends {
 
 impl Ends {
     /// Requests both offsets.
-    pub async fn of(client: &Client, places: &[TopicPartition]) -> Self {
+    pub async fn of(client: &Client, partitions: &[TopicPartition]) -> Self {
         let (starts, ends) = tokio::join!(
-            offsets(client, places, OffsetSpec::Earliest),
-            offsets(client, places, OffsetSpec::Latest)
+            offsets(client, partitions, OffsetSpec::Earliest),
+            offsets(client, partitions, OffsetSpec::Latest)
         );
         Self { starts, ends }
     }
@@ -73,8 +74,9 @@ impl Ends {
     /// Returns the difference between end and start offsets. This is the maximum number of records, because compaction
     /// and transaction markers leave gaps. `None` if a partition is unknown.
     pub fn records(&self, topic: &Topic) -> Option<i64> {
-        let records =
-            |place: TopicPartition| Some((*self.ends.get(&place)? - *self.starts.get(&place)?).max(0));
+        let records = |partition: TopicPartition| {
+            Some((*self.ends.get(&partition)? - *self.starts.get(&partition)?).max(0))
+        };
         all_partitions([topic]).into_iter().map(records).sum()
     }
 }
@@ -121,17 +123,18 @@ impl ReplicaBytes {
     }
 
     /// Returns the size of a replica in bytes.
-    pub fn get(&self, broker: NodeId, place: &TopicPartition) -> Option<u64> {
-        self.0.get(&(broker, place.clone())).copied()
+    pub fn get(&self, broker: NodeId, partition: &TopicPartition) -> Option<u64> {
+        self.0.get(&(broker, partition.clone())).copied()
     }
 
     /// Returns the size of a topic.
     pub fn topic(&self, topic: &Topic) -> TopicBytes {
         let name: Arc<str> = topic.name.as_str().into();
-        let place = |partition: &Partition| TopicPartition::new(Arc::clone(&name), partition.id);
-        let leader = |p: &Partition| self.get(p.leader?, &place(p));
-        let all =
-            |p: &Partition| p.replicas.iter().map(|node| self.get(*node, &place(p))).sum::<Option<u64>>();
+        let topic_partition = |partition: &Partition| TopicPartition::new(Arc::clone(&name), partition.id);
+        let leader = |p: &Partition| self.get(p.leader?, &topic_partition(p));
+        let all = |p: &Partition| {
+            p.replicas.iter().map(|node| self.get(*node, &topic_partition(p))).sum::<Option<u64>>()
+        };
         TopicBytes {
             leaders: topic.partitions.iter().map(leader).sum(),
             replicas: topic.partitions.iter().map(all).sum(),
@@ -210,22 +213,22 @@ mod tests {
 
     #[test]
     fn totals_are_unknown_if_a_part_is_unknown() {
-        let place = |id| TopicPartition::new("t", PartitionId(id));
+        let partition = |id| TopicPartition::new("t", PartitionId(id));
         let mut bytes = ReplicaBytes::default();
         bytes.0.extend([
-            ((NodeId(1), place(0)), 10),
-            ((NodeId(2), place(1)), 20),
-            ((NodeId(1), place(1)), 5),
+            ((NodeId(1), partition(0)), 10),
+            ((NodeId(2), partition(1)), 20),
+            ((NodeId(1), partition(1)), 5),
         ]);
         assert_eq!(bytes.topic(&topic()), TopicBytes { leaders: Some(30), replicas: None });
-        bytes.0.insert((NodeId(2), place(0)), 4);
+        bytes.0.insert((NodeId(2), partition(0)), 4);
         assert_eq!(bytes.topic(&topic()), TopicBytes { leaders: Some(30), replicas: Some(39) });
 
         let mut ends = Ends::default();
-        ends.starts.extend([(place(0), Offset(3)), (place(1), Offset(0))]);
-        ends.ends.insert(place(0), Offset(10));
+        ends.starts.extend([(partition(0), Offset(3)), (partition(1), Offset(0))]);
+        ends.ends.insert(partition(0), Offset(10));
         assert_eq!(ends.records(&topic()), None);
-        ends.ends.insert(place(1), Offset(1));
+        ends.ends.insert(partition(1), Offset(1));
         assert_eq!(ends.records(&topic()), Some(8));
     }
 }

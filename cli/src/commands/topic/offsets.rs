@@ -109,16 +109,16 @@ pub async fn run(args: &OffsetsArgs, context: &mut Context) -> Result<Exit, CliE
     let mut report = Report::default();
     let topics = args.topics.find_existing(context, false, &mut report.failures).await?;
     report.failures.extend(topics.iter().filter_map(|topic| args.partitions.as_ref()?.missing(topic)));
-    let places = measure::selected_partitions(&topics, args.partitions.as_ref());
+    let partitions = measure::selected_partitions(&topics, args.partitions.as_ref());
     let client = context.client().await?;
     for wanted in &wanted {
         let asked: Vec<(TopicPartition, OffsetSpec)> =
-            places.iter().map(|place| (place.clone(), wanted.at)).collect();
+            partitions.iter().map(|topic_partition| (topic_partition.clone(), wanted.at)).collect();
         let found = client.offsets_now(&asked, wanted.isolation).await;
-        for (place, found) in successes(found, &mut report.failures) {
+        for (topic_partition, found) in successes(found, &mut report.failures) {
             report.items.push(TopicOffsetRow {
-                topic: place.topic.to_string(),
-                partition: place.partition.0,
+                topic: topic_partition.topic.to_string(),
+                partition: topic_partition.partition.0,
                 at: wanted.text.clone(),
                 offset: found.offset.map(|offset| offset.0),
                 timestamp_ms: found.timestamp_ms,
@@ -139,7 +139,7 @@ mod tests {
         let now = Timestamp::from_second(1_700_000_000).unwrap();
         let at = |text| RequestedOffset::read(text, now).map(|wanted| (wanted.at, wanted.isolation)).ok();
         let uncommitted = IsolationLevel::ReadUncommitted;
-        for (text, place) in [
+        for (text, expected) in [
             ("earliest", OffsetSpec::Earliest),
             ("-1", OffsetSpec::Latest),
             ("max-timestamp", OffsetSpec::MaxTimestamp),
@@ -149,7 +149,7 @@ mod tests {
             ("-1h", OffsetSpec::Timestamp(1_699_996_400_000)),
             ("now", OffsetSpec::Timestamp(1_700_000_000_000)),
         ] {
-            assert_eq!(at(text), Some((place, uncommitted)), "{text}");
+            assert_eq!(at(text), Some((expected, uncommitted)), "{text}");
         }
         assert_eq!(at("stable"), Some((OffsetSpec::Latest, IsolationLevel::ReadCommitted)));
         assert_eq!(at("somewhere"), None);

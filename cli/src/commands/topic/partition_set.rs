@@ -53,10 +53,13 @@ impl FromStr for PartitionSet {
 }
 
 /// Returns the failure for a partition that does not exist. The topic has `count` partitions.
-pub fn unknown_partition(place: &TopicPartition, count: usize) -> Failure {
+pub fn unknown_partition(partition: &TopicPartition, count: usize) -> Failure {
     let reason = format!("the topic has {}", counted(count, "partition"));
     let code = kr_client::ErrorCode::UNKNOWN_TOPIC_OR_PARTITION;
-    Failure::of(place.to_string(), &kr_client::Error::broker(format!("find {place}"), code, Some(&reason)))
+    Failure::of(
+        partition.to_string(),
+        &kr_client::Error::broker(format!("find {partition}"), code, Some(&reason)),
+    )
 }
 
 /// Parses `orders-3` or `orders:3`.

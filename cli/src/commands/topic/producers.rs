@@ -49,10 +49,10 @@ pub struct ProducerRow {
 }
 
 impl ProducerRow {
-    fn of(place: &TopicPartition, producer: &ActiveProducer) -> Self {
+    fn of(topic_partition: &TopicPartition, producer: &ActiveProducer) -> Self {
         Self {
-            topic: place.topic.to_string(),
-            partition: place.partition.0,
+            topic: topic_partition.topic.to_string(),
+            partition: topic_partition.partition.0,
             producer_id: producer.id,
             producer_epoch: producer.epoch,
             last_sequence: producer.last_sequence,
@@ -97,13 +97,13 @@ published!(ProducerRow, "topic producers", "txn producers");
 /// Returns the producers of partitions. Failures are added to the list.
 pub async fn rows(
     client: &Client,
-    places: &BTreeSet<TopicPartition>,
+    partitions: &BTreeSet<TopicPartition>,
     broker: Option<NodeId>,
     failures: &mut Vec<Failure>,
 ) -> Vec<ProducerRow> {
     let mut rows = Vec::new();
-    for (place, producers) in successes(client.describe_producers(places, broker).await, failures) {
-        rows.extend(producers.iter().map(|producer| ProducerRow::of(&place, producer)));
+    for (partition, producers) in successes(client.describe_producers(partitions, broker).await, failures) {
+        rows.extend(producers.iter().map(|producer| ProducerRow::of(&partition, producer)));
     }
     rows
 }
@@ -112,9 +112,9 @@ pub async fn rows(
 pub async fn run(args: &ProducersArgs, context: &mut Context) -> Result<Exit, CliError> {
     let mut report = Report::default();
     let topics = args.topics.find_existing(context, false, &mut report.failures).await?;
-    let places: BTreeSet<TopicPartition> =
+    let partitions: BTreeSet<TopicPartition> =
         measure::selected_partitions(&topics, args.partitions.as_ref()).into_iter().collect();
     let client = context.client().await?;
-    report.items = rows(&client, &places, args.broker.map(NodeId), &mut report.failures).await;
+    report.items = rows(&client, &partitions, args.broker.map(NodeId), &mut report.failures).await;
     context.show(&report)
 }

@@ -17,7 +17,7 @@ pub struct Reader {
 impl Reader {
     /// Returns the topics that the group consumes.
     pub fn topics(&self) -> BTreeSet<&str> {
-        self.consumed.keys().map(|place| &*place.topic).collect()
+        self.consumed.keys().map(|partition| &*partition.topic).collect()
     }
 }
 

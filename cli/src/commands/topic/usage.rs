@@ -80,14 +80,14 @@ impl TopicUsage {
 
 /// Requests the data of all topics at once.
 pub async fn usage_of_topics(client: &Client, topics: &[&Topic]) -> BTreeMap<String, TopicUsage> {
-    let places = measure::all_partitions(topics.iter().copied());
+    let partitions = measure::all_partitions(topics.iter().copied());
     let names: Vec<&str> = topics.iter().map(|topic| topic.name.as_str()).collect();
-    let all: BTreeSet<TopicPartition> = places.iter().cloned().collect();
+    let all: BTreeSet<TopicPartition> = partitions.iter().cloned().collect();
     let (ends, bytes, groups, writes, producers) = tokio::join!(
-        with_timeout(Ends::of(client, &places)),
+        with_timeout(Ends::of(client, &partitions)),
         with_timeout(ReplicaBytes::of(client, topics)),
         known_readers(client, &names),
-        with_timeout(last_writes(client, &places)),
+        with_timeout(last_writes(client, &partitions)),
         with_timeout(client.describe_producers(&all, None)),
     );
     let (readers, knows_all_groups) = groups;
@@ -95,8 +95,8 @@ pub async fn usage_of_topics(client: &Client, topics: &[&Topic]) -> BTreeMap<Str
     let now_ms = Timestamp::now().as_millisecond();
     let blast = |topic: &&Topic| {
         let active = producers.as_ref().and_then(|producers| {
-            let places = measure::all_partitions([*topic]);
-            let known = places.iter().map(|place| producers.get(place)?.as_ref().ok());
+            let partitions = measure::all_partitions([*topic]);
+            let known = partitions.iter().map(|partition| producers.get(partition)?.as_ref().ok());
             let known = known.collect::<Option<Vec<_>>>()?;
             Some(count_active(known.into_iter().flatten(), now_ms))
         });
@@ -145,13 +145,14 @@ fn count_active<'a>(producers: impl Iterator<Item = &'a ActiveProducer>, now_ms:
 }
 
 /// Returns the highest timestamp of each topic's records.
-async fn last_writes(client: &Client, places: &[TopicPartition]) -> BTreeMap<String, i64> {
-    let wanted: Vec<_> = places.iter().map(|place| (place.clone(), OffsetSpec::MaxTimestamp)).collect();
+async fn last_writes(client: &Client, partitions: &[TopicPartition]) -> BTreeMap<String, i64> {
+    let wanted: Vec<_> =
+        partitions.iter().map(|partition| (partition.clone(), OffsetSpec::MaxTimestamp)).collect();
     let found = client.offsets_now(&wanted, IsolationLevel::ReadUncommitted).await;
     let mut latest: BTreeMap<String, i64> = BTreeMap::new();
-    for (place, found) in found {
+    for (partition, found) in found {
         if let Some(ms) = found.ok().and_then(|found| found.timestamp_ms) {
-            let known = latest.entry(place.topic.to_string()).or_insert(ms);
+            let known = latest.entry(partition.topic.to_string()).or_insert(ms);
             *known = ms.max(*known);
         }
     }

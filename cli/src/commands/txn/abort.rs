@@ -58,13 +58,13 @@ published!(AbortRow, "txn abort");
 /// Runs `kr txn abort`.
 pub async fn run(args: &AbortArgs, context: &mut Context) -> Result<Exit, CliError> {
     let client = context.client().await?;
-    let place = &args.partition;
-    for (_, topic) in client.describe_topics(&[&place.topic]).await? {
+    let topic_partition = &args.partition;
+    for (_, topic) in client.describe_topics(&[&topic_partition.topic]).await? {
         topic?;
     }
     let mut report = Report::<AbortRow> { applied: Some(!args.change.dry_run), ..Report::default() };
-    let places = BTreeSet::from([place.clone()]);
-    let found = client.open_transactions(&places, i64::MAX).await;
+    let partitions = BTreeSet::from([topic_partition.clone()]);
+    let found = client.open_transactions(&partitions, i64::MAX).await;
     if found.transactions.is_empty() && !found.failures.is_empty() {
         report.failures = found.failures.iter().map(|(target, error)| Failure::of(target, error)).collect();
         return context.show(&report);
@@ -73,30 +73,35 @@ pub async fn run(args: &AbortArgs, context: &mut Context) -> Result<Exit, CliErr
         |open: &&OpenTransaction| open.producer.transaction_start.is_some_and(|at| at.0 == args.start_offset);
     let open = found.transactions.iter().find(begins).ok_or_else(|| {
         let offset = args.start_offset;
-        CliError::failed(format!("no open transaction starts at offset {offset} of {place}")).hint(format!(
-            "list open transactions with `kr txn producers {}`",
-            kr_text::shell::operand(&place.to_string())
-        ))
+        CliError::failed(format!("no open transaction starts at offset {offset} of {topic_partition}")).hint(
+            format!(
+                "list open transactions with `kr txn producers {}`",
+                kr_text::shell::operand(&topic_partition.to_string())
+            ),
+        )
     })?;
     if !args.even_alive {
         check_hanging(open)?;
     }
     let row = AbortRow {
-        topic: place.topic.to_string(),
-        partition: place.partition.0,
+        topic: topic_partition.topic.to_string(),
+        partition: topic_partition.partition.0,
         producer_id: open.producer.id,
         producer_epoch: open.producer.epoch,
         start_offset: args.start_offset,
         reason: open.hang_reason().map(|reason| reason.name()),
     };
-    let (plan, send) = (plan(&row), client.abort_transaction(place, &open.producer));
-    change::make_one(context, &plan, &args.change, row, place.to_string(), send).await
+    let (plan, send) = (plan(&row), client.abort_transaction(topic_partition, &open.producer));
+    change::make_one(context, &plan, &args.change, row, topic_partition.to_string(), send).await
 }
 
 /// Fails unless the transaction is known to hang.
 fn check_hanging(open: &OpenTransaction) -> Result<(), CliError> {
     let refused = |why: String| {
-        CliError::new(Kind::Refused, format!("did not abort the transaction in {}: {why}", open.place))
+        CliError::new(
+            Kind::Refused,
+            format!("did not abort the transaction in {}: {why}", open.topic_partition),
+        )
     };
     match &open.verdict {
         TransactionVerdict::Hanging(_) => Ok(()),
@@ -113,7 +118,7 @@ fn check_hanging(open: &OpenTransaction) -> Result<(), CliError> {
 }
 
 fn plan(row: &AbortRow) -> Plan<'static> {
-    let place = format!("{}-{}", row.topic, row.partition);
+    let partition = format!("{}-{}", row.topic, row.partition);
     let mut effects = vec![format!(
         "consumers with read_committed will never see the records of producer {} from offset {} on",
         row.producer_id, row.start_offset
@@ -122,11 +127,11 @@ fn plan(row: &AbortRow) -> Plan<'static> {
         effects.push("its coordinator may still commit the same transaction in other partitions".to_owned());
     }
     Plan {
-        action: format!("abort the transaction in {place}"),
+        action: format!("abort the transaction in {partition}"),
         operations: &[Operation::TXN_ABORT],
         partitions: 0,
         risk: Risk::Lossy,
         effects,
-        targets: vec![place],
+        targets: vec![partition],
     }
 }

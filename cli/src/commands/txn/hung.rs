@@ -79,11 +79,11 @@ published!(HungTransactionRow, "txn hung");
 pub async fn run(args: &HungArgs, context: &mut Context) -> Result<Exit, CliError> {
     let client = context.client().await?;
     let mut report = Report::default();
-    let places = select_partitions(&client, &args.topics, &mut report.failures).await?;
+    let partitions = select_partitions(&client, &args.topics, &mut report.failures).await?;
     let older_than = args.max_transaction_timeout.unwrap_or(args.older_than);
     let older_ms = i64::try_from(older_than.as_millis()).unwrap_or(i64::MAX);
     let before_ms = Timestamp::now().as_millisecond().saturating_sub(older_ms);
-    let found = client.open_transactions(&places, before_ms).await;
+    let found = client.open_transactions(&partitions, before_ms).await;
     report.failures.extend(found.failures.iter().map(|(target, error)| Failure::of(target, error)));
     report.failures.extend(found.transactions.iter().filter_map(undecided));
     let hung: Vec<_> = found.transactions.into_iter().filter(|open| open.hang_reason().is_some()).collect();
@@ -95,9 +95,9 @@ pub async fn run(args: &HungArgs, context: &mut Context) -> Result<Exit, CliErro
     let plan = plan(&report.items);
     change::carry_out(context, &plan, &args.change, &mut report, async |_, report| {
         for (open, row) in hung.iter().zip(&mut report.items) {
-            match client.abort_transaction(&open.place, &open.producer).await {
+            match client.abort_transaction(&open.topic_partition, &open.producer).await {
                 Ok(()) => row.aborted = true,
-                Err(error) => report.failures.push(Failure::of(open.place.to_string(), &error)),
+                Err(error) => report.failures.push(Failure::of(open.topic_partition.to_string(), &error)),
             }
         }
         Ok(None)
@@ -131,24 +131,24 @@ async fn select_partitions(
 /// Returns a failure for a transaction that may or may not hang.
 fn undecided(open: &OpenTransaction) -> Option<Failure> {
     let TransactionVerdict::Unknown(why) = &open.verdict else { return None };
-    let (producer, place) = (open.producer.id, &open.place);
+    let (producer, partition) = (open.producer.id, &open.topic_partition);
     let message =
-        format!("cannot tell whether the transaction of producer {producer} in {place} hangs: {why}");
-    Some(Failure::new("UNDECIDED", place.to_string(), message))
+        format!("cannot tell whether the transaction of producer {producer} in {partition} hangs: {why}");
+    Some(Failure::new("UNDECIDED", partition.to_string(), message))
 }
 
 async fn rows(client: &Client, hung: &[OpenTransaction]) -> Vec<HungTransactionRow> {
-    let at = hung.iter().map(|open| (open.place.clone(), OffsetSpec::Latest)).collect::<Vec<_>>();
+    let at = hung.iter().map(|open| (open.topic_partition.clone(), OffsetSpec::Latest)).collect::<Vec<_>>();
     let ends = client.offsets_now(&at, IsolationLevel::ReadUncommitted).await;
     let stable = client.offsets_now(&at, IsolationLevel::ReadCommitted).await;
     let groups = if hung.is_empty() { Vec::new() } else { waiting(client, hung).await };
     let row = |open: &OpenTransaction| {
-        let end = ends.get(&open.place).and_then(|found| found.as_ref().ok()?.offset);
-        let stable = stable.get(&open.place).and_then(|found| found.as_ref().ok()?.offset);
-        let waits = groups.iter().filter(|(place, _)| *place == open.place);
+        let end = ends.get(&open.topic_partition).and_then(|found| found.as_ref().ok()?.offset);
+        let stable = stable.get(&open.topic_partition).and_then(|found| found.as_ref().ok()?.offset);
+        let waits = groups.iter().filter(|(partition, _)| *partition == open.topic_partition);
         HungTransactionRow {
-            topic: open.place.topic.to_string(),
-            partition: open.place.partition.0,
+            topic: open.topic_partition.topic.to_string(),
+            partition: open.topic_partition.partition.0,
             producer_id: open.producer.id,
             producer_epoch: open.producer.epoch,
             transactional_id: open.transactional_id.clone(),
@@ -178,9 +178,9 @@ async fn waiting(client: &Client, hung: &[OpenTransaction]) -> Vec<(TopicPartiti
     for (group, offsets) in client.committed_offsets_of(&ids).await {
         let Ok(offsets) = offsets else { continue };
         for open in hung {
-            let committed = offsets.get(&open.place).map(|committed| committed.offset);
+            let committed = offsets.get(&open.topic_partition).map(|committed| committed.offset);
             if committed.zip(open.producer.transaction_start).is_some_and(|(at, start)| at >= start) {
-                found.push((open.place.clone(), group.clone()));
+                found.push((open.topic_partition.clone(), group.clone()));
             }
         }
     }

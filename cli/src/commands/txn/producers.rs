@@ -24,13 +24,13 @@ pub struct ProducersArgs {
 /// Runs `kr txn producers`.
 pub async fn run(args: &ProducersArgs, context: &mut Context) -> Result<Exit, CliError> {
     let client = context.client().await?;
-    let topics: BTreeSet<&str> = args.partitions.iter().map(|place| &*place.topic).collect();
+    let topics: BTreeSet<&str> = args.partitions.iter().map(|partition| &*partition.topic).collect();
     let mut report = Report::default();
     let described = client.describe_topics(&topics.into_iter().collect::<Vec<_>>()).await?;
     let found: BTreeSet<String> =
         successes(described, &mut report.failures).into_iter().map(|(name, _)| name).collect();
-    let places: BTreeSet<TopicPartition> =
-        args.partitions.iter().filter(|place| found.contains(&*place.topic)).cloned().collect();
-    report.items = producers::rows(&client, &places, args.broker.map(NodeId), &mut report.failures).await;
+    let partitions: BTreeSet<TopicPartition> =
+        args.partitions.iter().filter(|partition| found.contains(&*partition.topic)).cloned().collect();
+    report.items = producers::rows(&client, &partitions, args.broker.map(NodeId), &mut report.failures).await;
     context.show(&report)
 }

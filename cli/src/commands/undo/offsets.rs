@@ -22,8 +22,8 @@ pub fn topic_partition(offset: &OffsetBefore) -> TopicPartition {
 pub type OffsetsByGroup<'a> = BTreeMap<&'a str, &'a [OffsetBefore]>;
 
 /// Returns the name of an offset. It contains the group only if there are several.
-fn name(groups: &OffsetsByGroup<'_>, group: &str, place: impl Display) -> String {
-    if groups.len() > 1 { format!("group \"{group}\" in {place}") } else { place.to_string() }
+fn name(groups: &OffsetsByGroup<'_>, group: &str, partition: impl Display) -> String {
+    if groups.len() > 1 { format!("group \"{group}\" in {partition}") } else { partition.to_string() }
 }
 
 /// Compares committed offsets with those to restore.
@@ -85,7 +85,7 @@ pub async fn apply(client: &Client, groups: &OffsetsByGroup<'_>) -> Vec<Failure>
         match restore(client, group, offsets).await {
             Ok(results) => {
                 failed.extend(failures(
-                    results.into_iter().map(|(place, result)| (name(groups, group, place), result)),
+                    results.into_iter().map(|(partition, result)| (name(groups, group, partition), result)),
                 ));
             }
             Err(error) => failed.push(Failure::of(*group, &error)),

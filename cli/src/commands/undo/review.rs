@@ -50,8 +50,9 @@ pub async fn plan<'a>(
             && undo_plan.steps.iter().all(|step| step.is_as_left) => {}
         UndoData::GroupOffsets { .. } | UndoData::OffsetsOfGroups { .. } => {
             let groups = offsets_of(undo);
-            let places: BTreeSet<_> = groups.values().copied().flatten().map(topic_partition).collect();
-            (plan.risk, plan.partitions) = (Risk::Lossy, places.len());
+            let topic_partitions: BTreeSet<_> =
+                groups.values().copied().flatten().map(topic_partition).collect();
+            (plan.risk, plan.partitions) = (Risk::Lossy, topic_partitions.len());
         }
         UndoData::Acls { added, .. } if !added.is_empty() => plan.risk = Risk::Lossy,
         UndoData::Acls { .. } | UndoData::CreateTopics { .. } | UndoData::Quotas { .. } => {}

@@ -220,8 +220,9 @@ async fn created(
         let id = topic.id.map(|id| id.to_string());
         let is_same = topics.get(name).is_some_and(|made| made.is_none() || *made == id);
         // New records in the topic would be lost.
-        let places = measure::all_partitions([topic]);
-        let written: Option<i64> = places.iter().map(|place| ends.get(place).map(|end| end.0)).sum();
+        let partitions = measure::all_partitions([topic]);
+        let written: Option<i64> =
+            partitions.iter().map(|partition| ends.get(partition).map(|end| end.0)).sum();
         let records = match written {
             Some(0) => "no records written".to_owned(),
             Some(written) => format!("{} written", counted(written, "record")),

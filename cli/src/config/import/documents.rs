@@ -181,7 +181,7 @@ mod tests {
         let secrets = imported
             .secrets
             .iter()
-            .map(|secret| (secret.property.as_str(), secret.place.as_deref().unwrap()));
+            .map(|secret| (secret.property.as_str(), secret.location.as_deref().unwrap()));
         imported.properties.iter().map(|(key, value)| (key.as_str(), value.as_str())).chain(secrets).collect()
     }
 
@@ -257,7 +257,7 @@ mod tests {
         .unwrap();
         let found = kcl(&new, "");
         assert!(found[0].is_current);
-        assert_eq!(found[0].secrets[0].place.as_deref(), Some("/profiles/p/sasl/pass"));
+        assert_eq!(found[0].secrets[0].location.as_deref(), Some("/profiles/p/sasl/pass"));
     }
 
     #[test]

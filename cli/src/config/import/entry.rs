@@ -115,7 +115,11 @@ impl<'a> ClusterEntry<'a> {
         match self.text(name) {
             Some(value) if redact(&value) == value => self.imported.set(property, value),
             Some(value) => {
-                self.imported.secrets.push(FoundSecret { property: property.to_owned(), value, place: None });
+                self.imported.secrets.push(FoundSecret {
+                    property: property.to_owned(),
+                    value,
+                    location: None,
+                });
             }
             None => {}
         }
@@ -124,8 +128,8 @@ impl<'a> ClusterEntry<'a> {
     /// Imports a setting as a secret property.
     pub fn secret(&mut self, name: &str, property: &str) {
         let Some(setting) = self.take(name) else { return };
-        let (Some(value), place) = (scalar(setting.value), Some(setting.pointer.clone())) else { return };
-        self.imported.secrets.push(FoundSecret { property: property.to_owned(), value, place });
+        let (Some(value), location) = (scalar(setting.value), Some(setting.pointer.clone())) else { return };
+        self.imported.secrets.push(FoundSecret { property: property.to_owned(), value, location });
     }
 
     /// Imports TLS settings. `keys` are the names of CA certificate, certificate, key, and the flag that disables

@@ -62,7 +62,7 @@ pub struct FoundSecret {
     /// Secret value.
     pub value: String,
     /// Key of a properties file or JSON pointer, as in `file:PATH#KEY`. `None` if a reference would not work.
-    pub place: Option<String>,
+    pub location: Option<String>,
 }
 
 impl std::fmt::Debug for FoundSecret {
@@ -154,9 +154,9 @@ pub fn place_secrets(
     let mut properties = imported.properties.clone();
     for secret in &imported.secrets {
         let key = &secret.property;
-        let reference = match (to, &secret.place) {
-            (SecretDestination::Stay(file), Some(place)) if can_refer_to(file) => {
-                format!("file:{}#{place}", file.canonicalize().unwrap_or_else(|_| file.clone()).display())
+        let reference = match (to, &secret.location) {
+            (SecretDestination::Stay(file), Some(pointer)) if can_refer_to(file) => {
+                format!("file:{}#{pointer}", file.canonicalize().unwrap_or_else(|_| file.clone()).display())
             }
             (SecretDestination::Stay(file), _) => {
                 let message = format!("context \"{name}\" cannot refer to {key} in {}", file.display());

@@ -29,8 +29,8 @@ pub fn read(text: &str, syntax: Syntax, base: PathBase<'_>) -> ImportedContext {
             let absolute = base.absolute(&key, &value);
             let needs_copy = absolute != with_paths(&key, &value, &|path| base.locate_beside(path))
                 || !referenced.iter().any(|pair| pair.0 == key && pair.1 == value);
-            let place = (!needs_copy).then(|| key.clone());
-            imported.secrets.push(FoundSecret { property: key, value: absolute, place });
+            let location = (!needs_copy).then(|| key.clone());
+            imported.secrets.push(FoundSecret { property: key, value: absolute, location });
         } else {
             let value = SecretReference::with_paths(&key, &value, &|path| base.locate_beside(path));
             imported.set(&key, base.absolute(&key, &value));

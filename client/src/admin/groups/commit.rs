@@ -65,8 +65,9 @@ impl Client {
     ) -> Result<Vec<(TopicPartition, Result<(), Error>)>, Error> {
         let what = format!("set the offsets of group \"{id}\"");
         let build = |version| {
-            let partitions =
-                part.iter().map(|(place, new)| (*place, partition(version, place.partition, new)));
+            let partitions = part.iter().map(|(topic_partition, new)| {
+                (*topic_partition, partition(version, topic_partition.partition, new))
+            });
             let topics = topics_of(partitions, |name, partitions| {
                 OffsetCommitRequestTopic::default().with_name(name).with_partitions(partitions)
             });
@@ -82,11 +83,12 @@ impl Client {
         };
         let answer = self.request(Route::Coordinator(id), &what, build, check).await?;
         let results = by_partition(answer.response.topics, |t| (t.name, t.partitions), |p| p.partition_index);
-        let codes: BTreeMap<_, _> = results.map(|(place, p)| (place, p.error_code)).collect();
-        let result = |(place, _): &(&TopicPartition, &NewOffset)| {
-            let what = format!("set the offset of group \"{id}\" in {place}");
-            let code = codes.get(*place).copied().unwrap_or(ErrorCode::UNKNOWN_SERVER_ERROR.0);
-            ((*place).clone(), check_code(what, code, None))
+        let codes: BTreeMap<_, _> =
+            results.map(|(topic_partition, p)| (topic_partition, p.error_code)).collect();
+        let result = |(topic_partition, _): &(&TopicPartition, &NewOffset)| {
+            let what = format!("set the offset of group \"{id}\" in {topic_partition}");
+            let code = codes.get(*topic_partition).copied().unwrap_or(ErrorCode::UNKNOWN_SERVER_ERROR.0);
+            ((*topic_partition).clone(), check_code(what, code, None))
         };
         Ok(part.iter().map(result).collect())
     }

@@ -109,9 +109,9 @@ impl Client {
         let fetched = |group: OffsetFetchResponseGroup| {
             let id = group.group_id.as_str().to_owned();
             let found = by_partition(group.topics, |t| (t.name, t.partitions), |p| p.partition_index);
-            let offsets = found.filter_map(|(place, p)| {
+            let offsets = found.filter_map(|(partition, p)| {
                 let (epoch, metadata) = (p.committed_leader_epoch, p.metadata);
-                committed(&id, place, p.error_code, p.committed_offset, epoch, metadata)
+                committed(&id, partition, p.error_code, p.committed_offset, epoch, metadata)
             });
             let outcome =
                 check_code(error_subject(&id), group.error_code, None).and_then(|()| offsets.collect());
@@ -140,8 +140,8 @@ impl Client {
 fn of_one(id: &str, response: OffsetFetchResponse) -> Result<Offsets, Error> {
     check_code(error_subject(id), response.error_code, None)?;
     let found = by_partition(response.topics, |t| (t.name, t.partitions), |p| p.partition_index);
-    let offsets = found.filter_map(|(place, p)| {
-        committed(id, place, p.error_code, p.committed_offset, p.committed_leader_epoch, p.metadata)
+    let offsets = found.filter_map(|(partition, p)| {
+        committed(id, partition, p.error_code, p.committed_offset, p.committed_leader_epoch, p.metadata)
     });
     offsets.collect()
 }
@@ -149,19 +149,19 @@ fn of_one(id: &str, response: OffsetFetchResponse) -> Result<Offsets, Error> {
 /// Converts the result of a partition. Returns `None` if the group has no offset there.
 fn committed(
     id: &str,
-    place: TopicPartition,
+    partition: TopicPartition,
     code: i16,
     offset: i64,
     epoch: i32,
     metadata: Option<StrBytes>,
 ) -> Option<Result<(TopicPartition, CommittedOffset), Error>> {
-    if let Err(error) = check_code(format!("read the offset of group \"{id}\" in {place}"), code, None) {
+    if let Err(error) = check_code(format!("read the offset of group \"{id}\" in {partition}"), code, None) {
         return Some(Err(error));
     }
     let offset = Offset::from_wire(offset)?;
     let metadata = metadata.map_or_else(String::new, |text| text.as_str().to_owned());
     let leader_epoch = LeaderEpoch::from_wire(epoch);
-    Some(Ok((place, CommittedOffset { offset, leader_epoch, metadata, lag: None })))
+    Some(Ok((partition, CommittedOffset { offset, leader_epoch, metadata, lag: None })))
 }
 
 fn error_subject(id: &str) -> Attempt {

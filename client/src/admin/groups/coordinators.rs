@@ -193,8 +193,8 @@ impl Client {
     fn learn_coordinator(&self, group: &str, found: &Coordinator) -> Result<NodeId, Error> {
         let what = format!("find the coordinator of group \"{group}\"");
         super::super::check_code(what.clone(), found.error_code, found.error_message.as_ref())?;
-        let place = NodeId::from_wire(found.node_id.0).zip(u16::try_from(found.port).ok());
-        let Some((id, port)) = place else {
+        let endpoint = NodeId::from_wire(found.node_id.0).zip(u16::try_from(found.port).ok());
+        let Some((id, port)) = endpoint else {
             return Err(Error::broker(what, ErrorCode::COORDINATOR_NOT_AVAILABLE, None));
         };
         let address = Address { host: found.host.as_str().to_owned(), port };

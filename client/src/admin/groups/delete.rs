@@ -40,12 +40,15 @@ impl Client {
     pub async fn delete_group_offsets(
         &self,
         id: &str,
-        places: &[TopicPartition],
+        topic_partitions: &[TopicPartition],
     ) -> Result<Vec<(TopicPartition, Result<(), Error>)>, Error> {
         let what = format!("delete offsets of group \"{id}\"");
         let build = |_| {
-            let partitions = places.iter().map(|place| {
-                (place, OffsetDeleteRequestPartition::default().with_partition_index(place.partition.0))
+            let partitions = topic_partitions.iter().map(|topic_partition| {
+                (
+                    topic_partition,
+                    OffsetDeleteRequestPartition::default().with_partition_index(topic_partition.partition.0),
+                )
             });
             let topics = topics_of(partitions, |name, partitions| {
                 OffsetDeleteRequestTopic::default().with_name(name).with_partitions(partitions)
@@ -54,12 +57,13 @@ impl Client {
         };
         let answer = self.ask(Route::Coordinator(id), &what, build).await?;
         let results = by_partition(answer.response.topics, |t| (t.name, t.partitions), |p| p.partition_index);
-        let codes: BTreeMap<_, _> = results.map(|(place, p)| (place, p.error_code)).collect();
-        let result = |place: &TopicPartition| {
-            let what = format!("delete the offset of group \"{id}\" in {place}");
-            let code = codes.get(place).copied().unwrap_or(ErrorCode::UNKNOWN_SERVER_ERROR.0);
-            (place.clone(), check_code(what, code, None))
+        let codes: BTreeMap<_, _> =
+            results.map(|(topic_partition, p)| (topic_partition, p.error_code)).collect();
+        let result = |topic_partition: &TopicPartition| {
+            let what = format!("delete the offset of group \"{id}\" in {topic_partition}");
+            let code = codes.get(topic_partition).copied().unwrap_or(ErrorCode::UNKNOWN_SERVER_ERROR.0);
+            (topic_partition.clone(), check_code(what, code, None))
         };
-        Ok(places.iter().map(result).collect())
+        Ok(topic_partitions.iter().map(result).collect())
     }
 }

@@ -112,14 +112,17 @@ impl Client {
         let mut topics: BTreeMap<String, BTreeSet<Arc<str>>> = BTreeMap::new();
         for (id, offsets) in self.visible_offsets(&types).await {
             let found = offsets.map(|offsets| {
-                let committed = offsets.into_iter().map(|(place, committed)| (place, Some(committed)));
+                let committed = offsets
+                    .into_iter()
+                    .map(|(topic_partition, committed)| (topic_partition, Some(committed)));
                 let mut found: ConsumedPartitions = committed.collect();
-                for place in groups.get(&id).into_iter().flat_map(|group| &group.assigned) {
-                    found.entry(place.clone()).or_default();
+                for topic_partition in groups.get(&id).into_iter().flat_map(|group| &group.assigned) {
+                    found.entry(topic_partition.clone()).or_default();
                 }
-                found.retain(|place, _| is_wanted(&place.topic));
+                found.retain(|topic_partition, _| is_wanted(&topic_partition.topic));
                 let subscribed = groups.get(&id).into_iter().flat_map(|group| group.topics.iter().cloned());
-                let names = found.keys().map(|place| Arc::clone(&place.topic)).chain(subscribed);
+                let names =
+                    found.keys().map(|topic_partition| Arc::clone(&topic_partition.topic)).chain(subscribed);
                 topics.insert(id.clone(), names.filter(|topic| is_wanted(topic)).collect());
                 found
             });
@@ -156,34 +159,36 @@ impl Client {
         consumed: BTreeMap<String, ConsumedPartitions>,
         all_bounds: bool,
     ) -> BTreeMap<String, Positions> {
-        let places: BTreeSet<TopicPartition> =
+        let partitions: BTreeSet<TopicPartition> =
             consumed.values().flat_map(|found| found.keys().cloned()).collect();
         let mut logs: BTreeMap<TopicPartition, LogRange> = BTreeMap::new();
         // The ends are requested first, because this also finds the leaders, and most groups have read to the end.
-        for (place, end) in self.bounds(&places, OffsetSpec::Latest, IsolationLevel::ReadUncommitted).await {
-            logs.insert(place, LogRange { end, ..LogRange::default() });
+        for (partition, end) in
+            self.bounds(&partitions, OffsetSpec::Latest, IsolationLevel::ReadUncommitted).await
+        {
+            logs.insert(partition, LogRange { end, ..LogRange::default() });
         }
-        let needs_start = |(place, committed): (&TopicPartition, &Option<CommittedOffset>)| {
-            let log = logs.get(place).copied().unwrap_or_default();
+        let needs_start = |(partition, committed): (&TopicPartition, &Option<CommittedOffset>)| {
+            let log = logs.get(partition).copied().unwrap_or_default();
             let committed = committed.as_ref().map(|committed| committed.offset);
-            (all_bounds || log.needs_start(committed)).then(|| place.clone())
+            (all_bounds || log.needs_start(committed)).then(|| partition.clone())
         };
         let with_start: BTreeSet<TopicPartition> =
             consumed.values().flatten().filter_map(needs_start).collect();
-        let with_stable_end = if all_bounds { places } else { BTreeSet::new() };
+        let with_stable_end = if all_bounds { partitions } else { BTreeSet::new() };
         let (starts, stable_ends) = tokio::join!(
             self.bounds(&with_start, OffsetSpec::Earliest, IsolationLevel::ReadUncommitted),
             self.bounds(&with_stable_end, OffsetSpec::Latest, IsolationLevel::ReadCommitted),
         );
-        for (place, start) in starts {
-            logs.entry(place).or_default().start = start;
+        for (partition, start) in starts {
+            logs.entry(partition).or_default().start = start;
         }
-        for (place, stable_end) in stable_ends {
-            logs.entry(place).or_default().stable_end = stable_end;
+        for (partition, stable_end) in stable_ends {
+            logs.entry(partition).or_default().stable_end = stable_end;
         }
-        let position = |(place, committed): (TopicPartition, Option<CommittedOffset>)| {
-            let log = logs.get(&place).copied().unwrap_or_default();
-            (place, Position { committed, log })
+        let position = |(partition, committed): (TopicPartition, Option<CommittedOffset>)| {
+            let log = logs.get(&partition).copied().unwrap_or_default();
+            (partition, Position { committed, log })
         };
         consumed.into_iter().map(|(id, found)| (id, found.into_iter().map(position).collect())).collect()
     }
@@ -199,16 +204,19 @@ impl Client {
     /// Returns one end of each log; `None` if the partition has no leader.
     async fn bounds(
         &self,
-        places: &BTreeSet<TopicPartition>,
+        partitions: &BTreeSet<TopicPartition>,
         at: OffsetSpec,
         isolation: IsolationLevel,
     ) -> BTreeMap<TopicPartition, Option<Offset>> {
-        if places.is_empty() {
+        if partitions.is_empty() {
             return BTreeMap::new();
         }
         let wanted: Vec<(TopicPartition, OffsetSpec)> =
-            places.iter().map(|place| (place.clone(), at)).collect();
+            partitions.iter().map(|partition| (partition.clone(), at)).collect();
         let found = self.offsets_now(&wanted, isolation).await;
-        found.into_iter().map(|(place, found)| (place, found.ok().and_then(|found| found.offset))).collect()
+        found
+            .into_iter()
+            .map(|(partition, found)| (partition, found.ok().and_then(|found| found.offset)))
+            .collect()
     }
 }

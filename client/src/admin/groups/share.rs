@@ -63,9 +63,12 @@ impl Client {
     ) -> Result<Vec<(TopicPartition, Result<(), Error>)>, Error> {
         let what = format!("set the offsets of share group \"{id}\"");
         let build = |_| {
-            let partitions = wanted.iter().map(|(place, offset)| {
+            let partitions = wanted.iter().map(|(topic_partition, offset)| {
                 let partition = AlterShareGroupOffsetsRequestPartition::default();
-                (place, partition.with_partition_index(place.partition.0).with_start_offset(offset.0))
+                (
+                    topic_partition,
+                    partition.with_partition_index(topic_partition.partition.0).with_start_offset(offset.0),
+                )
             });
             let topics = topics_of(partitions, |name, partitions| {
                 AlterShareGroupOffsetsRequestTopic::default()
@@ -81,22 +84,24 @@ impl Client {
             check_code(what.clone(), moved.unwrap_or(0), None)
         };
         let answer = self.request(Route::Coordinator(id), &what, build, check).await?;
-        let what = |place: &TopicPartition| format!("set the offset of share group \"{id}\" in {place}");
+        let what = |topic_partition: &TopicPartition| {
+            format!("set the offset of share group \"{id}\" in {topic_partition}")
+        };
         let results = answer.response.responses;
         let results = by_partition(results, |t| (t.topic_name, t.partitions), |p| p.partition_index);
         let mut outcomes: BTreeMap<_, _> = results
-            .map(|(place, p)| {
-                let outcome = check_code(what(&place), p.error_code, p.error_message.as_ref());
-                (place, outcome)
+            .map(|(topic_partition, p)| {
+                let outcome = check_code(what(&topic_partition), p.error_code, p.error_message.as_ref());
+                (topic_partition, outcome)
             })
             .collect();
-        let result = |place: &TopicPartition| {
+        let result = |topic_partition: &TopicPartition| {
             let missing_in_response = || {
                 // Apache Kafka 4.1 returns an empty response and does nothing.
                 let words = "the broker accepted the request but did nothing; Apache Kafka 4.1 does not support this yet";
-                Err(Error::broker(what(place), ErrorCode::UNKNOWN_SERVER_ERROR, Some(words)))
+                Err(Error::broker(what(topic_partition), ErrorCode::UNKNOWN_SERVER_ERROR, Some(words)))
             };
-            (place.clone(), outcomes.remove(place).unwrap_or_else(missing_in_response))
+            (topic_partition.clone(), outcomes.remove(topic_partition).unwrap_or_else(missing_in_response))
         };
         Ok(wanted.keys().map(result).collect())
     }
@@ -134,13 +139,14 @@ fn offsets(id: &str, group: DescribeShareGroupOffsetsResponseGroup) -> Result<Of
     let what = format!("read the offsets of share group \"{id}\"");
     check_code(what, group.error_code, group.error_message.as_ref())?;
     let mut offsets = Offsets::new();
-    for (place, p) in by_partition(group.topics, |t| (t.topic_name, t.partitions), |p| p.partition_index) {
-        let what = format!("read the offset of share group \"{id}\" in {place}");
+    for (partition, p) in by_partition(group.topics, |t| (t.topic_name, t.partitions), |p| p.partition_index)
+    {
+        let what = format!("read the offset of share group \"{id}\" in {partition}");
         check_code(what, p.error_code, p.error_message.as_ref())?;
         if let Some(offset) = Offset::from_wire(p.start_offset) {
             let leader_epoch = LeaderEpoch::from_wire(p.leader_epoch);
             let lag = Some(p.lag).filter(|lag| *lag >= 0);
-            offsets.insert(place, CommittedOffset { offset, leader_epoch, metadata: String::new(), lag });
+            offsets.insert(partition, CommittedOffset { offset, leader_epoch, metadata: String::new(), lag });
         }
     }
     Ok(offsets)

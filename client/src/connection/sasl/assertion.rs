@@ -16,7 +16,7 @@ use serde_json::{Map, Value};
 use super::oauth::read_token_file;
 use crate::connection::prepared::PrepareError;
 use crate::connection::tls::private_key;
-use crate::options::security::{AssertionOptions, Material, Place};
+use crate::options::security::{AssertionOptions, Material, MaterialLocation};
 
 /// Property with the file of the private key.
 const KEY_FILE: &str = "sasl.oauthbearer.assertion.private.key.file";
@@ -58,7 +58,7 @@ impl Assertion {
         let Some(key) = &options.key else { return Ok(None) };
         let (mut header, mut claims) = match &options.template {
             Some(file) => template(file).map_err(|reason| PrepareError::Store {
-                place: format!("{} (sasl.oauthbearer.assertion.template.file)", file.display()),
+                location: format!("{} (sasl.oauthbearer.assertion.template.file)", file.display()),
                 reason,
             })?,
             None => (Map::new(), Map::new()),
@@ -150,7 +150,7 @@ impl Algorithm {
 
 fn read_key(file: &Path, options: &AssertionOptions) -> Result<Key, PrepareError> {
     const PASSPHRASE: &str = "sasl.oauthbearer.assertion.private.key.passphrase";
-    let material = Material { property: KEY_FILE, place: Place::File(file.to_owned()) };
+    let material = Material { property: KEY_FILE, location: MaterialLocation::File(file.to_owned()) };
     let der = private_key(&material, options.passphrase.as_ref(), PASSPHRASE)?;
     let key = match (options.algorithm, &der) {
         (Algorithm::Rs256, PrivateKeyDer::Pkcs8(key)) => {
@@ -168,7 +168,7 @@ fn read_key(file: &Path, options: &AssertionOptions) -> Result<Key, PrepareError
         _ => None,
     };
     key.ok_or_else(|| PrepareError::Store {
-        place: material.describe(),
+        location: material.describe(),
         reason: format!("not a PKCS8 key for {}", options.algorithm.name()),
     })
 }

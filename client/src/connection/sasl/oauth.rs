@@ -101,7 +101,7 @@ impl TokenSource {
             let is_value = value.bytes().all(|byte| (0x20..0x7F).contains(&byte));
             if !is_key || !is_value {
                 return Err(PrepareError::Store {
-                    place: "the extensions of OAUTHBEARER".to_owned(),
+                    location: "the extensions of OAUTHBEARER".to_owned(),
                     reason: format!("\"{key}\" must consist of letters and have a plain text value"),
                 });
             }
@@ -123,7 +123,7 @@ impl TokenSource {
                 return Ok(From::File(PathBuf::from(file)));
             }
             let url = token_endpoint::parse(url).map_err(|reason| PrepareError::Store {
-                place: format!("sasl.oauthbearer.token.endpoint.url {}", redact(url)),
+                location: format!("sasl.oauthbearer.token.endpoint.url {}", redact(url)),
                 reason: reason.to_owned(),
             })?;
             let is_https = url.scheme_str() == Some("https");

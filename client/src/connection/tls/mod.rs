@@ -53,7 +53,7 @@ impl Tls {
         let builder =
             ClientConfig::builder_with_provider(Arc::clone(&provider)).with_protocol_versions(&versions);
         let unusable = |error: rustls::Error| PrepareError::Store {
-            place: "ssl.cipher.suites".to_owned(),
+            location: "ssl.cipher.suites".to_owned(),
             reason: error.to_string(),
         };
         let builder =
@@ -62,10 +62,10 @@ impl Tls {
             let config = Arc::new(builder.with_no_client_auth());
             return Ok(Self { config, identity: None, versions: enabled });
         };
-        let words = describe(&identity.chain, &identity.place);
-        let place = identity.place.clone();
+        let words = describe(&identity.chain, &identity.location);
+        let location = identity.location.clone();
         let key = certified_key(identity, &provider)
-            .map_err(|reason| PrepareError::Store { place, reason: reason.to_owned() })?;
+            .map_err(|reason| PrepareError::Store { location, reason: reason.to_owned() })?;
         let config = builder.with_client_cert_resolver(Arc::new(SingleCertAndKey::from(key)));
         Ok(Self { config: Arc::new(config), identity: Some(words.into()), versions: enabled })
     }
@@ -183,11 +183,11 @@ fn certified_key(identity: store::Identity, provider: &CryptoProvider) -> Result
     }
 }
 
-fn describe(chain: &[CertificateDer<'static>], place: &str) -> String {
+fn describe(chain: &[CertificateDer<'static>], location: &str) -> String {
     let view = chain.first().and_then(CertificateView::of);
     view.map_or_else(
-        || format!("of {place}"),
-        |view| format!("\"{}\" of {place}, valid until {}", view.subject, view.valid_until),
+        || format!("of {location}"),
+        |view| format!("\"{}\" of {location}, valid until {}", view.subject, view.valid_until),
     )
 }
 
@@ -198,14 +198,14 @@ fn checker(
     if !options.verify_certificate {
         return Ok(CertificateVerifier::accepting_any(Arc::clone(provider)));
     }
-    let (trusted, place) = match &options.trust {
+    let (trusted, location) = match &options.trust {
         Some(material) => {
             (store::authorities(material, options.trust_password.as_ref())?, material.describe())
         }
         None => (of_system()?, "this machine".to_owned()),
     };
-    CertificateVerifier::of(trusted, place.clone(), options.verify_host, Arc::clone(provider))
-        .map_err(|reason| PrepareError::Store { place, reason })
+    CertificateVerifier::of(trusted, location.clone(), options.verify_host, Arc::clone(provider))
+        .map_err(|reason| PrepareError::Store { location, reason })
 }
 
 /// Returns the authorities that the operating system trusts.
@@ -215,8 +215,8 @@ fn of_system() -> Result<Vec<CertificateDer<'static>>, PrepareError> {
         return Ok(found.certs);
     }
     let why = found.errors.first().map_or_else(|| "none were found".to_owned(), ToString::to_string);
-    let place = "the trusted authorities of this machine".to_owned();
-    Err(PrepareError::Store { place, reason: format!("{why}; set ssl.truststore.location") })
+    let location = "the trusted authorities of this machine".to_owned();
+    Err(PrepareError::Store { location, reason: format!("{why}; set ssl.truststore.location") })
 }
 
 /// Returns the crypto provider with only the given cipher suites, or with all if the list is empty. Suites that only
@@ -233,7 +233,7 @@ fn provider(suites: &[String]) -> Result<CryptoProvider, PrepareError> {
     provider.cipher_suites.retain(is_wanted);
     if provider.cipher_suites.is_empty() {
         return Err(PrepareError::Store {
-            place: "ssl.cipher.suites".to_owned(),
+            location: "ssl.cipher.suites".to_owned(),
             reason: "no supported cipher suite".to_owned(),
         });
     }

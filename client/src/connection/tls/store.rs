@@ -13,7 +13,7 @@ use super::certificate::CertificateView;
 use super::{jks, pem};
 use crate::connection::prepared::PrepareError;
 use crate::options::Secret;
-use crate::options::security::{Material, Place, TlsOptions};
+use crate::options::security::{Material, MaterialLocation, TlsOptions};
 
 /// Client certificate with its chain and private key.
 pub struct Identity {
@@ -22,7 +22,7 @@ pub struct Identity {
     /// Private key.
     pub key: PrivateKeyDer<'static>,
     /// Description of their source.
-    pub place: String,
+    pub location: String,
 }
 
 /// Maximum size of a store in bytes.
@@ -33,9 +33,9 @@ pub fn authorities(
     material: &Material,
     password: Option<&Secret>,
 ) -> Result<Vec<CertificateDer<'static>>, PrepareError> {
-    let failed = |reason: String| PrepareError::Store { place: material.describe(), reason };
-    let found = match &material.place {
-        Place::File(dir) if dir.is_dir() => directory(dir).map_err(failed)?,
+    let failed = |reason: String| PrepareError::Store { location: material.describe(), reason };
+    let found = match &material.location {
+        MaterialLocation::File(dir) if dir.is_dir() => directory(dir).map_err(failed)?,
         _ => contents(material, password)?.certificates().map_err(failed)?,
     };
     if found.is_empty() {
@@ -60,14 +60,14 @@ pub fn identity(options: &TlsOptions) -> Result<Option<Identity>, PrepareError> 
     let Some(key_material) = &options.key else {
         return match &options.certificate {
             Some(certificate) => Err(PrepareError::Store {
-                place: certificate.describe(),
+                location: certificate.describe(),
                 reason: "the key is missing (ssl.key.location or ssl.keystore.key)".to_owned(),
             }),
             None => Ok(None),
         };
     };
-    let place = key_material.describe();
-    let failed = |reason: String| PrepareError::Store { place: place.clone(), reason };
+    let location = key_material.describe();
+    let failed = |reason: String| PrepareError::Store { location: location.clone(), reason };
     let store_password = options.key_store_password.as_ref();
     let key_password = options.key_password.as_ref().or(store_password);
     let contents = contents(key_material, store_password)?;
@@ -78,7 +78,7 @@ pub fn identity(options: &TlsOptions) -> Result<Option<Identity>, PrepareError> 
     if chain.is_empty() {
         return Err(failed("the certificate is missing".to_owned()));
     }
-    Ok(Some(Identity { chain, key, place }))
+    Ok(Some(Identity { chain, key, location }))
 }
 
 /// Reads a private key. `password_property` is the property with its password, for error messages.
@@ -91,7 +91,7 @@ pub fn private_key(
         Contents::Pem(text) => pem_key(&text, password, password_property),
         other => other.key(password).map(|(_, key)| key),
     };
-    key.map_err(|reason| PrepareError::Store { place: material.describe(), reason })
+    key.map_err(|reason| PrepareError::Store { location: material.describe(), reason })
 }
 
 /// First byte of PKCS12 files and of DER certificates.
@@ -108,10 +108,10 @@ enum Contents {
 type ChainAndKey = (Vec<CertificateDer<'static>>, PrivateKeyDer<'static>);
 
 fn contents(material: &Material, password: Option<&Secret>) -> Result<Contents, PrepareError> {
-    let failed = |reason: String| PrepareError::Store { place: material.describe(), reason };
-    let file = match &material.place {
-        Place::Text(text) => return Ok(Contents::Pem(text.expose().to_owned())),
-        Place::File(file) => file,
+    let failed = |reason: String| PrepareError::Store { location: material.describe(), reason };
+    let file = match &material.location {
+        MaterialLocation::Text(text) => return Ok(Contents::Pem(text.expose().to_owned())),
+        MaterialLocation::File(file) => file,
     };
     let data = kr_text::file::read_at_most(file, MAX_BYTES).map_err(|error| failed(error.to_string()))?;
     parse(data, password.map(Secret::expose)).map_err(failed)
@@ -259,7 +259,7 @@ mod tests {
 
     fn material(file: &str) -> Material {
         let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("testdata/stores").join(file);
-        Material { property: "ssl.x", place: Place::File(file) }
+        Material { property: "ssl.x", location: MaterialLocation::File(file) }
     }
 
     fn secret(text: &str) -> Option<Secret> {
@@ -292,7 +292,7 @@ mod tests {
         }
         let der = tempfile::NamedTempFile::new().unwrap();
         std::fs::write(der.path(), &pem[0]).unwrap();
-        let der = Material { property: "ssl.x", place: Place::File(der.path().to_path_buf()) };
+        let der = Material { property: "ssl.x", location: MaterialLocation::File(der.path().to_path_buf()) };
         assert_eq!(authorities(&der, None).unwrap(), pem);
     }
 
@@ -348,7 +348,7 @@ mod tests {
     #[test]
     fn truncated_stores_are_rejected_without_panic() {
         for file in ["client.p12", "client.jks", "openssl.p12", "trust.jks"] {
-            let Place::File(path) = material(file).place else { continue };
+            let MaterialLocation::File(path) = material(file).location else { continue };
             let data = std::fs::read(path).unwrap();
             for length in 0..data.len() {
                 assert!(parse(data[..length].to_vec(), Some("changeit")).is_err(), "{file} cut at {length}");

@@ -32,7 +32,7 @@ struct ChainVerifier {
     verifier: Arc<WebPkiServerVerifier>,
     trusted: Vec<CertificateDer<'static>>,
     /// Description of the source of trusted certificates.
-    place: String,
+    location: String,
     algorithms: path::Algorithms,
 }
 
@@ -40,7 +40,7 @@ impl CertificateVerifier {
     /// Creates a verifier for the chain and, optionally, the host name.
     pub fn of(
         trusted: Vec<CertificateDer<'static>>,
-        place: String,
+        location: String,
         check_host: bool,
         provider: Arc<CryptoProvider>,
     ) -> Result<Self, String> {
@@ -53,7 +53,11 @@ impl CertificateVerifier {
             WebPkiServerVerifier::builder_with_provider(Arc::new(roots), Arc::clone(&provider)).build();
         let verifier = verifier.map_err(|error| error.to_string())?;
         let algorithms = provider.signature_verification_algorithms.all;
-        Ok(Self { chain: Some(ChainVerifier { verifier, trusted, place, algorithms }), check_host, provider })
+        Ok(Self {
+            chain: Some(ChainVerifier { verifier, trusted, location, algorithms }),
+            check_host,
+            provider,
+        })
     }
 
     /// Creates a verifier that accepts any certificate.
@@ -222,7 +226,7 @@ impl PresentedChain<'_> {
 
     fn unknown_issuer(&self, subject: String, chain: &ChainVerifier) -> SecurityError {
         let issuer = self.views().last().map_or_else(|| "?".to_owned(), |last| last.issuer);
-        let trust = chain.place.clone();
+        let trust = chain.location.clone();
         let mut trusted = chain.trusted.iter().filter_map(CertificateView::of);
         if trusted.any(|trusted| trusted.subject == issuer) {
             SecurityError::OtherAuthority { subject, issuer, trust }

@@ -615,10 +615,10 @@ fn offset_commit(world: &mut World, request: &OffsetCommitRequest) -> OffsetComm
     for topic in &request.topics {
         let mut partitions = Vec::new();
         for partition in &topic.partitions {
-            let place = (topic.name.as_str().to_owned(), partition.partition_index);
-            let code = outsider.or(refused.get(&place).copied()).unwrap_or(0);
+            let topic_partition = (topic.name.as_str().to_owned(), partition.partition_index);
+            let code = outsider.or(refused.get(&topic_partition).copied()).unwrap_or(0);
             if code == 0 {
-                group.committed.insert(place, partition.committed_offset);
+                group.committed.insert(topic_partition, partition.committed_offset);
             }
             let answer = OffsetCommitResponsePartition::default();
             partitions.push(answer.with_partition_index(partition.partition_index).with_error_code(code));
@@ -638,10 +638,10 @@ fn offset_delete(world: &mut World, request: &OffsetDeleteRequest) -> OffsetDele
     for topic in &request.topics {
         let mut partitions = Vec::new();
         for partition in &topic.partitions {
-            let place = (topic.name.as_str().to_owned(), partition.partition_index);
-            let code = world.refuse_offset.get(&place).copied().unwrap_or(0);
+            let topic_partition = (topic.name.as_str().to_owned(), partition.partition_index);
+            let code = world.refuse_offset.get(&topic_partition).copied().unwrap_or(0);
             if code == 0 {
-                group.committed.remove(&place);
+                group.committed.remove(&topic_partition);
             }
             let answer = OffsetDeleteResponsePartition::default();
             partitions.push(answer.with_partition_index(partition.partition_index).with_error_code(code));

@@ -53,7 +53,7 @@ pub enum Delivery {
 
 type Interceptor = Box<dyn FnMut(&PeerRequest) -> Delivery>;
 
-struct Place {
+struct Machine {
     config: NodeConfig,
     disk: MemDisk,
     node: Option<Node>,
@@ -67,7 +67,7 @@ struct Place {
 
 /// The nodes and the events between them.
 pub struct Bench {
-    places: BTreeMap<i32, Place>,
+    machines: BTreeMap<i32, Machine>,
     now: Now,
     due: VecDeque<(i32, Event)>,
     interceptor: Interceptor,
@@ -89,7 +89,7 @@ impl Bench {
         let voters: Vec<Voter> = (1..=3)
             .map(|id| Voter { id: NodeId(id), host: "h".to_owned(), port: 9500 + id as u16 })
             .collect();
-        let place = |id: i32| {
+        let machine = |id: i32| {
             let cluster = "AAAAAAAAAAAAAAAAAAAAZQ".to_owned();
             let mut config = NodeConfig::new(NodeId(id), cluster, Roles::Combined, PathBuf::from("/data"));
             config.host = "h".to_owned();
@@ -101,10 +101,10 @@ impl Bench {
             let directory = DirectoryId(Uuid::from_u128((id as u128) << 64));
             kr_node::format(&config, &disk, directory).expect("formats");
             let (conns, links) = (BTreeMap::new(), BTreeMap::new());
-            (id, Place { config, disk, node: None, conns, links, next_conn: 1, life: 0 })
+            (id, Machine { config, disk, node: None, conns, links, next_conn: 1, life: 0 })
         };
         let mut bench = Self {
-            places: (1..=3).map(place).collect(),
+            machines: (1..=3).map(machine).collect(),
             now: Now { mono: Mono(1_000_000), wall_ms: 1_700_000_000_000 },
             due: VecDeque::new(),
             interceptor: Box::new(|_| Delivery::Arrives),
@@ -120,11 +120,11 @@ impl Bench {
     /// Starts a node with the data on its disk.
     pub fn start_node(&mut self, id: i32) {
         let now = self.now;
-        let place = self.place(id);
-        place.life += 1;
-        let (disk, seed) = (Arc::new(place.disk.clone()), place.life << 8 | id as u64);
-        place.node = Some(Node::start(place.config.clone(), disk, seed, now).expect("starts"));
-        let local = SocketAddr::from(([127, 0, 0, 1], place.config.broker_port));
+        let machine = self.machine(id);
+        machine.life += 1;
+        let (disk, seed) = (Arc::new(machine.disk.clone()), machine.life << 8 | id as u64);
+        machine.node = Some(Node::start(machine.config.clone(), disk, seed, now).expect("starts"));
+        let local = SocketAddr::from(([127, 0, 0, 1], machine.config.broker_port));
         let listener = Listener::Broker;
         self.due.push_back((id, Event::Accepted { conn: CLIENT, listener, local, remote: local }));
         self.drain(id);
@@ -132,28 +132,28 @@ impl Bench {
 
     /// Kills a node. The other nodes detect it immediately.
     pub fn kill(&mut self, id: i32) {
-        let place = self.place(id);
-        place.node = None;
-        place.disk.crash(Crash::Process);
-        let (conns, links) = (std::mem::take(&mut place.conns), std::mem::take(&mut place.links));
+        let machine = self.machine(id);
+        machine.node = None;
+        machine.disk.crash(Crash::Process);
+        let (conns, links) = (std::mem::take(&mut machine.conns), std::mem::take(&mut machine.links));
         for (peer, link) in conns.into_values() {
-            self.place(peer).links.remove(&link);
+            self.machine(peer).links.remove(&link);
             self.due.push_back((peer, Event::LinkDown { link, reason: LinkDownReason::Closed }));
         }
         for (peer, conn) in links.into_values() {
-            self.place(peer).conns.remove(&conn);
+            self.machine(peer).conns.remove(&conn);
             self.due.push_back((peer, Event::Closed { conn }));
         }
     }
 
     /// Deletes a log directory of a running node.
     pub fn lose_dir(&mut self, id: i32, path: &str) {
-        self.place(id).disk.remove_dir_all(Path::new(path)).expect("it was there");
+        self.machine(id).disk.remove_dir_all(Path::new(path)).expect("it was there");
     }
 
     /// Removes bytes from the end of a file of a node.
     pub fn shorten_file(&mut self, id: i32, path: &str, bytes: u64) {
-        let file = self.place(id).disk.open(Path::new(path), false).expect("it exists");
+        let file = self.machine(id).disk.open(Path::new(path), false).expect("it exists");
         file.set_len(file.len().expect("it is open") - bytes).expect("the disk is sound");
     }
 
@@ -169,7 +169,7 @@ impl Bench {
 
     /// Returns a running node.
     pub fn node(&self, id: i32) -> &Node {
-        self.places[&id].node.as_ref().expect("the node runs")
+        self.machines[&id].node.as_ref().expect("the node runs")
     }
 
     /// Returns the current time.
@@ -245,8 +245,8 @@ impl Bench {
         });
     }
 
-    fn place(&mut self, id: i32) -> &mut Place {
-        self.places.get_mut(&id).expect("there are three")
+    fn machine(&mut self, id: i32) -> &mut Machine {
+        self.machines.get_mut(&id).expect("there are three")
     }
 
     fn step(&mut self, limit: Mono) {
@@ -260,7 +260,7 @@ impl Bench {
             return self.handle(id, event);
         }
         self.busy = 0;
-        let nodes = self.places.values().filter_map(|place| place.node.as_ref());
+        let nodes = self.machines.values().filter_map(|machine| machine.node.as_ref());
         let next = nodes.filter_map(Node::next_deadline).min().unwrap_or(limit).min(limit);
         let next = next.max(self.now.mono + Duration::from_micros(1));
         self.now.wall_ms += ((next - self.now.mono).as_micros() / 1000) as i64;
@@ -272,14 +272,14 @@ impl Bench {
 
     fn handle(&mut self, id: i32, event: Event) {
         let now = self.now;
-        if let Some(node) = &mut self.place(id).node {
+        if let Some(node) = &mut self.machine(id).node {
             node.handle(event, now);
             self.drain(id);
         }
     }
 
     fn drain(&mut self, id: i32) {
-        while let Some(output) = self.place(id).node.as_mut().and_then(Node::poll_output) {
+        while let Some(output) = self.machine(id).node.as_mut().and_then(Node::poll_output) {
             self.perform(id, output);
         }
     }
@@ -299,7 +299,7 @@ impl Bench {
             }
             Output::Dial { link, port, .. } => self.dial(id, link, port),
             Output::LinkSend { link, frame } => {
-                let Some((to, conn)) = self.place(id).links.get(&link).copied() else { return };
+                let Some((to, conn)) = self.machine(id).links.get(&link).copied() else { return };
                 let bytes: Bytes = frame.concat().into();
                 let frame = bytes.slice(4..);
                 let (header, length) = RequestHeader::decode(&frame).expect("nodes send valid requests");
@@ -312,14 +312,14 @@ impl Bench {
                 self.asked.push(asked);
             }
             Output::LinkClose { link } => {
-                if let Some((peer, conn)) = self.place(id).links.remove(&link) {
-                    self.place(peer).conns.remove(&conn);
+                if let Some((peer, conn)) = self.machine(id).links.remove(&link) {
+                    self.machine(peer).conns.remove(&conn);
                     self.due.push_back((peer, Event::Closed { conn }));
                 }
             }
             Output::Close { conn } => {
-                if let Some((peer, link)) = self.place(id).conns.remove(&conn) {
-                    self.place(peer).links.remove(&link);
+                if let Some((peer, link)) = self.machine(id).conns.remove(&conn) {
+                    self.machine(peer).links.remove(&link);
                     self.due.push_back((peer, Event::LinkDown { link, reason: LinkDownReason::Closed }));
                 }
             }
@@ -337,7 +337,7 @@ impl Bench {
             9500.. => (i32::from(port - 9500), Listener::Controller),
             _ => (i32::from(port - 9000), Listener::Broker),
         };
-        let peer = self.place(to);
+        let peer = self.machine(to);
         if peer.node.is_none() {
             let down = Event::LinkDown { link, reason: LinkDownReason::Refused };
             return self.due.push_back((id, down));
@@ -345,7 +345,7 @@ impl Bench {
         let conn = ConnId(peer.next_conn);
         peer.next_conn += 1;
         peer.conns.insert(conn, (id, link));
-        self.place(id).links.insert(link, (to, conn));
+        self.machine(id).links.insert(link, (to, conn));
         let local = SocketAddr::from(([127, 0, 0, 1], port));
         self.due.push_back((to, Event::Accepted { conn, listener, local, remote: local }));
         self.due.push_back((id, Event::LinkUp { link }));
@@ -353,7 +353,7 @@ impl Bench {
 
     /// Handles a response between nodes.
     fn answered(&mut self, by: i32, conn: ConnId, frame: Bytes) {
-        let Some((to, link)) = self.place(by).conns.get(&conn).copied() else { return };
+        let Some((to, link)) = self.machine(by).conns.get(&conn).copied() else { return };
         self.due.push_back((to, Event::LinkFrame { link, frame }));
     }
 }

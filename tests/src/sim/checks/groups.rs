@@ -5,7 +5,7 @@ use kr_node::Inspection;
 use kr_wire::ids::PartitionId;
 
 use super::Checks;
-use crate::sim::groups::Place;
+use crate::sim::groups::PartitionKey;
 use crate::sim::transactions::LEDGER;
 
 /// Topic in which group coordinators store their state.
@@ -63,8 +63,8 @@ impl Checks {
 
     /// Returns the number of commits that a node must know: all of them if it is the current coordinator, otherwise
     /// none.
-    pub fn commits_known_to(&self, id: i32, group: &str, place: &Place) -> usize {
-        if self.coordinates(id, group) { self.groups.commits(group, place) } else { 0 }
+    pub fn commits_known_to(&self, id: i32, group: &str, partition: &PartitionKey) -> usize {
+        if self.coordinates(id, group) { self.groups.commits(group, partition) } else { 0 }
     }
 
     fn partition_of(&self, group: &str) -> Option<PartitionId> {

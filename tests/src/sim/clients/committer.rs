@@ -10,7 +10,7 @@ use super::Context;
 use super::calls::{Calls, Outcome};
 use super::coordination::{Coordination, Floors, commit, committed, fetched};
 use crate::sim::agenda::MS;
-use crate::sim::groups::{NO_GENERATION, Place, Tag};
+use crate::sim::groups::{NO_GENERATION, PartitionKey, Tag};
 
 const GROUP: &str = "readers";
 
@@ -18,7 +18,7 @@ const GROUP: &str = "readers";
 const VERSION: i16 = 8;
 
 enum Question {
-    Commit(BTreeMap<Place, Tag>),
+    Commit(BTreeMap<PartitionKey, Tag>),
     Fetch(Floors),
 }
 
@@ -46,17 +46,17 @@ impl Committer {
         }
         let pause = ctx.chance.between(20, 200) * MS;
         self.coordination.pause(pause, ctx);
-        let place = (ctx.plan.topics[0].name.to_owned(), 0);
+        let partition = (ctx.plan.topics[0].name.to_owned(), 0);
         if ctx.is_busy && ctx.chance.percent(60) {
             // A commit from outside the group needs no member id.
             let tag = Tag { member: String::new(), generation: NO_GENERATION, offset: self.next };
             self.next += 1;
             self.is_checked = false;
-            let tags = BTreeMap::from([(place, tag)]);
+            let tags = BTreeMap::from([(partition, tag)]);
             let request = RequestKind::OffsetCommit(commit(GROUP, None, &tags));
             self.coordination.ask(Question::Commit(tags), VERSION, request, ctx);
         } else {
-            self.coordination.fetch(&[place], Question::Fetch, ctx);
+            self.coordination.fetch(&[partition], Question::Fetch, ctx);
         }
     }
 

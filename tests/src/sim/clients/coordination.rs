@@ -15,7 +15,7 @@ use kr_wire::messages::{
 use super::Context;
 use super::calls::{Body, Calls, Outcome, Reply, any_broker, broker_at};
 use crate::sim::agenda::MS;
-use crate::sim::groups::{Place, Tag};
+use crate::sim::groups::{PartitionKey, Tag};
 
 /// Version of OffsetFetch, which identifies several groups by name.
 pub const OFFSET_FETCH: i16 = 8;
@@ -39,7 +39,7 @@ enum Asked<Q> {
 }
 
 /// Requested partitions, each with the number of commits that the response must reflect.
-pub type Floors = BTreeMap<Place, usize>;
+pub type Floors = BTreeMap<PartitionKey, usize>;
 
 impl<Q> Coordination<Q> {
     /// Creates a client that does not know the coordinator yet.
@@ -110,11 +110,16 @@ impl<Q> Coordination<Q> {
     }
 
     /// Requests committed offsets. `question` receives the numbers that [`fetched`] needs later.
-    pub fn fetch(&mut self, places: &[Place], question: impl FnOnce(Floors) -> Q, ctx: &mut Context<'_>) {
+    pub fn fetch(
+        &mut self,
+        partitions: &[PartitionKey],
+        question: impl FnOnce(Floors) -> Q,
+        ctx: &mut Context<'_>,
+    ) {
         let Some(node) = self.coordinator else { return };
-        let floor = |place: &Place| ctx.checks.commits_known_to(node, self.group, place);
-        let floors = places.iter().map(|place| (place.clone(), floor(place))).collect();
-        let request = RequestKind::OffsetFetch(fetch(self.group, places));
+        let floor = |partition: &PartitionKey| ctx.checks.commits_known_to(node, self.group, partition);
+        let floors = partitions.iter().map(|partition| (partition.clone(), floor(partition))).collect();
+        let request = RequestKind::OffsetFetch(fetch(self.group, partitions));
         self.ask(question(floors), OFFSET_FETCH, request, ctx);
     }
 }
@@ -123,7 +128,7 @@ impl<Q> Coordination<Q> {
 pub fn commit(
     group: &'static str,
     instance: Option<&'static str>,
-    tags: &BTreeMap<Place, Tag>,
+    tags: &BTreeMap<PartitionKey, Tag>,
 ) -> OffsetCommitRequest {
     let mut request = OffsetCommitRequest::default();
     request.group_id = GroupId(StrBytes::from_static_str(group));
@@ -149,17 +154,17 @@ pub fn commit(
 /// Fails if an acknowledged offset is not committed.
 pub fn committed(
     group: &str,
-    tags: &BTreeMap<Place, Tag>,
+    tags: &BTreeMap<PartitionKey, Tag>,
     response: &OffsetCommitResponse,
     ctx: &Context<'_>,
 ) -> Result<ErrorCode, String> {
     let mut first = ErrorCode::NONE;
-    for (place, tag) in tags {
-        let topics = response.topics.iter().filter(|topic| topic.name.as_str() == place.0);
+    for (topic_partition, tag) in tags {
+        let topics = response.topics.iter().filter(|topic| topic.name.as_str() == topic_partition.0);
         let mut partitions = topics.flat_map(|topic| &topic.partitions);
-        let answer = partitions.find(|partition| partition.partition_index == place.1);
+        let answer = partitions.find(|partition| partition.partition_index == topic_partition.1);
         match ErrorCode(answer.ok_or("an OffsetCommit response without its partition")?.error_code) {
-            ErrorCode::NONE => ctx.checks.groups.acknowledged(group, place, tag)?,
+            ErrorCode::NONE => ctx.checks.groups.acknowledged(group, topic_partition, tag)?,
             code if first == ErrorCode::NONE => first = code,
             _ => {}
         }
@@ -176,29 +181,29 @@ pub fn fetched(
     floors: &Floors,
     response: &OffsetFetchResponse,
     ctx: &Context<'_>,
-) -> Result<Result<BTreeMap<Place, i64>, ErrorCode>, String> {
+) -> Result<Result<BTreeMap<PartitionKey, i64>, ErrorCode>, String> {
     let answer = response.groups.first().ok_or("an OffsetFetch response without its group")?;
     if answer.error_code != 0 {
         return Ok(Err(ErrorCode(answer.error_code)));
     }
     let mut found = BTreeMap::new();
-    for (place, floor) in floors {
-        let topics = answer.topics.iter().filter(|topic| topic.name.as_str() == place.0);
+    for (topic_partition, floor) in floors {
+        let topics = answer.topics.iter().filter(|topic| topic.name.as_str() == topic_partition.0);
         let mut partitions = topics.flat_map(|topic| &topic.partitions);
-        let partition = partitions.find(|partition| partition.partition_index == place.1);
+        let partition = partitions.find(|partition| partition.partition_index == topic_partition.1);
         let partition = partition.ok_or("an OffsetFetch response without its partition")?;
         if partition.error_code != 0 {
             return Ok(Err(ErrorCode(partition.error_code)));
         }
         let tag = partition.metadata.as_deref().filter(|_| partition.committed_offset >= 0);
-        ctx.checks.groups.fetched(group, place, *floor, tag)?;
-        found.insert(place.clone(), partition.committed_offset);
+        ctx.checks.groups.fetched(group, topic_partition, *floor, tag)?;
+        found.insert(topic_partition.clone(), partition.committed_offset);
     }
     Ok(Ok(found))
 }
 
-fn fetch(group: &'static str, places: &[Place]) -> OffsetFetchRequest {
-    let topics = places.iter().map(|(topic, index)| {
+fn fetch(group: &'static str, partitions: &[PartitionKey]) -> OffsetFetchRequest {
+    let topics = partitions.iter().map(|(topic, index)| {
         let mut topics = OffsetFetchRequestTopics::default();
         topics.name = TopicName(StrBytes::from_string(topic.clone()));
         topics.partition_indexes = vec![*index];

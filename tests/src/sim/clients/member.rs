@@ -20,7 +20,7 @@ use super::calls::{Calls, Outcome};
 use super::coordination::{Coordination, Floors, commit, committed, fetched};
 use crate::sim::agenda::MS;
 use crate::sim::checks::Checks;
-use crate::sim::groups::{Place, Tag};
+use crate::sim::groups::{PartitionKey, Tag};
 use crate::sim::plan::Plan;
 
 const GROUP: &str = "workers";
@@ -56,7 +56,7 @@ enum Question {
     Heartbeat,
     Leave,
     Fetch(Floors),
-    Commit(BTreeMap<Place, Tag>),
+    Commit(BTreeMap<PartitionKey, Tag>),
     /// Commit for a generation that has ended.
     LateCommit,
 }
@@ -72,7 +72,7 @@ enum Stage {
     Assigned {
         generation: i32,
         /// Assigned partitions with their latest known offsets, which are `None` until they have been read.
-        positions: BTreeMap<Place, Option<i64>>,
+        positions: BTreeMap<PartitionKey, Option<i64>>,
     },
 }
 
@@ -84,9 +84,9 @@ pub struct Member {
     id: String,
     stage: Stage,
     /// Member id, generation and partitions of the latest assignment.
-    last: Option<(String, i32, Vec<Place>)>,
+    last: Option<(String, i32, Vec<PartitionKey>)>,
     /// The same for an earlier assignment that has certainly ended, because a later one is committed.
-    former: Option<(String, i32, Vec<Place>)>,
+    former: Option<(String, i32, Vec<PartitionKey>)>,
 }
 
 impl Member {
@@ -123,7 +123,7 @@ impl Member {
             }
             Stage::Assigned { generation, positions } => {
                 let unread = positions.iter().filter(|(_, position)| position.is_none());
-                let unread: Vec<Place> = unread.map(|(place, _)| place.clone()).collect();
+                let unread: Vec<PartitionKey> = unread.map(|(partition, _)| partition.clone()).collect();
                 let generation = *generation;
                 if unread.is_empty() {
                     self.work(generation, ctx);
@@ -172,11 +172,11 @@ impl Member {
 
     fn commit(&mut self, generation: i32, ctx: &mut Context<'_>) {
         let Stage::Assigned { positions, .. } = &self.stage else { return };
-        let tags: BTreeMap<Place, Tag> = positions
+        let tags: BTreeMap<PartitionKey, Tag> = positions
             .iter()
-            .map(|(place, position)| {
+            .map(|(partition, position)| {
                 let offset = position.map_or(0, |position| position + 1);
-                (place.clone(), Tag { member: self.id.clone(), generation, offset })
+                (partition.clone(), Tag { member: self.id.clone(), generation, offset })
             })
             .collect();
         if tags.is_empty() {
@@ -187,9 +187,10 @@ impl Member {
     }
 
     fn commit_late(&mut self, ctx: &mut Context<'_>) {
-        let Some((member, generation, places)) = self.former.clone() else { return };
+        let Some((member, generation, partitions)) = self.former.clone() else { return };
         let tag = Tag { member, generation, offset: 1_000_000 };
-        let tags: BTreeMap<Place, Tag> = places.into_iter().map(|place| (place, tag.clone())).collect();
+        let tags: BTreeMap<PartitionKey, Tag> =
+            partitions.into_iter().map(|partition| (partition, tag.clone())).collect();
         if tags.is_empty() {
             return;
         }
@@ -239,7 +240,11 @@ impl Member {
             (Question::Commit(tags), ResponseKind::OffsetCommit(response)) => {
                 let code = committed(GROUP, &tags, &response, ctx)?;
                 if code == ErrorCode::NONE {
-                    self.read(tags.into_iter().map(|(place, tag)| (place, tag.offset)).collect());
+                    self.read(
+                        tags.into_iter()
+                            .map(|(topic_partition, tag)| (topic_partition, tag.offset))
+                            .collect(),
+                    );
                 }
                 code
             }
@@ -279,22 +284,22 @@ impl Member {
     fn assigned(&mut self, generation: i32, bytes: &Bytes, ctx: &Context<'_>) -> Result<(), String> {
         ctx.checks.groups.assigned(GROUP, generation, &self.id, bytes)?;
         let partitions = decode_assignment(bytes).map_err(|e| format!("bad assignment: {e}"))?;
-        let places: Vec<Place> =
+        let topic_partitions: Vec<PartitionKey> =
             partitions.into_iter().map(|p| (p.topic.to_string(), p.partition.0)).collect();
-        let now = (self.id.clone(), generation, places.clone());
+        let now = (self.id.clone(), generation, topic_partitions.clone());
         if let Some(last) = self.last.replace(now)
             && (last.1 < generation || self.instance.is_some() && last.0 != self.id)
         {
             self.former = Some(last);
         }
-        let positions = places.into_iter().map(|place| (place, None)).collect();
+        let positions = topic_partitions.into_iter().map(|partition| (partition, None)).collect();
         self.stage = Stage::Assigned { generation, positions };
         Ok(())
     }
 
-    fn read(&mut self, offsets: BTreeMap<Place, i64>) {
+    fn read(&mut self, offsets: BTreeMap<PartitionKey, i64>) {
         if let Stage::Assigned { positions, .. } = &mut self.stage {
-            positions.extend(offsets.into_iter().map(|(place, offset)| (place, Some(offset))));
+            positions.extend(offsets.into_iter().map(|(partition, offset)| (partition, Some(offset))));
         }
     }
 

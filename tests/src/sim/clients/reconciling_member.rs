@@ -14,7 +14,7 @@ use super::calls::{Calls, Outcome};
 use super::coordination::{Coordination, Floors, commit, committed, fetched};
 use crate::sim::agenda::MS;
 use crate::sim::checks::Checks;
-use crate::sim::groups::{Place, Tag};
+use crate::sim::groups::{PartitionKey, Tag};
 
 const GROUP: &str = "crew";
 
@@ -35,13 +35,13 @@ enum Question {
     Heartbeat,
     Leave,
     Fetch(Floors),
-    Commit(BTreeMap<Place, Tag>),
+    Commit(BTreeMap<PartitionKey, Tag>),
     /// Commit for partitions that the member has lost.
     LateCommit,
 }
 
 /// Partitions that a member had in an epoch.
-type Possession = (String, i32, Vec<Place>);
+type Possession = (String, i32, Vec<PartitionKey>);
 
 /// Member of a consumer group.
 pub struct ReconcilingMember {
@@ -52,7 +52,7 @@ pub struct ReconcilingMember {
     id: String,
     epoch: i32,
     /// Assigned partitions with their latest known offsets, which are `None` until they have been read.
-    positions: BTreeMap<Place, Option<i64>>,
+    positions: BTreeMap<PartitionKey, Option<i64>>,
     /// True if the coordinator does not know the member's partitions yet.
     must_report: bool,
     /// True if every heartbeat was answered. A heartbeat without a response can arrive late and report outdated
@@ -90,7 +90,7 @@ impl ReconcilingMember {
             return;
         }
         let unread = self.positions.iter().filter(|(_, position)| position.is_none());
-        let unread: Vec<Place> = unread.map(|(place, _)| place.clone()).collect();
+        let unread: Vec<PartitionKey> = unread.map(|(partition, _)| partition.clone()).collect();
         if self.epoch == OUTSIDE {
             if self.id.is_empty() {
                 self.id = format!("{:x}-{:x}", ctx.index, ctx.chance.below(1 << 40));
@@ -160,11 +160,11 @@ impl ReconcilingMember {
     }
 
     fn commit(&mut self, ctx: &mut Context<'_>) {
-        let tag = |(place, position): (&Place, &Option<i64>)| {
+        let tag = |(partition, position): (&PartitionKey, &Option<i64>)| {
             let offset = position.map_or(0, |position| position + 1);
-            (place.clone(), Tag { member: self.id.clone(), generation: self.epoch, offset })
+            (partition.clone(), Tag { member: self.id.clone(), generation: self.epoch, offset })
         };
-        let tags: BTreeMap<Place, Tag> = self.positions.iter().map(tag).collect();
+        let tags: BTreeMap<PartitionKey, Tag> = self.positions.iter().map(tag).collect();
         if tags.is_empty() {
             return;
         }
@@ -173,9 +173,10 @@ impl ReconcilingMember {
     }
 
     fn commit_late(&mut self, ctx: &mut Context<'_>) {
-        let Some((member, generation, places)) = self.lost.clone() else { return };
+        let Some((member, generation, partitions)) = self.lost.clone() else { return };
         let tag = Tag { member, generation, offset: 1_000_000 };
-        let tags: BTreeMap<Place, Tag> = places.into_iter().map(|place| (place, tag.clone())).collect();
+        let tags: BTreeMap<PartitionKey, Tag> =
+            partitions.into_iter().map(|partition| (partition, tag.clone())).collect();
         let request = RequestKind::OffsetCommit(commit(GROUP, self.instance, &tags));
         self.coordination.ask(Question::LateCommit, OFFSET_COMMIT, request, ctx);
     }
@@ -223,8 +224,9 @@ impl ReconcilingMember {
             (Question::Leave, ResponseKind::ConsumerGroupHeartbeat(response)) => {
                 let code = ErrorCode(response.error_code);
                 if code == ErrorCode::NONE {
-                    let places: Vec<Place> = self.positions.keys().cloned().collect();
-                    self.lost = Some((self.id.clone(), self.epoch, places)).filter(|lost| !lost.2.is_empty());
+                    let topic_partitions: Vec<PartitionKey> = self.positions.keys().cloned().collect();
+                    self.lost = Some((self.id.clone(), self.epoch, topic_partitions))
+                        .filter(|lost| !lost.2.is_empty());
                     self.restart();
                 }
                 code
@@ -241,7 +243,11 @@ impl ReconcilingMember {
             (Question::Commit(tags), ResponseKind::OffsetCommit(response)) => {
                 let code = committed(GROUP, &tags, &response, ctx)?;
                 if code == ErrorCode::NONE {
-                    self.read(tags.into_iter().map(|(place, tag)| (place, tag.offset)).collect());
+                    self.read(
+                        tags.into_iter()
+                            .map(|(topic_partition, tag)| (topic_partition, tag.offset))
+                            .collect(),
+                    );
                 }
                 code
             }
@@ -277,9 +283,9 @@ impl ReconcilingMember {
         let mut before = std::mem::take(&mut self.positions);
         for (topic, index) in partitions {
             let Some(topic) = ctx.checks.image().1.topic(topic) else { continue };
-            let place = (topic.name.to_string(), index);
-            let position = before.remove(&place).flatten();
-            self.positions.insert(place, position);
+            let partition = (topic.name.to_string(), index);
+            let position = before.remove(&partition).flatten();
+            self.positions.insert(partition, position);
         }
         if !before.is_empty() {
             self.given_up = Some((self.id.clone(), epoch, before.into_keys().collect()));
@@ -288,9 +294,9 @@ impl ReconcilingMember {
         Ok(())
     }
 
-    fn read(&mut self, offsets: BTreeMap<Place, i64>) {
-        for (place, offset) in offsets {
-            if let Some(position) = self.positions.get_mut(&place) {
+    fn read(&mut self, offsets: BTreeMap<PartitionKey, i64>) {
+        for (partition, offset) in offsets {
+            if let Some(position) = self.positions.get_mut(&partition) {
                 *position = Some(offset);
             }
         }

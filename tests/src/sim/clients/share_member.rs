@@ -19,7 +19,7 @@ use super::routes::Routes;
 use super::share_session::{Acknowledgements, ShareSession, acknowledged};
 use crate::sim::agenda::MS;
 use crate::sim::checks::{Checks, Leadership};
-use crate::sim::groups::Place;
+use crate::sim::groups::PartitionKey;
 use crate::sim::net::ConnectionId;
 use crate::sim::plan::Plan;
 use crate::sim::share_groups::Acquisition;
@@ -42,7 +42,7 @@ struct Asked {
     at: u64,
     connection: Option<ConnectionId>,
     /// Fetched partitions, each with its leadership if the request went to the current leader.
-    fetched: BTreeMap<Place, Option<Leadership>>,
+    fetched: BTreeMap<PartitionKey, Option<Leadership>>,
     acknowledged: Acknowledgements,
 }
 
@@ -56,7 +56,7 @@ pub struct ShareMember {
     epoch: i32,
     /// True if the member may have missed its latest assignment, which it then requests again.
     is_uncertain: bool,
-    assigned: BTreeSet<Place>,
+    assigned: BTreeSet<PartitionKey>,
     sessions: BTreeMap<i32, ShareSession>,
     in_flight: BTreeMap<u64, Asked>,
     /// No request is sent to a broker before this time.
@@ -92,13 +92,13 @@ impl ShareMember {
         if self.coordination.ready(ctx).is_some() {
             self.work(ctx);
         }
-        let mut wanted: BTreeMap<i32, BTreeSet<Place>> = BTreeMap::new();
+        let mut wanted: BTreeMap<i32, BTreeSet<PartitionKey>> = BTreeMap::new();
         for node in self.sessions.keys() {
             wanted.insert(*node, BTreeSet::new());
         }
-        for place in &self.assigned {
-            match self.routes.leader(&place.0, place.1) {
-                Some(leader) => drop(wanted.entry(leader).or_default().insert(place.clone())),
+        for topic_partition in &self.assigned {
+            match self.routes.leader(&topic_partition.0, topic_partition.1) {
+                Some(leader) => drop(wanted.entry(leader).or_default().insert(topic_partition.clone())),
                 None => self.routes.mark_stale(),
             }
         }
@@ -155,7 +155,7 @@ impl ShareMember {
     }
 
     /// Fetches records from the leader of partitions, or acknowledges earlier ones.
-    fn ask_leader(&mut self, node: i32, wanted: &BTreeSet<Place>, ctx: &mut Context<'_>) {
+    fn ask_leader(&mut self, node: i32, wanted: &BTreeSet<PartitionKey>, ctx: &mut Context<'_>) {
         let session = self.sessions.entry(node).or_default();
         let who = (self.coordination.group, self.id.as_str());
         let acknowledged = session.finish_some(ctx);
@@ -169,8 +169,13 @@ impl ShareMember {
             return self.send(node, request, BTreeMap::new(), acknowledged, ctx);
         }
         let request = session.fetch(who, wanted, &acknowledged, ctx);
-        let leadership = |place: &Place| ctx.checks.leadership(node, &place.0, place.1);
-        let fetched = wanted.iter().map(|place| (place.clone(), leadership(place))).collect();
+        let leadership = |topic_partition: &PartitionKey| {
+            ctx.checks.leadership(node, &topic_partition.0, topic_partition.1)
+        };
+        let fetched = wanted
+            .iter()
+            .map(|topic_partition| (topic_partition.clone(), leadership(topic_partition)))
+            .collect();
         self.send(node, request, fetched, acknowledged, ctx);
     }
 
@@ -178,7 +183,7 @@ impl ShareMember {
         &mut self,
         node: i32,
         request: RequestKind,
-        fetched: BTreeMap<Place, Option<Leadership>>,
+        fetched: BTreeMap<PartitionKey, Option<Leadership>>,
         acknowledged: Acknowledgements,
         ctx: &mut Context<'_>,
     ) {
@@ -245,10 +250,10 @@ impl ShareMember {
         self.is_uncertain = false;
         let Some(assignment) = &response.assignment else { return };
         let topics = assignment.topic_partitions.iter();
-        let places = topics.flat_map(|topic| {
-            topic.partitions.iter().filter_map(|index| place(topic.topic_id, *index, ctx.checks))
+        let partitions = topics.flat_map(|topic| {
+            topic.partitions.iter().filter_map(|index| topic_partition(topic.topic_id, *index, ctx.checks))
         });
-        self.assigned = places.collect();
+        self.assigned = partitions.collect();
     }
 
     fn leader_answered(
@@ -301,19 +306,22 @@ impl ShareMember {
     ) -> Result<(), String> {
         for topic in &response.responses {
             for partition in &topic.partitions {
-                let place = place(topic.topic_id, partition.partition_index, ctx.checks)
+                let topic_partition = topic_partition(topic.topic_id, partition.partition_index, ctx.checks)
                     .ok_or("a ShareFetch response with an unknown topic")?;
-                if let Some(types) = asked.acknowledged.get(&place) {
-                    self.refused(&place, partition.acknowledge_error_code)?;
-                    acknowledged(&place, types, ErrorCode(partition.acknowledge_error_code), ctx);
+                if let Some(types) = asked.acknowledged.get(&topic_partition) {
+                    self.refused(&topic_partition, partition.acknowledge_error_code)?;
+                    acknowledged(&topic_partition, types, ErrorCode(partition.acknowledge_error_code), ctx);
                 }
-                self.refused(&place, partition.error_code)?;
+                self.refused(&topic_partition, partition.error_code)?;
                 let (index, id) = (ctx.index, &self.id);
                 ctx.trace.line(ctx.agenda.now(), || {
                     let codes = (partition.error_code, partition.acknowledge_error_code);
-                    format!("client {index}: {id} got {place:?} {codes:?} {:?}", partition.acquired_records)
+                    format!(
+                        "client {index}: {id} got {topic_partition:?} {codes:?} {:?}",
+                        partition.acquired_records
+                    )
                 });
-                let leadership = asked.fetched.get(&place).copied().flatten();
+                let leadership = asked.fetched.get(&topic_partition).copied().flatten();
                 let by = Arc::new(Acquisition {
                     member: self.id.clone(),
                     asked_at: asked.at,
@@ -321,11 +329,11 @@ impl ShareMember {
                     // A repeated request can move the session to another connection.
                     connection: asked.connection.filter(|_| ctx.plan.net.repeats_per_mille == 0),
                     asked: leadership,
-                    answered: ctx.checks.leadership(asked.node, &place.0, place.1),
+                    answered: ctx.checks.leadership(asked.node, &topic_partition.0, topic_partition.1),
                     lock_duration: ctx.plan.record_lock,
                 });
                 let session = self.sessions.entry(asked.node).or_default();
-                session.receive(&place, partition, &by, ctx)?;
+                session.receive(&topic_partition, partition, &by, ctx)?;
             }
         }
         Ok(())
@@ -339,11 +347,12 @@ impl ShareMember {
     ) -> Result<(), String> {
         for topic in &response.responses {
             for partition in &topic.partitions {
-                let place = place(topic.topic_id, partition.partition_index, ctx.checks);
-                let place = place.ok_or("a ShareAcknowledge response with an unknown topic")?;
-                self.refused(&place, partition.error_code)?;
-                if let Some(types) = asked.acknowledged.get(&place) {
-                    acknowledged(&place, types, ErrorCode(partition.error_code), ctx);
+                let topic_partition = topic_partition(topic.topic_id, partition.partition_index, ctx.checks);
+                let topic_partition =
+                    topic_partition.ok_or("a ShareAcknowledge response with an unknown topic")?;
+                self.refused(&topic_partition, partition.error_code)?;
+                if let Some(types) = asked.acknowledged.get(&topic_partition) {
+                    acknowledged(&topic_partition, types, ErrorCode(partition.error_code), ctx);
                 }
             }
         }
@@ -351,7 +360,7 @@ impl ShareMember {
     }
 
     /// Reacts to the error code for a partition.
-    fn refused(&mut self, place: &Place, code: i16) -> Result<(), String> {
+    fn refused(&mut self, topic_partition: &PartitionKey, code: i16) -> Result<(), String> {
         match ErrorCode(code) {
             // The locks have expired.
             ErrorCode::NONE | ErrorCode::INVALID_RECORD_STATE => Ok(()),
@@ -363,7 +372,7 @@ impl ShareMember {
             }
             code => Err(format!(
                 "{}-{} refused a member of a share group with a fatal error: {code}",
-                place.0, place.1
+                topic_partition.0, topic_partition.1
             )),
         }
     }
@@ -371,9 +380,9 @@ impl ShareMember {
     pub(super) fn unfinished(&self, checks: &Checks, plan: &Plan) -> Option<String> {
         for topic in plan.topics.iter().filter(|topic| !topic.is_compacted) {
             for partition in 0..topic.partitions {
-                let place = (topic.name.to_owned(), partition);
+                let topic_partition = (topic.name.to_owned(), partition);
                 let (from, to) = checks.remaining(topic.name, partition);
-                let left = checks.shares.unfinished(&place, from, to, plan.delivery_limit);
+                let left = checks.shares.unfinished(&topic_partition, from, to, plan.delivery_limit);
                 if let Some(left) = left {
                     let (group, name) = (self.coordination.group, topic.name);
                     return Some(format!(
@@ -388,11 +397,11 @@ impl ShareMember {
 
 /// Notes that the outcome of a request will stay unknown.
 fn lose(asked: &Asked, ctx: &mut Context<'_>) {
-    for place in asked.fetched.keys() {
-        ctx.checks.shares.fetch_lost(place);
+    for topic_partition in asked.fetched.keys() {
+        ctx.checks.shares.fetch_lost(topic_partition);
     }
 }
 
-fn place(topic: Uuid, index: i32, checks: &Checks) -> Option<Place> {
+fn topic_partition(topic: Uuid, index: i32, checks: &Checks) -> Option<PartitionKey> {
     Some((checks.image().1.topic(TopicId(topic))?.name.to_string(), index))
 }

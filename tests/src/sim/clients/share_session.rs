@@ -13,7 +13,7 @@ use kr_wire::messages::share_fetch_response::PartitionData;
 use kr_wire::messages::{GroupId, ShareAcknowledgeRequest, ShareFetchRequest};
 
 use super::Context;
-use crate::sim::groups::Place;
+use crate::sim::groups::PartitionKey;
 use crate::sim::share_groups::Acquisition;
 use crate::sim::truth::values_of;
 
@@ -26,16 +26,16 @@ const RELEASE: i8 = 2;
 const REJECT: i8 = 3;
 
 /// Types of acknowledgements by offset.
-pub type Acknowledgements = BTreeMap<Place, BTreeMap<i64, i8>>;
+pub type Acknowledgements = BTreeMap<PartitionKey, BTreeMap<i64, i8>>;
 
 /// Share session with one broker.
 #[derive(Default)]
 pub struct ShareSession {
     /// Epoch of the next request.
     pub epoch: i32,
-    partitions: BTreeSet<Place>,
+    partitions: BTreeSet<PartitionKey>,
     /// Acquired records that the member has not acknowledged.
-    held: BTreeMap<Place, BTreeSet<i64>>,
+    held: BTreeMap<PartitionKey, BTreeSet<i64>>,
 }
 
 impl ShareSession {
@@ -47,7 +47,7 @@ impl ShareSession {
     /// Selects records to acknowledge, and how. Without faults, the member accepts all of them.
     pub fn finish_some(&mut self, ctx: &mut Context<'_>) -> Acknowledgements {
         let mut selected = Acknowledgements::new();
-        for (place, held) in &mut self.held {
+        for (partition, held) in &mut self.held {
             held.retain(|offset| {
                 let what = match if ctx.is_busy { ctx.chance.below(100) } else { 0 } {
                     0..=74 => ACCEPT,
@@ -55,8 +55,8 @@ impl ShareSession {
                     85..=89 => REJECT,
                     _ => return true,
                 };
-                ctx.checks.shares.acknowledge(place, Offset(*offset), what != RELEASE);
-                selected.entry(place.clone()).or_default().insert(*offset, what);
+                ctx.checks.shares.acknowledge(partition, Offset(*offset), what != RELEASE);
+                selected.entry(partition.clone()).or_default().insert(*offset, what);
                 false
             });
         }
@@ -67,7 +67,7 @@ impl ShareSession {
     pub fn fetch(
         &mut self,
         (group, member): (&'static str, &str),
-        wanted: &BTreeSet<Place>,
+        wanted: &BTreeSet<PartitionKey>,
         acknowledged: &Acknowledgements,
         ctx: &mut Context<'_>,
     ) -> RequestKind {
@@ -80,9 +80,9 @@ impl ShareSession {
             .with_max_records(ctx.chance.between(1, 60) as i32)
             .with_batch_size(ctx.chance.between(1, 60) as i32)
             .with_share_acquire_mode(ctx.chance.below(2) as i8);
-        let added = wanted.iter().filter(|place| !self.partitions.contains(*place));
-        for place in added.chain(acknowledged.keys()).collect::<BTreeSet<_>>() {
-            let batches = acknowledged.get(place).map(runs).unwrap_or_default().into_iter();
+        let added = wanted.iter().filter(|topic_partition| !self.partitions.contains(*topic_partition));
+        for topic_partition in added.chain(acknowledged.keys()).collect::<BTreeSet<_>>() {
+            let batches = acknowledged.get(topic_partition).map(runs).unwrap_or_default().into_iter();
             let batches = batches.map(|(first, last, types)| {
                 fetch::AcknowledgementBatch::default()
                     .with_first_offset(first)
@@ -90,14 +90,16 @@ impl ShareSession {
                     .with_acknowledge_types(types)
             });
             let partition = fetch::FetchPartition::default()
-                .with_partition_index(place.1)
+                .with_partition_index(topic_partition.1)
                 .with_acknowledgement_batches(batches.collect());
-            let topic = fetch::FetchTopic::default().with_topic_id(id_of(place, ctx));
+            let topic = fetch::FetchTopic::default().with_topic_id(id_of(topic_partition, ctx));
             request.topics.push(topic.with_partitions(vec![partition]));
         }
-        for place in self.partitions.iter().filter(|place| !wanted.contains(*place)) {
-            let topic = fetch::ForgottenTopic::default().with_topic_id(id_of(place, ctx));
-            request.forgotten_topics_data.push(topic.with_partitions(vec![place.1]));
+        for topic_partition in
+            self.partitions.iter().filter(|topic_partition| !wanted.contains(*topic_partition))
+        {
+            let topic = fetch::ForgottenTopic::default().with_topic_id(id_of(topic_partition, ctx));
+            request.forgotten_topics_data.push(topic.with_partitions(vec![topic_partition.1]));
         }
         self.partitions.clone_from(wanted);
         self.epoch += 1;
@@ -112,7 +114,7 @@ impl ShareSession {
         ends: bool,
         ctx: &Context<'_>,
     ) -> RequestKind {
-        let topics = acknowledged.iter().map(|(place, types)| {
+        let topics = acknowledged.iter().map(|(topic_partition, types)| {
             let batches = runs(types).into_iter().map(|(first, last, types)| {
                 acknowledge::AcknowledgementBatch::default()
                     .with_first_offset(first)
@@ -120,9 +122,9 @@ impl ShareSession {
                     .with_acknowledge_types(types)
             });
             let partition = acknowledge::AcknowledgePartition::default()
-                .with_partition_index(place.1)
+                .with_partition_index(topic_partition.1)
                 .with_acknowledgement_batches(batches.collect());
-            let topic = acknowledge::AcknowledgeTopic::default().with_topic_id(id_of(place, ctx));
+            let topic = acknowledge::AcknowledgeTopic::default().with_topic_id(id_of(topic_partition, ctx));
             topic.with_partitions(vec![partition])
         });
         let request = ShareAcknowledgeRequest::default()
@@ -140,7 +142,7 @@ impl ShareSession {
     /// Fails if the response does not contain them, or if the member must not receive them.
     pub fn receive(
         &mut self,
-        place: &Place,
+        partition: &PartitionKey,
         found: &PartitionData,
         by: &Arc<Acquisition>,
         ctx: &mut Context<'_>,
@@ -153,12 +155,12 @@ impl ShareSession {
         for range in &found.acquired_records {
             for offset in range.first_offset..=range.last_offset {
                 let value = values.get(&offset).ok_or_else(|| {
-                    format!("I23: {place:?}: record {offset} was acquired, but is not in the response")
+                    format!("I23: {partition:?}: record {offset} was acquired, but is not in the response")
                 })?;
-                ctx.checks.consumed(&place.0, place.1, offset, *value)?;
+                ctx.checks.consumed(&partition.0, partition.1, offset, *value)?;
                 let (shares, deliveries) = (&mut ctx.checks.shares, range.delivery_count);
-                shares.delivered(place, Offset(offset), deliveries, by, ctx.net)?;
-                self.held.entry(place.clone()).or_default().insert(offset);
+                shares.delivered(partition, Offset(offset), deliveries, by, ctx.net)?;
+                self.held.entry(partition.clone()).or_default().insert(offset);
             }
         }
         Ok(())
@@ -166,16 +168,21 @@ impl ShareSession {
 }
 
 /// Notes the outcome of the acknowledgements for a partition.
-pub fn acknowledged(place: &Place, types: &BTreeMap<i64, i8>, code: ErrorCode, ctx: &mut Context<'_>) {
+pub fn acknowledged(
+    partition: &PartitionKey,
+    types: &BTreeMap<i64, i8>,
+    code: ErrorCode,
+    ctx: &mut Context<'_>,
+) {
     let now = ctx.agenda.now();
     // A repeated request may have been served before.
     let is_only_request = ctx.plan.net.repeats_per_mille == 0;
     for (offset, _) in types.iter().filter(|(_, what)| **what != RELEASE) {
         match code {
-            ErrorCode::NONE => ctx.checks.shares.finished(place, Offset(*offset), now),
+            ErrorCode::NONE => ctx.checks.shares.finished(partition, Offset(*offset), now),
             // The locks have expired. After other errors, the acknowledgement may have been saved.
             ErrorCode::INVALID_RECORD_STATE if is_only_request => {
-                ctx.checks.shares.refused(place, Offset(*offset));
+                ctx.checks.shares.refused(partition, Offset(*offset));
             }
             _ => {}
         }
@@ -197,7 +204,7 @@ fn runs(types: &BTreeMap<i64, i8>) -> Vec<(i64, i64, Vec<i8>)> {
     runs
 }
 
-fn id_of(place: &Place, ctx: &Context<'_>) -> Uuid {
-    let topic = ctx.checks.image().1.topic_by_name(&place.0);
+fn id_of(partition: &PartitionKey, ctx: &Context<'_>) -> Uuid {
+    let topic = ctx.checks.image().1.topic_by_name(&partition.0);
     topic.map(|topic| topic.id).unwrap_or(TopicId::ZERO).0
 }

@@ -55,23 +55,23 @@ impl ClusterState {
     }
 
     /// Returns the state of a partition, or `None` if it does not exist.
-    pub fn health(&self, place: &TopicPartition) -> Option<Health> {
-        let topic = &self.topic(&place.topic)?.columns;
-        let partition = topic.partition(place.partition)?;
-        Some(Health::of(&partition, &self.criteria_of(topic).of(place.partition)))
+    pub fn health(&self, topic_partition: &TopicPartition) -> Option<Health> {
+        let topic = &self.topic(&topic_partition.topic)?.columns;
+        let partition = topic.partition(topic_partition.partition)?;
+        Some(Health::of(&partition, &self.criteria_of(topic).of(topic_partition.partition)))
     }
 
     /// Returns the effective `min.insync.replicas` of a partition, if known.
-    pub fn min_isr(&self, place: &TopicPartition) -> Option<i32> {
-        let topic = &self.topic(&place.topic)?.columns;
-        let partition = topic.partition(place.partition)?;
+    pub fn min_isr(&self, topic_partition: &TopicPartition) -> Option<i32> {
+        let topic = &self.topic(&topic_partition.topic)?.columns;
+        let partition = topic.partition(topic_partition.partition)?;
         Some(self.configured_min_isr(topic)?.of(partition.replicas.len()))
     }
 
     /// Returns the reassignment of a partition, if one is in progress.
-    pub fn reassignment(&self, place: &TopicPartition) -> Option<&OngoingReassignment> {
+    pub fn reassignment(&self, partition: &TopicPartition) -> Option<&OngoingReassignment> {
         let all = self.reassignments();
-        all.binary_search_by(|moving| moving.place.cmp(place)).ok().map(|index| &all[index])
+        all.binary_search_by(|moving| moving.topic_partition.cmp(partition)).ok().map(|index| &all[index])
     }
 
     /// Returns the partitions that are being reassigned, in order; empty if the cluster does not report them.
@@ -81,8 +81,9 @@ impl ClusterState {
 
     fn criteria_of(&self, topic: &TopicColumns) -> TopicCriteria {
         let all = self.reassignments();
-        let first = all.partition_point(|moving| moving.place.topic < topic.name);
-        let count = all[first..].iter().take_while(|moving| moving.place.topic == topic.name).count();
+        let first = all.partition_point(|moving| moving.topic_partition.topic < topic.name);
+        let count =
+            all[first..].iter().take_while(|moving| moving.topic_partition.topic == topic.name).count();
         let reassignments = (count > 0).then(|| Arc::from(&all[first..first + count]));
         TopicCriteria { min_isr: self.configured_min_isr(topic), reassignments }
     }
@@ -115,15 +116,18 @@ impl ClusterState {
     /// Updates reassignments. Topics whose reassignments started, changed or ended are counted again.
     pub(super) fn observe_moving(&mut self, mut seen: ObservedValue<Known<Vec<OngoingReassignment>>>) {
         if let Ok(moving) = &mut seen.value {
-            moving.sort_unstable_by(|left, right| left.place.cmp(&right.place));
+            moving.sort_unstable_by(|left, right| left.topic_partition.cmp(&right.topic_partition));
         }
         let before = self.moving.replace(seen);
         let before = before.and_then(|seen| seen.value.ok()).unwrap_or_default();
         if before.as_slice() == self.reassignments() {
             return;
         }
-        let mut topics: Vec<Arc<str>> =
-            before.iter().chain(self.reassignments()).map(|moving| moving.place.topic.clone()).collect();
+        let mut topics: Vec<Arc<str>> = before
+            .iter()
+            .chain(self.reassignments())
+            .map(|moving| moving.topic_partition.topic.clone())
+            .collect();
         topics.dedup();
         topics.iter().for_each(|topic| self.recount_topic(topic));
     }

@@ -38,7 +38,7 @@ fn topics(at: i64, topics: Vec<Arc<TopicColumns>>) -> Msg {
 
 fn ends(at: i64, end: i64) -> Msg {
     let ends = PartitionEnds {
-        place: TopicPartition::new("t", PartitionId(0)),
+        topic_partition: TopicPartition::new("t", PartitionId(0)),
         high_watermark: Ok(Offset(end)),
         start: Err(UnknownReason::NotAsked),
         ends: vec![

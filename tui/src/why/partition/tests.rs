@@ -37,9 +37,16 @@ fn shut_down_broker_did_not_miss_heartbeats() {
     let (evidence, _) = told(events.clone());
     assert_eq!(evidence, "the controller fenced broker 2: it was shut down, or sent no heartbeat in time");
     // A broker that shuts down has already handed over its leaderships.
-    let place = TopicPartition::new("orders", PartitionId(0));
+    let topic_partition = TopicPartition::new("orders", PartitionId(0));
     let (from, to) = (Some(NodeId(2)), Some(NodeId(1)));
-    let lead = Change::Leader { place, from, to, from_epoch: None, to_epoch: None, is_unclean: Some(false) };
+    let lead = Change::Leader {
+        topic_partition,
+        from,
+        to,
+        from_epoch: None,
+        to_epoch: None,
+        is_unclean: Some(false),
+    };
     events.push(event(2, lead));
     let (evidence, _) = told(events);
     assert_eq!(evidence, "the controller fenced broker 2: no heartbeat in time");
@@ -71,8 +78,8 @@ fn with_an_empty_isr_eligible_replicas_should_be_started() {
     let topics = Topics { is_complete: true, topics: vec![Arc::new(topic)], gone: Vec::new() };
     let mut world = ClusterState::default();
     world.observe(Observation::Topics(ObservedValue::new(topics, Time(1), Source::Metadata)));
-    let place = TopicPartition::new("orders", PartitionId(0));
-    let next = |world: &ClusterState| explain(world, &place).remove(0).next.remove(0);
+    let topic_partition = TopicPartition::new("orders", PartitionId(0));
+    let next = |world: &ClusterState| explain(world, &topic_partition).remove(0).next.remove(0);
     let broker = |id| Broker { id, address: "h:1".into(), rack: None, is_fenced: true, epoch: None };
     let cluster = Cluster {
         id: None,
@@ -85,12 +92,12 @@ fn with_an_empty_isr_eligible_replicas_should_be_started() {
     world.observe(Observation::Cluster(ObservedValue::new(cluster, Time(1), Source::Cluster)));
     assert_eq!(next(&world), "bring brokers 1,2,3 back, first the one that stopped last");
     let eligible = Ok(vec![NodeId(2), NodeId(3)]);
-    let elr = PartitionElr { place: place.clone(), eligible, last_known: Ok(Vec::new()) };
+    let elr = PartitionElr { topic_partition: topic_partition.clone(), eligible, last_known: Ok(Vec::new()) };
     world.observe(Observation::Elr(ObservedValue::new(vec![elr], Time(1), Source::MetadataLog)));
     assert_eq!(next(&world), "bring one of brokers 2,3 back");
     let mut next_for_1 = |reach| {
         world.observe(Observation::Reach(ObservedValue::new((NodeId(1), reach), Time(1), Source::Probe)));
-        explain(&world, &place).remove(1).next
+        explain(&world, &topic_partition).remove(1).next
     };
     assert_eq!(next_for_1(Reachability::Refused), ["start broker 1"]);
     let answers = Reachability::Answers(std::time::Duration::ZERO);
@@ -101,7 +108,7 @@ fn nodes(ids: &[i32]) -> Vec<NodeId> {
     ids.iter().copied().map(NodeId).collect()
 }
 
-fn place() -> TopicPartition {
+fn topic_partition() -> TopicPartition {
     TopicPartition::new("orders", PartitionId(0))
 }
 
@@ -125,7 +132,7 @@ fn next_failure_includes_requests_that_are_already_rejected() {
             let config = TopicConfig { topic: "orders".into(), min_isr: Ok(min), overrides: Vec::new() };
             world.observe(Observation::Configs(ObservedValue::new(vec![config], Time(1), Source::Configs)));
         }
-        next_failure(&world, &place()).unwrap()
+        next_failure(&world, &topic_partition()).unwrap()
     };
     let one = Some(1);
     assert_eq!(
@@ -157,7 +164,11 @@ fn next_failure_includes_requests_that_are_already_rejected() {
 #[test]
 fn replica_being_added_is_not_missing() {
     let mut world = world_of(Some(1), &[1, 2], &[4, 1, 2]);
-    let moving = OngoingReassignment { place: place(), adding: nodes(&[4]), removing: nodes(&[2]) };
+    let moving = OngoingReassignment {
+        topic_partition: topic_partition(),
+        adding: nodes(&[4]),
+        removing: nodes(&[2]),
+    };
     world.observe(Observation::OngoingReassignment(ObservedValue::new(
         Ok(vec![moving]),
         Time(1),
@@ -165,13 +176,13 @@ fn replica_being_added_is_not_missing() {
     )));
     let end = |offset| Ok(kr_wire::ids::Offset(offset));
     let ends = PartitionEnds {
-        place: place(),
+        topic_partition: topic_partition(),
         high_watermark: end(900),
         start: end(0),
         ends: vec![(NodeId(1), end(900)), (NodeId(4), end(300))],
     };
     world.observe(Observation::Ends(ObservedValue::new(vec![ends], Time(1), Source::ListOffsets)));
-    let findings = explain(&world, &place());
+    let findings = explain(&world, &topic_partition());
     assert_eq!(findings.iter().map(|finding| finding.rule).collect::<Vec<_>>(), ["R6"]);
     assert_eq!(findings[0].evidence[1].text, "broker 4 still has 600 records to copy");
 }

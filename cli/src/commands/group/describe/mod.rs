@@ -213,7 +213,8 @@ impl Description {
 
 impl MemberRow {
     fn of(member: GroupMember) -> Self {
-        let names = |places: Vec<TopicPartition>| places.iter().map(TopicPartition::to_string).collect();
+        let names =
+            |partitions: Vec<TopicPartition>| partitions.iter().map(TopicPartition::to_string).collect();
         Self {
             member_id: member.id,
             instance_id: member.instance_id,
@@ -233,8 +234,8 @@ impl MemberRow {
 
 fn topic_rows(positions: &Positions) -> Vec<GroupTopicRow> {
     let mut topics: BTreeMap<&str, Vec<(&TopicPartition, &Position)>> = BTreeMap::new();
-    for (place, position) in positions {
-        topics.entry(&place.topic).or_default().push((place, position));
+    for (partition, position) in positions {
+        topics.entry(&partition.topic).or_default().push((partition, position));
     }
     let row = |(topic, positions): (&str, Vec<(&TopicPartition, &Position)>)| GroupTopicRow {
         topic: topic.to_owned(),
@@ -248,18 +249,19 @@ fn topic_rows(positions: &Positions) -> Vec<GroupTopicRow> {
 fn offset_rows(group: &GroupDescription, positions: &Positions) -> Vec<OffsetRow> {
     let mut owners: BTreeMap<&TopicPartition, Vec<&GroupMember>> = BTreeMap::new();
     for member in &group.members {
-        for place in member.assignment.iter().flatten() {
-            owners.entry(place).or_default().push(member);
+        for topic_partition in member.assignment.iter().flatten() {
+            owners.entry(topic_partition).or_default().push(member);
         }
     }
     let number = |offset: Option<Offset>| offset.map(|offset| offset.0);
-    let row = |(place, position): (&TopicPartition, &Position)| {
+    let row = |(topic_partition, position): (&TopicPartition, &Position)| {
         let committed = position.committed.as_ref();
         // Several members of a share group may read the same partition.
-        let owner = owners.get(place).filter(|members| members.len() == 1).map(|members| members[0]);
+        let owner =
+            owners.get(topic_partition).filter(|members| members.len() == 1).map(|members| members[0]);
         OffsetRow {
-            topic: place.topic.to_string(),
-            partition: place.partition.0,
+            topic: topic_partition.topic.to_string(),
+            partition: topic_partition.partition.0,
             committed: number(position.offset()),
             committed_leader_epoch: committed.and_then(|found| found.leader_epoch).map(|epoch| epoch.0),
             metadata: committed.map(|found| found.metadata.clone()),
@@ -272,8 +274,8 @@ fn offset_rows(group: &GroupDescription, positions: &Positions) -> Vec<OffsetRow
             host: owner.map(|member| member.host.clone()),
         }
     };
-    let is_listed = |(place, position): &(&TopicPartition, &Position)| {
-        position.committed.is_some() || owners.contains_key(place)
+    let is_listed = |(topic_partition, position): &(&TopicPartition, &Position)| {
+        position.committed.is_some() || owners.contains_key(topic_partition)
     };
     positions.iter().filter(is_listed).map(row).collect()
 }

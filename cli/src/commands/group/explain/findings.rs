@@ -136,7 +136,7 @@ fn truncate_evidence(mut evidence: Vec<String>) -> Vec<String> {
 
 /// Returns true if a committed offset changed between the observations.
 fn commits(case: &GroupEvidence) -> bool {
-    case.second.positions.keys().any(|place| case.has_moved(place))
+    case.second.positions.keys().any(|partition| case.has_moved(partition))
 }
 
 fn no_members(case: &GroupEvidence) -> Option<Finding> {
@@ -151,7 +151,8 @@ fn no_members(case: &GroupEvidence) -> Option<Finding> {
         let advice = "its consumers assign partitions themselves, or its offsets were reset";
         return note("no-members", "no members, but its committed offsets change", evidence, advice);
     }
-    let has_records = |place| observation.lag(place) > Some(0) && !case.only_markers.contains(place);
+    let has_records =
+        |partition| observation.lag(partition) > Some(0) && !case.only_markers.contains(partition);
     lag.at_least()?;
     match (observation.positions.keys().any(has_records), lag.exact().is_some() && case.hidden.is_none()) {
         (false, true) => note("no-members", "no members", evidence, "no unread records: nothing to do"),
@@ -238,16 +239,16 @@ fn waits_for(member: &GroupMember, observation: &GroupObservation) -> Vec<String
     let assigned: BTreeSet<&TopicPartition> = assignment.iter().collect();
     let owners = observation.owners();
     let mut missing: BTreeMap<Option<&str>, Vec<&TopicPartition>> = BTreeMap::new();
-    for place in target.iter().filter(|place| !assigned.contains(place)) {
-        missing.entry(owners.get(place).copied()).or_default().push(place);
+    for partition in target.iter().filter(|partition| !assigned.contains(partition)) {
+        missing.entry(owners.get(partition).copied()).or_default().push(partition);
     }
-    let line = |(owner, places): (Option<&str>, Vec<&TopicPartition>)| {
-        let places =
-            truncate_evidence(places.into_iter().map(TopicPartition::to_string).collect()).join(", ");
+    let line = |(owner, partitions): (Option<&str>, Vec<&TopicPartition>)| {
+        let partitions =
+            truncate_evidence(partitions.into_iter().map(TopicPartition::to_string).collect()).join(", ");
         match owner {
-            Some(owner) => format!("member {} waits for {places}, which {owner} still reads", member.id),
+            Some(owner) => format!("member {} waits for {partitions}, which {owner} still reads", member.id),
             // Coordinators do not report which member still has to give up a partition.
-            None => format!("member {} waits for {places}, which a member has yet to give up", member.id),
+            None => format!("member {} waits for {partitions}, which a member has yet to give up", member.id),
         }
     };
     missing.into_iter().map(line).collect()
@@ -256,8 +257,9 @@ fn waits_for(member: &GroupMember, observation: &GroupObservation) -> Vec<String
 fn no_leader(case: &GroupEvidence) -> Option<Finding> {
     let observation = &case.second;
     let lost = observation.positions.iter().filter(|(_, position)| position.log.end.is_none());
-    let lost = lost.filter(|(place, _)| !case.unreadable.contains_key(place));
-    let evidence: Vec<String> = lost.map(|(place, _)| format!("{place}: log end offset unknown")).collect();
+    let lost = lost.filter(|(partition, _)| !case.unreadable.contains_key(partition));
+    let evidence: Vec<String> =
+        lost.map(|(partition, _)| format!("{partition}: log end offset unknown")).collect();
     problem(
         "no-leader",
         format!("{} cannot be read", counted(evidence.len(), "partition")),
@@ -270,7 +272,7 @@ fn unreadable(case: &GroupEvidence) -> Option<Finding> {
     note(
         "unreadable",
         format!("the lag in {} is unknown", counted(case.unreadable.len(), "partition")),
-        case.unreadable.iter().map(|(place, why)| format!("{place}: {why}")).collect(),
+        case.unreadable.iter().map(|(partition, why)| format!("{partition}: {why}")).collect(),
         "the members may still be able to read them",
     )
 }
@@ -287,15 +289,17 @@ fn hidden_topics(case: &GroupEvidence) -> Option<Finding> {
 fn out_of_range(case: &GroupEvidence) -> Option<Finding> {
     let observation = &case.second;
     let mut evidence = Vec::new();
-    for place in observation.positions.keys() {
-        let (Some(committed), log) = (observation.committed(place), observation.log(place)) else { continue };
+    for partition in observation.positions.keys() {
+        let (Some(committed), log) = (observation.committed(partition), observation.log(partition)) else {
+            continue;
+        };
         if let Some(start) = log.start.filter(|start| committed < *start) {
             let gone = start - committed;
             evidence.push(format!(
-                "{place}: committed {committed}, but the log starts at {start}; {gone} were deleted"
+                "{partition}: committed {committed}, but the log starts at {start}; {gone} were deleted"
             ));
         } else if let Some(end) = log.end.filter(|end| committed > *end) {
-            evidence.push(format!("{place}: committed {committed}, but the log ends at {end}"));
+            evidence.push(format!("{partition}: committed {committed}, but the log ends at {end}"));
         }
     }
     problem(
@@ -322,8 +326,8 @@ fn unassigned(case: &GroupEvidence) -> Option<Finding> {
     let owners = observation.owners();
     let all = case.subscribed.values().flatten();
     let evidence: Vec<String> = all
-        .filter(|place| !owners.contains_key(place))
-        .map(|place| format!("{place} is not assigned"))
+        .filter(|partition| !owners.contains_key(partition))
+        .map(|partition| format!("{partition} is not assigned"))
         .collect();
     problem(
         "unassigned",
@@ -337,10 +341,11 @@ fn never_committed(case: &GroupEvidence) -> Option<Finding> {
     let observation = &case.second;
     let owners = observation.owners();
     let silent = observation.positions.iter().filter(|(_, position)| position.committed.is_none());
-    let with_records = silent.filter_map(|(place, position)| {
+    let with_records = silent.filter_map(|(partition, position)| {
         let records = position.log.end? - position.log.start?;
-        let member = owners.get(place).map(|member| format!(", read by {member}")).unwrap_or_default();
-        (records > 0).then(|| format!("{place}: no committed offset, {}{member}", counted(records, "record")))
+        let member = owners.get(partition).map(|member| format!(", read by {member}")).unwrap_or_default();
+        (records > 0)
+            .then(|| format!("{partition}: no committed offset, {}{member}", counted(records, "record")))
     });
     let evidence: Vec<String> = with_records.collect();
     note(

@@ -192,15 +192,15 @@ async fn observe(
     let subscriptions =
         groups.iter().map(|(name, group)| (name.clone(), Subscription::from(group))).collect();
     let consumed = successes(client.consumed_partitions(&subscriptions, None).await?, failures);
-    let has_silent_leader = |place: &TopicPartition| {
-        let leader = client.view().leader(&place.topic, place.partition);
+    let has_silent_leader = |topic_partition: &TopicPartition| {
+        let leader = client.view().leader(&topic_partition.topic, topic_partition.partition);
         leader.is_some_and(|(leader, _)| silent.contains(&leader))
     };
     let mut asked: BTreeMap<String, ConsumedPartitions> = BTreeMap::new();
     let mut skipped: BTreeMap<String, ConsumedPartitions> = BTreeMap::new();
     for (name, partitions) in consumed {
         let (unreachable, reachable): (ConsumedPartitions, ConsumedPartitions) =
-            partitions.into_iter().partition(|(place, _)| has_silent_leader(place));
+            partitions.into_iter().partition(|(topic_partition, _)| has_silent_leader(topic_partition));
         asked.insert(name.clone(), reachable);
         skipped.insert(name, unreachable);
     }
@@ -208,8 +208,8 @@ async fn observe(
     let at_ms = Timestamp::now().as_millisecond();
     let observed = groups.into_iter().filter_map(|(name, group)| {
         let mut positions = positions.remove(&name)?;
-        for (place, committed) in skipped.remove(&name)? {
-            positions.insert(place, Position { committed, ..Position::default() });
+        for (topic_partition, committed) in skipped.remove(&name)? {
+            positions.insert(topic_partition, Position { committed, ..Position::default() });
         }
         Some((name, GroupObservation { at_ms, group, positions }))
     });
@@ -224,7 +224,11 @@ fn subscribed_topics(case: &GroupEvidence) -> impl Iterator<Item = &str> {
 }
 
 fn partitions_without_end(case: &GroupEvidence) -> impl Iterator<Item = &TopicPartition> {
-    case.second.positions.iter().filter(|(_, position)| position.log.end.is_none()).map(|(place, _)| place)
+    case.second
+        .positions
+        .iter()
+        .filter(|(_, position)| position.log.end.is_none())
+        .map(|(partition, _)| partition)
 }
 
 /// Describes the subscribed topics, and those with a partition whose end is unknown.
@@ -234,7 +238,9 @@ async fn describe_topics(
 ) -> Result<Topics, Error> {
     let mut names: BTreeSet<&str> = BTreeSet::new();
     for case in cases {
-        names.extend(subscribed_topics(case).chain(partitions_without_end(case).map(|place| &*place.topic)));
+        names.extend(
+            subscribed_topics(case).chain(partitions_without_end(case).map(|partition| &*partition.topic)),
+        );
     }
     if names.is_empty() {
         return Ok(Topics::new());
@@ -246,42 +252,46 @@ async fn describe_topics(
 fn add_topics(case: &mut GroupEvidence, topics: &Topics) {
     let partitions = |name: &str| {
         let topic = topics.get(name)?.as_ref().ok()?;
-        let places = topic.partitions.iter().map(|partition| TopicPartition::new(name, partition.id));
-        Some((name.to_owned(), places.collect()))
+        let topic_partitions =
+            topic.partitions.iter().map(|partition| TopicPartition::new(name, partition.id));
+        Some((name.to_owned(), topic_partitions.collect()))
     };
     let names: BTreeSet<&str> = subscribed_topics(case).collect();
     case.subscribed = names.into_iter().filter_map(partitions).collect();
-    let reason = |place: &TopicPartition| match topics.get(&*place.topic)? {
-        Ok(topic) => {
-            Some(format!("its leader, broker {}, does not answer", topic.partition(place.partition)?.leader?))
-        }
+    let reason = |topic_partition: &TopicPartition| match topics.get(&*topic_partition.topic)? {
+        Ok(topic) => Some(format!(
+            "its leader, broker {}, does not answer",
+            topic.partition(topic_partition.partition)?.leader?
+        )),
         Err(error) => error.unknown_resource().is_none().then(|| with_causes(error)),
     };
-    case.unreadable =
-        partitions_without_end(case).filter_map(|place| Some((place.clone(), reason(place)?))).collect();
+    case.unreadable = partitions_without_end(case)
+        .filter_map(|topic_partition| Some((topic_partition.clone(), reason(topic_partition)?)))
+        .collect();
 }
 
 /// Adds the producers with open transactions, and the partitions in which only the ends of transactions are unread.
 async fn add_transactions(case: &mut GroupEvidence, client: &Client) {
     let (mut held, mut resting) = (BTreeSet::new(), BTreeMap::new());
-    for (place, position) in &case.second.positions {
+    for (partition, position) in &case.second.positions {
         let log = position.log;
         if log.stable_end.zip(log.end).is_some_and(|(stable, end)| stable < end) {
-            held.insert(place.clone());
-        } else if position.lag().is_some_and(|lag| (1..=MARKERS_MAX).contains(&lag)) && !case.has_moved(place)
+            held.insert(partition.clone());
+        } else if position.lag().is_some_and(|lag| (1..=MARKERS_MAX).contains(&lag))
+            && !case.has_moved(partition)
         {
-            resting.extend(position.offset().map(|offset| (place.clone(), offset)));
+            resting.extend(position.offset().map(|offset| (partition.clone(), offset)));
         }
     }
-    for (place, producers) in client.describe_producers(&held, None).await {
+    for (partition, producers) in client.describe_producers(&held, None).await {
         let mut producers: Vec<ActiveProducer> = producers.unwrap_or_default();
         producers.retain(|producer| producer.transaction_start.is_some());
-        case.open.insert(place, producers);
+        case.open.insert(partition, producers);
     }
-    for (place, next) in client.record_times(&resting, IsolationLevel::ReadCommitted).await {
-        let end = case.first.log(&place).end;
+    for (partition, next) in client.record_times(&resting, IsolationLevel::ReadCommitted).await {
+        let end = case.first.log(&partition).end;
         if next.is_ok_and(|next| next.is_none_or(|record| Some(record.offset) >= end)) {
-            case.only_markers.insert(place);
+            case.only_markers.insert(partition);
         }
     }
 }

@@ -21,8 +21,8 @@ pub struct GroupObservation {
 
 impl GroupObservation {
     /// Returns the lag in a partition.
-    pub fn lag(&self, place: &TopicPartition) -> Option<i64> {
-        self.positions.get(place).and_then(Position::lag)
+    pub fn lag(&self, partition: &TopicPartition) -> Option<i64> {
+        self.positions.get(partition).and_then(Position::lag)
     }
 
     /// Returns the total lag of the group.
@@ -31,27 +31,27 @@ impl GroupObservation {
     }
 
     /// Returns the committed offset of a partition.
-    pub fn committed(&self, place: &TopicPartition) -> Option<Offset> {
-        self.positions.get(place).and_then(Position::offset)
+    pub fn committed(&self, partition: &TopicPartition) -> Option<Offset> {
+        self.positions.get(partition).and_then(Position::offset)
     }
 
     /// Returns the bounds of a partition's log.
-    pub fn log(&self, place: &TopicPartition) -> LogRange {
-        self.positions.get(place).map(|position| position.log).unwrap_or_default()
+    pub fn log(&self, partition: &TopicPartition) -> LogRange {
+        self.positions.get(partition).map(|position| position.log).unwrap_or_default()
     }
 
     /// Returns the lag and the end of a partition, if both are known.
-    pub fn sample(&self, place: &TopicPartition) -> Option<LagSample> {
-        Some(LagSample { at_ms: self.at_ms, lag: self.lag(place)?, end: self.log(place).end?.0 })
+    pub fn sample(&self, partition: &TopicPartition) -> Option<LagSample> {
+        Some(LagSample { at_ms: self.at_ms, lag: self.lag(partition)?, end: self.log(partition).end?.0 })
     }
 
     /// Returns the client id of the member that reads each assigned partition.
     pub fn owners(&self) -> BTreeMap<&TopicPartition, &str> {
         let members = self.group.members.iter();
-        let places = members.flat_map(|member| {
-            member.assignment.iter().flatten().map(move |place| (place, member.client_id.as_str()))
+        let partitions = members.flat_map(|member| {
+            member.assignment.iter().flatten().map(move |partition| (partition, member.client_id.as_str()))
         });
-        places.collect()
+        partitions.collect()
     }
 
     /// Returns the ids of the members.
@@ -123,8 +123,9 @@ impl GroupEvidence {
     }
 
     /// Returns true if the committed offset of a partition changed.
-    pub fn has_moved(&self, place: &TopicPartition) -> bool {
-        self.observations().any(|observation| observation.committed(place) != self.second.committed(place))
+    pub fn has_moved(&self, partition: &TopicPartition) -> bool {
+        self.observations()
+            .any(|observation| observation.committed(partition) != self.second.committed(partition))
     }
 }
 
@@ -132,11 +133,14 @@ impl GroupEvidence {
 /// next commit may be due in a moment: only a third observation shows whether the group is slow or stuck.
 pub fn needs_third_observation(first: &GroupObservation, second: &GroupObservation) -> bool {
     let owners = second.owners();
-    second.positions.keys().any(|place| {
-        let is_read = owners.contains_key(place) || first.committed(place) != second.committed(place);
-        let has_grown = match (first.lag(place), second.lag(place)) {
+    second.positions.keys().any(|partition| {
+        let is_read =
+            owners.contains_key(partition) || first.committed(partition) != second.committed(partition);
+        let has_grown = match (first.lag(partition), second.lag(partition)) {
             (Some(before), Some(after)) => after > before,
-            _ => second.committed(place).is_none() && first.log(place).end < second.log(place).end,
+            _ => {
+                second.committed(partition).is_none() && first.log(partition).end < second.log(partition).end
+            }
         };
         is_read && has_grown
     })

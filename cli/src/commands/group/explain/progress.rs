@@ -8,8 +8,8 @@ use super::findings::{Finding, note, problem};
 use super::observation::{GroupEvidence, GroupObservation};
 
 /// Returns true if the group has read everything up to an open transaction.
-fn is_blocked(observation: &GroupObservation, place: &TopicPartition) -> bool {
-    let (log, committed) = (observation.log(place), observation.committed(place));
+fn is_blocked(observation: &GroupObservation, partition: &TopicPartition) -> bool {
+    let (log, committed) = (observation.log(partition), observation.committed(partition));
     let (Some(stable), Some(end), Some(committed)) = (log.stable_end, log.end, committed) else {
         return false;
     };
@@ -18,29 +18,29 @@ fn is_blocked(observation: &GroupObservation, place: &TopicPartition) -> bool {
 
 /// Finds partitions in which the group waits for an open transaction.
 pub fn blocked(case: &GroupEvidence) -> Option<Finding> {
-    let places: Vec<&TopicPartition> = case
+    let partitions: Vec<&TopicPartition> = case
         .second
         .positions
         .keys()
-        .filter(|place| is_blocked(&case.first, place) && is_blocked(&case.second, place))
-        .filter(|place| case.first.log(place).stable_end == case.second.log(place).stable_end)
+        .filter(|partition| is_blocked(&case.first, partition) && is_blocked(&case.second, partition))
+        .filter(|partition| case.first.log(partition).stable_end == case.second.log(partition).stable_end)
         .collect();
     let mut evidence = Vec::new();
-    for place in &places {
-        let log = case.second.log(place);
+    for partition in &partitions {
+        let log = case.second.log(partition);
         let (stable, end) = (log.stable_end.unwrap_or_default(), log.end.unwrap_or_default());
-        let who = case.open.get(*place).into_iter().flatten().map(|producer| {
+        let who = case.open.get(*partition).into_iter().flatten().map(|producer| {
             let since =
                 producer.transaction_start.map_or_else(|| "?".to_owned(), |start| start.0.to_string());
             format!("producer {} epoch {} from offset {since}", producer.id, producer.epoch)
         });
         let who: Vec<String> = who.collect();
         let who = if who.is_empty() { String::new() } else { format!(": {}", who.join(", ")) };
-        evidence.push(format!("{place}: last stable offset {stable}, end {end}{who}"));
+        evidence.push(format!("{partition}: last stable offset {stable}, end {end}{who}"));
     }
     problem(
         "blocked",
-        format!("an open transaction blocks {}", counted(places.len(), "partition")),
+        format!("an open transaction blocks {}", counted(partitions.len(), "partition")),
         evidence,
         "it ends when the producer commits or aborts, or after transaction.timeout.ms; find hanging ones with `kr txn hung`",
     )
@@ -48,12 +48,13 @@ pub fn blocked(case: &GroupEvidence) -> Option<Finding> {
 
 /// Returns true if a partition had unread records in the first observation. Without a committed offset, these are the
 /// records that were written before it.
-fn had_unread_records(case: &GroupEvidence, place: &TopicPartition) -> bool {
-    match case.first.lag(place) {
+fn had_unread_records(case: &GroupEvidence, partition: &TopicPartition) -> bool {
+    match case.first.lag(partition) {
         Some(lag) => lag > 0,
-        None => {
-            case.earlier.as_ref().is_some_and(|earlier| earlier.log(place).end < case.first.log(place).end)
-        }
+        None => case
+            .earlier
+            .as_ref()
+            .is_some_and(|earlier| earlier.log(partition).end < case.first.log(partition).end),
     }
 }
 
@@ -66,16 +67,18 @@ pub fn stuck_members(case: &GroupEvidence) -> Option<Finding> {
         return None;
     }
     let mut evidence = Vec::new();
-    for (place, member) in case.second.owners() {
-        let is_explained = is_blocked(&case.second, place)
-            || case.only_markers.contains(place)
-            || case.second.log(place).end.is_none();
-        if is_explained || case.has_moved(place) || !had_unread_records(case, place) {
+    for (partition, member) in case.second.owners() {
+        let is_explained = is_blocked(&case.second, partition)
+            || case.only_markers.contains(partition)
+            || case.second.log(partition).end.is_none();
+        if is_explained || case.has_moved(partition) || !had_unread_records(case, partition) {
             continue;
         }
-        evidence.push(match (case.second.committed(place), case.second.lag(place)) {
-            (Some(offset), Some(lag)) => format!("{place}: stays at {offset}, lag {lag}, read by {member}"),
-            _ => format!("{place}: new records, but no committed offset, read by {member}"),
+        evidence.push(match (case.second.committed(partition), case.second.lag(partition)) {
+            (Some(offset), Some(lag)) => {
+                format!("{partition}: stays at {offset}, lag {lag}, read by {member}")
+            }
+            _ => format!("{partition}: new records, but no committed offset, read by {member}"),
         });
     }
     problem(
@@ -89,18 +92,18 @@ pub fn stuck_members(case: &GroupEvidence) -> Option<Finding> {
 /// Describes the partitions that the group reads at this pace while their lag grows.
 fn growing(case: &GroupEvidence, pace: Pace) -> Vec<String> {
     let seconds = Some(case.seconds()).filter(|seconds| *seconds > 0);
-    let describe = |place: &TopicPartition| {
-        let samples: Vec<LagSample> = case.observations().filter_map(|seen| seen.sample(place)).collect();
+    let describe = |partition: &TopicPartition| {
+        let samples: Vec<LagSample> = case.observations().filter_map(|seen| seen.sample(partition)).collect();
         let (before, after) = (samples.first()?, samples.last()?);
         let written = after.end - before.end;
         let read = written - (after.lag - before.lag);
-        let is_so = case.has_moved(place) && read < written && Pace::of(&samples) == Some(pace);
-        if !is_so || is_blocked(&case.second, place) {
+        let is_so = case.has_moved(partition) && read < written && Pace::of(&samples) == Some(pace);
+        if !is_so || is_blocked(&case.second, partition) {
             return None;
         }
         let (read, written) = (read / seconds?, written / seconds?);
         Some(format!(
-            "{place}: reads {read}/s, producers write {written}/s, lag {} -> {}",
+            "{partition}: reads {read}/s, producers write {written}/s, lag {} -> {}",
             before.lag, after.lag
         ))
     };

@@ -11,7 +11,7 @@ use kr_wire::ids::{Offset, PartitionId};
 use super::findings::{Severity, findings, verdict};
 use super::observation::{GroupEvidence, GroupObservation, needs_third_observation};
 
-fn place(partition: i32) -> TopicPartition {
+fn topic_partition(partition: i32) -> TopicPartition {
     TopicPartition::new("t", PartitionId(partition))
 }
 
@@ -26,7 +26,7 @@ fn member(id: &str, partitions: &[i32]) -> GroupMember {
         topics: Some(vec!["t".to_owned()]),
         topic_pattern: None,
         is_classic: None,
-        assignment: Some(partitions.iter().copied().map(place).collect()),
+        assignment: Some(partitions.iter().copied().map(topic_partition).collect()),
         target: None,
         tasks: None,
     }
@@ -56,12 +56,12 @@ fn observation(at_ms: i64, committed: Option<i64>, start: i64, stable: i64, end:
             members: vec![member("a", &[0])],
             topology: None,
         },
-        positions: BTreeMap::from([(place(0), Position { committed: committed.map(offset), log })]),
+        positions: BTreeMap::from([(topic_partition(0), Position { committed: committed.map(offset), log })]),
     }
 }
 
 fn case(first: GroupObservation, second: GroupObservation) -> GroupEvidence {
-    let subscribed = BTreeMap::from([("t".to_owned(), vec![place(0)])]);
+    let subscribed = BTreeMap::from([("t".to_owned(), vec![topic_partition(0)])]);
     GroupEvidence { subscribed, ..GroupEvidence::of(first, second) }
 }
 
@@ -150,7 +150,7 @@ fn lag_that_grows_between_two_commits_is_not_slow() {
 #[test]
 fn transaction_marker_at_the_end_is_not_an_unread_record() {
     let mut case = case(observation(0, Some(9), 0, 10, 10), observation(6_000, Some(9), 0, 10, 10));
-    case.only_markers.insert(place(0));
+    case.only_markers.insert(topic_partition(0));
     assert_eq!(diagnosis(&case), ("working", vec![]));
     case.first.group.members.clear();
     case.second.group.members.clear();
@@ -182,8 +182,8 @@ fn verdict_is_unknown_if_partitions_are_hidden_or_unreadable() {
     let hidden = GroupEvidence { hidden: Some("no right".to_owned()), ..read.clone() };
     assert_eq!(diagnosis(&hidden), ("unknown", vec!["hidden-topics".to_owned()]));
     let mut silent = read;
-    silent.second.positions.get_mut(&place(0)).unwrap().log = LogRange::default();
-    silent.unreadable.insert(place(0), "no answer".to_owned());
+    silent.second.positions.get_mut(&topic_partition(0)).unwrap().log = LogRange::default();
+    silent.unreadable.insert(topic_partition(0), "no answer".to_owned());
     assert_eq!(diagnosis(&silent), ("unknown", vec!["unreadable".to_owned()]));
 }
 
@@ -198,7 +198,7 @@ fn open_transaction_blocks_with_its_producer_as_evidence() {
         coordinator_epoch: None,
         transaction_start: Some(Offset(7)),
     };
-    case.open.insert(place(0), vec![producer]);
+    case.open.insert(topic_partition(0), vec![producer]);
     assert_eq!(diagnosis(&case), ("blocked", vec!["!blocked".to_owned()]));
     let evidence = &findings(&case)[0].evidence;
     assert_eq!(evidence, &["t-0: last stable offset 7, end 12: producer 42 epoch 3 from offset 7"]);
@@ -240,8 +240,8 @@ fn member_behind_the_group_epoch_twice_is_not_reconciling() {
 fn blocked_rebalance_names_the_partitions_and_their_members() {
     let mut first = observation(0, Some(10), 0, 10, 10);
     first.group.epoch = Some(5);
-    let late = GroupMember { epoch: Some(4), target: Some(vec![place(0)]), ..member("a", &[0, 1]) };
-    let target = Some(vec![place(1), place(2), place(3)]);
+    let late = GroupMember { epoch: Some(4), target: Some(vec![topic_partition(0)]), ..member("a", &[0, 1]) };
+    let target = Some(vec![topic_partition(1), topic_partition(2), topic_partition(3)]);
     let waiting = GroupMember { epoch: Some(5), target, ..member("b", &[3]) };
     first.group.members = vec![late, waiting];
     let second = GroupObservation { at_ms: 6_000, ..first.clone() };
@@ -261,9 +261,9 @@ fn blocked_rebalance_names_the_partitions_and_their_members() {
 #[test]
 fn unassigned_partitions_and_idle_members_are_different_findings() {
     let mut case = case(observation(0, Some(10), 0, 10, 10), observation(6_000, Some(10), 0, 10, 10));
-    case.subscribed.insert("t".to_owned(), vec![place(0), place(1)]);
+    case.subscribed.insert("t".to_owned(), vec![topic_partition(0), topic_partition(1)]);
     assert_eq!(diagnosis(&case), ("stuck", vec!["!unassigned".to_owned()]));
-    case.subscribed.insert("t".to_owned(), vec![place(0)]);
+    case.subscribed.insert("t".to_owned(), vec![topic_partition(0)]);
     case.first.group.members.push(member("b", &[]));
     case.second.group.members.push(member("b", &[]));
     assert_eq!(diagnosis(&case), ("caught up", vec!["idle-members".to_owned()]));
@@ -272,7 +272,7 @@ fn unassigned_partitions_and_idle_members_are_different_findings() {
 #[test]
 fn offline_and_uncommitted_partitions_are_reported() {
     let mut lost = observation(0, Some(4), 0, 10, 10);
-    lost.positions.get_mut(&place(0)).unwrap().log = LogRange::default();
+    lost.positions.get_mut(&topic_partition(0)).unwrap().log = LogRange::default();
     assert_eq!(found(&case(lost.clone(), GroupObservation { at_ms: 6_000, ..lost })), ["!no-leader"]);
     let silent = case(observation(0, None, 0, 10, 10), observation(6_000, None, 0, 10, 10));
     assert_eq!(diagnosis(&silent), ("working", vec!["never-committed".to_owned()]));

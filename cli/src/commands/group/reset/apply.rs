@@ -117,8 +117,8 @@ async fn commit(client: &Client, change: &GroupChange) -> (Vec<OffsetChange>, Ve
         }
         GroupType::Classic | GroupType::Consumer | GroupType::Streams => {
             let new = |row: &OffsetChange| {
-                let place = row.topic_partition();
-                let copied = change.copied.get(&place).filter(|copied| copied.offset.0 == row.new);
+                let partition = row.topic_partition();
+                let copied = change.copied.get(&partition).filter(|copied| copied.offset.0 == row.new);
                 let new = copied.map_or_else(
                     || NewOffset::of(Offset(row.new)),
                     |copied| NewOffset {
@@ -127,7 +127,7 @@ async fn commit(client: &Client, change: &GroupChange) -> (Vec<OffsetChange>, Ve
                         metadata: copied.metadata.clone(),
                     },
                 );
-                (place, new)
+                (partition, new)
             };
             client.set_group_offsets(id, &change.rows.iter().map(new).collect()).await
         }
@@ -137,9 +137,9 @@ async fn commit(client: &Client, change: &GroupChange) -> (Vec<OffsetChange>, Ve
         Err(error) => return (Vec::new(), vec![with_hint(Failure::of(id, &error), &error)]),
     };
     let mut failures: Vec<Failure> = Vec::new();
-    for (place, outcome) in &outcomes {
+    for (partition, outcome) in &outcomes {
         if let Err(error) = outcome {
-            failures.push(with_hint(Failure::of(place.to_string(), error), error));
+            failures.push(with_hint(Failure::of(partition.to_string(), error), error));
         }
     }
     let mut rows: Vec<OffsetChange> = change
@@ -170,11 +170,11 @@ async fn verify(client: &Client, change: &GroupChange, rows: &mut [OffsetChange]
         row.verified = Some(found == Some(row.new));
         if found != Some(row.new) {
             let found = found.map_or_else(|| "nothing".to_owned(), |offset| offset.to_string());
-            let (place, new) = (row.name(), row.new);
+            let (partition, new) = (row.name(), row.new);
             let message = format!(
-                "group \"{id}\" has {found} committed for {place}, although the cluster accepted {new}"
+                "group \"{id}\" has {found} committed for {partition}, although the cluster accepted {new}"
             );
-            let failure = Failure::new("NOT_VERIFIED", place, message)
+            let failure = Failure::new("NOT_VERIFIED", partition, message)
                 .hint("a member may have joined in the meantime; see `kr group describe`");
             failures.push(failure);
         }
@@ -201,8 +201,8 @@ fn with_hint(failure: Failure, error: &Error) -> Failure {
 /// Previous offsets of the changed partitions, for `kr undo`.
 fn undo_data(change: &GroupChange, set: &[OffsetChange]) -> UndoData {
     let before = |row: &OffsetChange| {
-        let place = row.topic_partition();
-        offset_before(&place, change.before.get(&place), Some(row.new))
+        let partition = row.topic_partition();
+        offset_before(&partition, change.before.get(&partition), Some(row.new))
     };
     let offsets = set.iter().map(before).collect();
     // The start offsets of share groups require a different request, which `kr undo` does not support.
@@ -212,13 +212,13 @@ fn undo_data(change: &GroupChange, set: &[OffsetChange]) -> UndoData {
 
 /// Returns the undo data of a partition whose committed offset was `before` and is now `after`.
 pub fn offset_before(
-    place: &TopicPartition,
+    topic_partition: &TopicPartition,
     before: Option<&CommittedOffset>,
     after: Option<i64>,
 ) -> OffsetBefore {
     OffsetBefore {
-        topic: place.topic.to_string(),
-        partition: place.partition.0,
+        topic: topic_partition.topic.to_string(),
+        partition: topic_partition.partition.0,
         before: before.map(|before| before.offset.0),
         leader_epoch: before.and_then(|before| before.leader_epoch).map(|epoch| epoch.0),
         metadata: before.map(|before| before.metadata.clone()),

@@ -61,16 +61,16 @@ pub async fn offsets_of(
 /// Returns the offsets of the first records with at least this timestamp; `None` if there is none.
 pub async fn at_time(
     client: &Client,
-    places: &BTreeSet<TopicPartition>,
+    partitions: &BTreeSet<TopicPartition>,
     ms: i64,
 ) -> (BTreeMap<TopicPartition, RequestedPosition>, Vec<Failure>) {
     let wanted: Vec<(TopicPartition, OffsetSpec)> =
-        places.iter().map(|place| (place.clone(), OffsetSpec::Timestamp(ms))).collect();
+        partitions.iter().map(|partition| (partition.clone(), OffsetSpec::Timestamp(ms))).collect();
     let mut failures = Vec::new();
     let found = client.offsets_now(&wanted, IsolationLevel::ReadUncommitted).await;
     let position = |found: FoundOffset| RequestedPosition::ByTime(found.offset.map(|offset| offset.0));
     let found = successes(found, &mut failures).into_iter();
-    (found.map(|(place, found)| (place, position(found))).collect(), failures)
+    (found.map(|(partition, found)| (partition, position(found))).collect(), failures)
 }
 
 /// Plans the change of each partition of each group.
@@ -78,22 +78,22 @@ pub async fn plan(
     client: &Client,
     wanted: BTreeMap<String, RequestedPositions>,
 ) -> (Vec<GroupChange>, Vec<Failure>) {
-    let places: BTreeSet<TopicPartition> =
+    let partitions: BTreeSet<TopicPartition> =
         wanted.values().flat_map(|wanted| wanted.positions.keys().cloned()).collect();
-    let logs = logs(client, &places).await;
+    let logs = logs(client, &partitions).await;
     let mut failures: Vec<Failure> = logs.values().filter_map(|log| log.as_ref().err().cloned()).collect();
     let mut changes = Vec::new();
     for (group, wanted) in wanted {
         let RequestedPositions { standing, positions, offsets } = wanted;
         let mut rows = Vec::new();
-        for (place, position) in positions {
-            let Some(Ok((start, end))) = logs.get(&place) else { continue };
-            let committed = offsets.get(&place).map(|committed| committed.offset.0);
+        for (topic_partition, position) in positions {
+            let Some(Ok((start, end))) = logs.get(&topic_partition) else { continue };
+            let committed = offsets.get(&topic_partition).map(|committed| committed.offset.0);
             match plan::new_offset(position, plan::PartitionOffsets { committed, start: *start, end: *end }) {
                 Ok(step) => rows.push(OffsetChange {
                     group: group.clone(),
-                    topic: place.topic.to_string(),
-                    partition: place.partition.0,
+                    topic: topic_partition.topic.to_string(),
+                    partition: topic_partition.partition.0,
                     current: committed,
                     new: step.to,
                     out_of_range: step.wanted,
@@ -105,7 +105,7 @@ pub async fn plan(
                     new_record_ms: None,
                     verified: None,
                 }),
-                Err(reason) => failures.push(refused(&group, &place, &reason)),
+                Err(reason) => failures.push(refused(&group, &topic_partition, &reason)),
             }
         }
         let ChangeableGroup { group_type, state } = standing;
@@ -117,32 +117,32 @@ pub async fn plan(
     (changes, failures)
 }
 
-fn refused(group: &str, place: &TopicPartition, reason: &plan::ShiftError) -> Failure {
-    let message = format!("cannot set the offset of group \"{group}\" in {place}: {reason}");
-    Failure::new("NOTHING_COMMITTED", place.to_string(), message)
+fn refused(group: &str, partition: &TopicPartition, reason: &plan::ShiftError) -> Failure {
+    let message = format!("cannot set the offset of group \"{group}\" in {partition}: {reason}");
+    Failure::new("NOTHING_COMMITTED", partition.to_string(), message)
         .hint("use a position in the log instead: earliest, latest, an offset or a time")
 }
 
-async fn logs(client: &Client, places: &BTreeSet<TopicPartition>) -> LogBounds {
-    let all = |at: OffsetSpec| places.iter().map(|place| (place.clone(), at)).collect::<Vec<_>>();
+async fn logs(client: &Client, partitions: &BTreeSet<TopicPartition>) -> LogBounds {
+    let all = |at: OffsetSpec| partitions.iter().map(|partition| (partition.clone(), at)).collect::<Vec<_>>();
     let isolation = IsolationLevel::ReadUncommitted;
     let mut ends = client.offsets_now(&all(OffsetSpec::Latest), isolation).await;
     let mut starts = client.offsets_now(&all(OffsetSpec::Earliest), isolation).await;
-    let offset = |place: &TopicPartition, found: Option<Result<FoundOffset, Error>>| match found {
+    let offset = |partition: &TopicPartition, found: Option<Result<FoundOffset, Error>>| match found {
         Some(Ok(FoundOffset { offset: Some(offset), .. })) => Ok(offset.0),
-        Some(Err(error)) => Err(Failure::of(place.to_string(), &error)),
+        Some(Err(error)) => Err(Failure::of(partition.to_string(), &error)),
         _ => {
-            let what = format!("look up an offset of {place}");
+            let what = format!("look up an offset of {partition}");
             let error = Error::Records { what, reason: "the leader did not report one".to_owned() };
-            Err(Failure::of(place.to_string(), &error))
+            Err(Failure::of(partition.to_string(), &error))
         }
     };
-    let log = |place: &TopicPartition| {
-        let end = offset(place, ends.remove(place));
-        let start = offset(place, starts.remove(place));
-        (place.clone(), start.and_then(|start| end.map(|end| (start, end))))
+    let log = |partition: &TopicPartition| {
+        let end = offset(partition, ends.remove(partition));
+        let start = offset(partition, starts.remove(partition));
+        (partition.clone(), start.and_then(|start| end.map(|end| (start, end))))
     };
-    places.iter().map(log).collect()
+    partitions.iter().map(log).collect()
 }
 
 /// Adds the timestamps of the records at the old and new positions.
@@ -158,8 +158,8 @@ async fn add_times(client: &Client, changes: &mut [GroupChange]) {
     }
     let times = record_times(client, wanted).await;
     for row in changes.iter_mut().flat_map(|change| &mut change.rows) {
-        let place = row.topic_partition();
-        let time = |offset: i64| times.get(&(place.clone(), Offset(offset))).copied().flatten();
+        let partition = row.topic_partition();
+        let time = |offset: i64| times.get(&(partition.clone(), Offset(offset))).copied().flatten();
         row.current_record_ms = row.current.and_then(time);
         row.new_record_ms = time(row.new);
     }

@@ -77,7 +77,7 @@ pub struct TopicArgs {
 /// Source of the new positions.
 enum Source {
     /// Position that applies to all partitions.
-    Place(Target),
+    Position(Target),
     /// Offsets of another group.
     Group(Offsets),
     /// Offsets in a file.
@@ -88,7 +88,7 @@ impl Source {
     /// Returns an error if `--topic` selects nothing among the offsets to copy.
     fn check_choices(&self, choices: &[TopicChoice]) -> Result<(), CliError> {
         match self {
-            Self::Place(_) => Ok(()),
+            Self::Position(_) => Ok(()),
             Self::Group(offsets) => topics::check_choices(choices, offsets.keys(), "the other group"),
             Self::File(file) => {
                 topics::check_choices(choices, file.values().flat_map(BTreeMap::keys), "the file")
@@ -223,7 +223,7 @@ async fn source(client: &Client, target: Target, file: Option<FileOffsets>) -> R
     }
     match target {
         Target::Group(other) => offsets_of_other(client, &other).await.map(Source::Group),
-        place => Ok(Source::Place(place)),
+        position => Ok(Source::Position(position)),
     }
 }
 
@@ -254,7 +254,7 @@ async fn requested_positions(
     failures.extend(more);
     // Positions are looked up once for all groups.
     let mut of_all = BTreeMap::new();
-    if let Source::Place(target) = source {
+    if let Source::Position(target) = source {
         let committed = offsets.values().flat_map(Offsets::keys).filter(|_| args.all_topics);
         let (positions, more) =
             positions_in(client, target, &committed.chain(&named).cloned().collect()).await;
@@ -265,17 +265,18 @@ async fn requested_positions(
     for (group, offsets) in offsets {
         let Some(standing) = standing.get(&group).cloned() else { continue };
         let positions = match source {
-            Source::Place(_) if args.all_topics => {
-                offsets.keys().filter_map(|place| Some((place.clone(), *of_all.get(place)?))).collect()
-            }
-            Source::Place(_) => of_all.clone(),
+            Source::Position(_) if args.all_topics => offsets
+                .keys()
+                .filter_map(|partition| Some((partition.clone(), *of_all.get(partition)?)))
+                .collect(),
+            Source::Position(_) => of_all.clone(),
             Source::Group(others) => {
-                let exactly = others.iter().map(|(place, other)| (place.clone(), other.offset.0));
+                let exactly = others.iter().map(|(partition, other)| (partition.clone(), other.offset.0));
                 chosen(exactly, args)
             }
             Source::File(file) => {
                 let own = file.get(&Some(group.clone())).into_iter().chain(file.get(&None)).flatten();
-                chosen(own.map(|(place, offset)| (place.clone(), *offset)), args)
+                chosen(own.map(|(partition, offset)| (partition.clone(), *offset)), args)
             }
         };
         wanted.insert(group, RequestedPositions { standing, positions, offsets });
@@ -288,37 +289,37 @@ fn chosen(
     offsets: impl Iterator<Item = (TopicPartition, i64)>,
     args: &TopicArgs,
 ) -> BTreeMap<TopicPartition, RequestedPosition> {
-    let is_chosen = |place: &TopicPartition| {
-        args.topics.is_empty() || args.topics.iter().any(|choice| choice.includes(place))
+    let is_chosen = |partition: &TopicPartition| {
+        args.topics.is_empty() || args.topics.iter().any(|choice| choice.includes(partition))
     };
     offsets
-        .filter(|(place, _)| is_chosen(place))
-        .map(|(place, offset)| (place, RequestedPosition::Exactly(offset)))
+        .filter(|(partition, _)| is_chosen(partition))
+        .map(|(partition, offset)| (partition, RequestedPosition::Exactly(offset)))
         .collect()
 }
 
 /// Requests the same position in each partition.
 pub async fn positions_for_target(
     client: &Client,
-    place: &str,
-    places: &BTreeSet<TopicPartition>,
+    text: &str,
+    partitions: &BTreeSet<TopicPartition>,
 ) -> Result<(BTreeMap<TopicPartition, RequestedPosition>, Vec<Failure>), CliError> {
-    match parse_target(place)? {
+    match parse_target(text)? {
         Target::Group(_) | Target::File(_) | Target::Current | Target::Shift(_) => {
-            Err(CliError::usage(format!("\"{place}\" does not work for a new group"))
+            Err(CliError::usage(format!("\"{text}\" does not work for a new group"))
                 .hint("use earliest, latest, an offset or a time; see also `kr group clone`"))
         }
-        target => Ok(positions_in(client, &target, places).await),
+        target => Ok(positions_in(client, &target, partitions).await),
     }
 }
 
 async fn positions_in(
     client: &Client,
     target: &Target,
-    places: &BTreeSet<TopicPartition>,
+    partitions: &BTreeSet<TopicPartition>,
 ) -> (BTreeMap<TopicPartition, RequestedPosition>, Vec<Failure>) {
     let position = match target {
-        Target::Timestamp(ms) => return changes::at_time(client, places, *ms).await,
+        Target::Timestamp(ms) => return changes::at_time(client, partitions, *ms).await,
         Target::Earliest => RequestedPosition::Earliest,
         Target::Latest => RequestedPosition::Latest,
         Target::Offset(offset) => RequestedPosition::Exactly(*offset),
@@ -326,5 +327,5 @@ async fn positions_in(
         // Groups and files come with offsets of their own.
         Target::Current | Target::Group(_) | Target::File(_) => RequestedPosition::Current,
     };
-    (places.iter().map(|place| (place.clone(), position)).collect(), Vec::new())
+    (partitions.iter().map(|partition| (partition.clone(), position)).collect(), Vec::new())
 }

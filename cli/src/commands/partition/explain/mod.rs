@@ -17,7 +17,7 @@ use tokio::time::timeout;
 
 use super::describe::table as replica_table;
 use super::observe::{self, ReplicaRow, Replicas};
-use super::places::{PartitionSelection, SelectedPartitions};
+use super::selection::{PartitionSelection, SelectedPartitions};
 use crate::commands::prelude::*;
 use crate::commands::topic::health::{hidden_failure, led_by_answering};
 use crate::commands::topic::measure::config_values;
@@ -43,7 +43,7 @@ Examples:
 #[command(after_help = EXAMPLES)]
 pub struct ExplainArgs {
     #[command(flatten)]
-    places: PartitionSelection,
+    selection: PartitionSelection,
     /// Time between the two measurements of each replica
     #[arg(long, value_name = "DURATION", default_value = "2s", value_parser = parse_duration)]
     interval: Duration,
@@ -96,32 +96,32 @@ pub async fn run(args: &ExplainArgs, context: &mut Context) -> Result<Exit, CliE
     let all = client.list_topics().await?;
     let added = client.added_replicas(&all).await;
     let silence = unconfirmed::find_unconfirmed_state(&client).await;
-    let named = match args.places.is_empty() {
+    let named = match args.selection.is_empty() {
         true => unhealthy_partitions(&all, &added, &silence.brokers, context),
-        false => args.places.find(&client, &mut report.failures).await?,
+        false => args.selection.find(&client, &mut report.failures).await?,
     };
-    if args.places.is_empty() && named.places.is_empty() {
+    if args.selection.is_empty() && named.partitions.is_empty() {
         // An empty list would claim that all partitions are healthy.
         report.failures.extend(client.hidden(Listing::Topics).await.as_ref().map(hidden_failure));
         report.failures.extend(silence.doubts);
         return context.show(&report);
     }
     unconfirmed::warn_of(&silence.doubts, context);
-    if !named.places.is_empty() {
+    if !named.partitions.is_empty() {
         let silent = &silence.brokers;
         let mut cluster = Cluster::of(&client, &named, common_brokers(&all, &added), silent).await;
         cluster.transactions = blocking_transactions(&client, &named, silent, context).await;
         let began = Instant::now();
-        let before = observe::replicas(&client, &named.topics, &named.places, silent).await;
+        let before = observe::replicas(&client, &named.topics, &named.partitions, silent).await;
         tokio::time::sleep(args.interval).await;
         client.options().deadline.extend(args.interval);
         // Leaders and ISRs may have changed between the two requests, so use the newer state.
         let names: Vec<&str> = named.topics.iter().map(|topic| topic.name.as_str()).collect();
         let again = successes(client.describe_topics(&names).await?, &mut report.failures);
         let topics: Vec<Topic> = again.into_iter().map(|(_, topic)| topic).collect();
-        let now = observe::replicas(&client, &topics, &named.places, silent).await;
+        let now = observe::replicas(&client, &topics, &named.partitions, silent).await;
         let between = began.elapsed();
-        for place in &named.places {
+        for place in &named.partitions {
             report.items.extend(row(place, &before, &now, &cluster, between));
         }
     }
@@ -135,7 +135,7 @@ async fn blocking_transactions(
     silent: &BTreeSet<NodeId>,
     context: &mut Context,
 ) -> BTreeMap<TopicPartition, Vec<BlockingTransaction>> {
-    let selected: BTreeSet<&TopicPartition> = named.places.iter().collect();
+    let selected: BTreeSet<&TopicPartition> = named.partitions.iter().collect();
     let mut places = led_by_answering(&named.topics, |leader| !silent.contains(&leader));
     places.retain(|place| selected.contains(place));
     let survey = client.blocking_transactions(places).await;
@@ -144,7 +144,7 @@ async fn blocking_transactions(
     }
     let mut found: BTreeMap<TopicPartition, Vec<BlockingTransaction>> = BTreeMap::new();
     for transaction in survey.found {
-        found.entry(transaction.place.clone()).or_default().push(transaction);
+        found.entry(transaction.topic_partition.clone()).or_default().push(transaction);
     }
     found
 }
@@ -165,19 +165,19 @@ fn unhealthy_partitions(
             partition.leader.is_none() || replication.is_under_replicated() || has_silent_replica
         });
         let places = is_ill.map(|partition| TopicPartition::new(topic.name.as_str(), partition.id));
-        let before = named.places.len();
-        named.places.extend(places);
-        if named.places.len() > before {
+        let before = named.partitions.len();
+        named.partitions.extend(places);
+        if named.partitions.len() > before {
             named.topics.push(topic.clone());
         }
     }
-    if named.places.len() > EXPLAINED_MAX {
+    if named.partitions.len() > EXPLAINED_MAX {
         context.note(&format!(
             "{} partitions have problems; only the first {EXPLAINED_MAX} are explained",
-            named.places.len()
+            named.partitions.len()
         ));
-        named.places.truncate(EXPLAINED_MAX);
-        named.topics.retain(|topic| named.places.iter().any(|place| *place.topic == *topic.name));
+        named.partitions.truncate(EXPLAINED_MAX);
+        named.topics.retain(|topic| named.partitions.iter().any(|place| *place.topic == *topic.name));
     }
     named
 }
@@ -260,7 +260,7 @@ impl Cluster {
             settings(client, &names),
             rates(client, &listed - silent),
             client.eligible_replicas(&names),
-            timeout(client.patience(CONTROLLER_WAIT), client.list_reassignments(Some(&named.places))),
+            timeout(client.patience(CONTROLLER_WAIT), client.list_reassignments(Some(&named.partitions))),
         );
         let eligible = eligible.ok().flatten().unwrap_or_default().into_iter();
         // Only the controller knows the reassignments. A denial or a missing API is an answer as well.

@@ -12,7 +12,7 @@ use kr_client::cluster_view::{Partition, Topic};
 use kr_wire::ids::{NodeId, Offset};
 use tokio::task::JoinSet;
 
-use super::places::PartitionSelection;
+use super::selection::PartitionSelection;
 use crate::commands::prelude::*;
 use crate::commands::topic::measure::{Ends, ReplicaBytes, config_values};
 use crate::commands::unconfirmed;
@@ -36,7 +36,7 @@ Exit code 3 means that replicas differ, and 1 that some could not be compared.";
 #[command(after_help = EXAMPLES)]
 pub struct VerifyArgs {
     #[command(flatten)]
-    places: PartitionSelection,
+    selection: PartitionSelection,
     /// Only compare this many offsets before the end of each partition [default: all]
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(i64).range(1..))]
     last: Option<i64>,
@@ -111,41 +111,56 @@ published!(PartitionVerifyRow, "partition verify");
 
 /// Runs `kr partition verify`.
 pub async fn run(args: &VerifyArgs, context: &mut Context) -> Result<Exit, CliError> {
-    if args.places.is_empty() {
+    if args.selection.is_empty() {
         return Err(CliError::usage("specify a partition")
             .hint("use TOPIC-NUMBER, or -t TOPIC for all its partitions"));
     }
     let client = context.client().await?;
     let mut report = Report::default();
-    let named = args.places.find(&client, &mut report.failures).await?;
+    let named = args.selection.find(&client, &mut report.failures).await?;
     let silent = unconfirmed::find_unconfirmed_state(&client).await.brokers;
     let live = &client.view().brokers().map(|broker| broker.id).collect::<BTreeSet<NodeId>>() - &silent;
     let topics: BTreeMap<&str, &Topic> =
         named.topics.iter().map(|topic| (topic.name.as_str(), topic)).collect();
-    let partition = |place: &TopicPartition| topics.get(&*place.topic)?.partition(place.partition);
-    let leader = |place: &TopicPartition| partition(place)?.leader.filter(|leader| live.contains(leader));
-    let led: Vec<TopicPartition> =
-        named.places.iter().filter(|place| leader(place).is_some()).cloned().collect();
+    let partition = |topic_partition: &TopicPartition| {
+        topics.get(&*topic_partition.topic)?.partition(topic_partition.partition)
+    };
+    let leader = |topic_partition: &TopicPartition| {
+        partition(topic_partition)?.leader.filter(|leader| live.contains(leader))
+    };
+    let led: Vec<TopicPartition> = named
+        .partitions
+        .iter()
+        .filter(|topic_partition| leader(topic_partition).is_some())
+        .cloned()
+        .collect();
     let ends = Ends::of(&client, &led).await;
     let policies = cleanup_policies(&client, &named.topics).await;
     // The sizes serve only the progress bar, which is not worth the wait for a silent broker.
     let sized: Vec<&Topic> = topics.values().copied().filter(|_| silent.is_empty()).collect();
     let (bytes, _) = ReplicaBytes::of(&client, &sized).await;
-    let total = led.iter().filter_map(|place| bytes.get(leader(place)?, place)).sum();
+    let total =
+        led.iter().filter_map(|topic_partition| bytes.get(leader(topic_partition)?, topic_partition)).sum();
     let mut progress = Progress::bytes(context, total, "comparing replicas");
     let mut done = 0;
-    for place in &named.places {
-        let Some(job) = partition(place).and_then(|found| job(place, found, &live, &ends, args.last)) else {
-            report.failures.push(not_compared(place, partition(place).and_then(|found| found.leader)));
+    for topic_partition in &named.partitions {
+        let Some(job) =
+            partition(topic_partition).and_then(|found| job(topic_partition, found, &live, &ends, args.last))
+        else {
+            report.failures.push(not_compared(
+                topic_partition,
+                partition(topic_partition).and_then(|found| found.leader),
+            ));
             continue;
         };
-        let mut row = job.row(policies.get(&*place.topic).is_some_and(|policy| policy.contains("compact")));
+        let mut row =
+            job.row(policies.get(&*topic_partition.topic).is_some_and(|policy| policy.contains("compact")));
         let outcome =
             job.compare(&client, &mut row, |bytes| progress.set(done + bytes, &mut context.io)).await;
         done += row.bytes;
         match outcome {
             Ok(()) => report.items.push(row),
-            Err(error) => report.failures.push(Failure::of(place.to_string(), &error)),
+            Err(error) => report.failures.push(Failure::of(topic_partition.to_string(), &error)),
         }
     }
     progress.finish();
@@ -159,13 +174,13 @@ pub async fn run(args: &VerifyArgs, context: &mut Context) -> Result<Exit, CliEr
     Ok(if differs { Exit::CONDITION } else { exit })
 }
 
-fn not_compared(place: &TopicPartition, leader: Option<NodeId>) -> Failure {
+fn not_compared(partition: &TopicPartition, leader: Option<NodeId>) -> Failure {
     let (name, why) = match leader {
         None => ("LEADERLESS", "it has no leader".to_owned()),
         Some(leader) => ("INCOMPLETE", format!("its leader, broker {leader}, does not report its offsets")),
     };
-    let message = format!("cannot compare the replicas of {place}: {why}");
-    Failure::new(name, place.to_string(), message).hint("find the cause with `kr partition explain`")
+    let message = format!("cannot compare the replicas of {partition}: {why}");
+    Failure::new(name, partition.to_string(), message).hint("find the cause with `kr partition explain`")
 }
 
 /// Returns a failure for each broker whose replicas were not compared.
@@ -188,7 +203,7 @@ async fn cleanup_policies(client: &Client, topics: &[Topic]) -> BTreeMap<String,
 
 /// Comparison of a partition.
 struct PartitionComparison {
-    place: TopicPartition,
+    topic_partition: TopicPartition,
     leader: NodeId,
     followers: Vec<NodeId>,
     left_out: Vec<NodeId>,
@@ -197,18 +212,25 @@ struct PartitionComparison {
 }
 
 fn job(
-    place: &TopicPartition,
+    topic_partition: &TopicPartition,
     partition: &Partition,
     live: &BTreeSet<NodeId>,
     ends: &Ends,
     last: Option<i64>,
 ) -> Option<PartitionComparison> {
     let leader = partition.leader?;
-    let (start, below) = (*ends.starts.get(place)?, *ends.ends.get(place)?);
+    let (start, below) = (*ends.starts.get(topic_partition)?, *ends.ends.get(topic_partition)?);
     let from = last.map_or(start, |last| start.max(Offset(below.0 - last)));
     let others = partition.replicas.iter().copied().filter(|node| *node != leader);
     let (followers, left_out) = others.partition(|node| live.contains(node));
-    Some(PartitionComparison { place: place.clone(), leader, followers, left_out, from, below })
+    Some(PartitionComparison {
+        topic_partition: topic_partition.clone(),
+        leader,
+        followers,
+        left_out,
+        from,
+        below,
+    })
 }
 
 impl PartitionComparison {
@@ -217,8 +239,8 @@ impl PartitionComparison {
         let mut replicas = vec![self.leader.0];
         replicas.extend(numbers(&self.followers));
         PartitionVerifyRow {
-            topic: self.place.topic.to_string(),
-            partition: self.place.partition.0,
+            topic: self.topic_partition.topic.to_string(),
+            partition: self.topic_partition.partition.0,
             replicas,
             left_out: numbers(&self.left_out),
             from_offset: self.from.0,
@@ -269,18 +291,22 @@ impl PartitionComparison {
         let mut asked = JoinSet::new();
         for broker in self.followers.iter().chain([&self.leader]).copied() {
             let client = client.clone();
-            let wanted = ReplicaLogRequest { place: self.place.clone(), from: at, max_bytes: PART_BYTES };
+            let wanted = ReplicaLogRequest {
+                topic_partition: self.topic_partition.clone(),
+                from: at,
+                max_bytes: PART_BYTES,
+            };
             asked.spawn(async move { (broker, client.read_replica_log(broker, &[wanted]).await) });
         }
         let mut parts = BTreeMap::new();
         while let Some(answered) = asked.join_next().await {
             let Ok((broker, read)) = answered else { continue };
             let unread = |reason: String| kr_client::Error::Records {
-                what: format!("read {} on broker {broker}", self.place),
+                what: format!("read {} on broker {broker}", self.topic_partition),
                 reason,
             };
             let left_out = || unread("the answer does not contain it".to_owned());
-            let part: ReplicaLogPart = read?.remove(&self.place).ok_or_else(left_out)??;
+            let part: ReplicaLogPart = read?.remove(&self.topic_partition).ok_or_else(left_out)??;
             let below =
                 part.high_watermark.map_or(self.below, |high_watermark| high_watermark.min(self.below));
             let marks =

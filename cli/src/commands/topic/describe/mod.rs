@@ -133,13 +133,13 @@ pub struct PartitionRow {
 impl PartitionRow {
     /// Combines the known data of a partition.
     pub fn of(
-        place: &TopicPartition,
+        topic_partition: &TopicPartition,
         partition: &Partition,
         ends: &Ends,
         eligible: Option<&BTreeMap<TopicPartition, EligibleReplicas>>,
     ) -> Self {
         let numbers = |nodes: &[NodeId]| nodes.iter().map(|node| node.0).collect::<Vec<i32>>();
-        let eligible = eligible.and_then(|all| all.get(place));
+        let eligible = eligible.and_then(|all| all.get(topic_partition));
         Self {
             partition: partition.id.0,
             leader: partition.leader.map(|node| node.0),
@@ -149,8 +149,8 @@ impl PartitionRow {
             eligible_leader_replicas: eligible.and_then(|e| e.eligible.as_deref()).map(numbers),
             last_known_eligible: eligible.and_then(|e| e.last_known.as_deref()).map(numbers),
             offline: numbers(&partition.offline),
-            start_offset: ends.starts.get(place).map(|offset| offset.0),
-            end_offset: ends.ends.get(place).map(|offset| offset.0),
+            start_offset: ends.starts.get(topic_partition).map(|offset| offset.0),
+            end_offset: ends.ends.get(topic_partition).map(|offset| offset.0),
         }
     }
 }
@@ -230,9 +230,9 @@ impl Facts {
         args: &DescribeArgs,
         failures: &mut Vec<Failure>,
     ) -> Result<Self, CliError> {
-        let places = measure::all_partitions(topics);
+        let partitions = measure::all_partitions(topics);
         let names: Vec<&str> = topics.iter().map(|topic| topic.name.as_str()).collect();
-        let (ends, eligible) = tokio::join!(Ends::of(client, &places), client.eligible_replicas(&names));
+        let (ends, eligible) = tokio::join!(Ends::of(client, &partitions), client.eligible_replicas(&names));
         let mut facts =
             // If a broker does not return this data, the columns are unknown instead of a failure.
             Self {
@@ -259,8 +259,8 @@ impl Facts {
         if args.wants(Section::Producers) {
             let mut by_topic: BTreeMap<String, Vec<ProducerRow>> =
                 topics.iter().map(|topic| (topic.name.clone(), Vec::new())).collect();
-            let places: BTreeSet<_> = places.into_iter().collect();
-            for row in producers::rows(client, &places, None, failures).await {
+            let partitions: BTreeSet<_> = partitions.into_iter().collect();
+            for row in producers::rows(client, &partitions, None, failures).await {
                 by_topic.entry(row.topic.clone()).or_default().push(row);
             }
             facts.producers = Some(by_topic);
@@ -304,8 +304,8 @@ fn describe(
         let is_wanted = |config: &ConfigEntry| args.all_configs || config.source == ConfigSource::Topic;
         let name: Arc<str> = topic.name.as_str().into();
         let partition = |partition: &Partition| {
-            let place = TopicPartition::new(Arc::clone(&name), partition.id);
-            PartitionRow::of(&place, partition, &facts.ends, facts.eligible.as_ref())
+            let topic_partition = TopicPartition::new(Arc::clone(&name), partition.id);
+            PartitionRow::of(&topic_partition, partition, &facts.ends, facts.eligible.as_ref())
         };
         described.push(Description {
             name: topic.name.clone(),

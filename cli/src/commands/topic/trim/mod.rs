@@ -65,7 +65,7 @@ struct TrimRow {
 }
 
 impl TrimRow {
-    fn place(&self) -> TopicPartition {
+    fn topic_partition(&self) -> TopicPartition {
         TopicPartition::new(self.topic.as_str(), kr_wire::ids::PartitionId(self.partition))
     }
 
@@ -116,23 +116,23 @@ pub async fn run(args: &TrimArgs, context: &mut Context) -> Result<Exit, CliErro
         .items
         .iter()
         .filter(|row| !row.is_idle())
-        .map(|row| (row.place(), Some(Offset(row.start_after))))
+        .map(|row| (row.topic_partition(), Some(Offset(row.start_after))))
         .collect();
     let plan = plan(&report.items);
     change::make(context, &plan, &args.change, report, async |_, report| {
         let mut results: BTreeMap<_, _> = client.delete_records(&pending).await.into_iter().collect();
         report.items.retain_mut(|row| {
-            let place = row.place();
-            let Some(result) = results.remove(&place) else { return true };
+            let partition = row.topic_partition();
+            let Some(result) = results.remove(&partition) else { return true };
             match result {
                 Ok(start) if start.0 < row.start_after => {
-                    let message = format!("{place} still starts at {}", start.0);
-                    report.failures.push(Failure::new("NOT_DELETED", place.to_string(), message));
+                    let message = format!("{partition} still starts at {}", start.0);
+                    report.failures.push(Failure::new("NOT_DELETED", partition.to_string(), message));
                     row.start_after = start.0;
                 }
                 Ok(start) => row.start_after = start.0,
                 Err(error) => {
-                    report.failures.push(Failure::of(place.to_string(), &error));
+                    report.failures.push(Failure::of(partition.to_string(), &error));
                     return false;
                 }
             }
@@ -161,7 +161,7 @@ async fn targets(
         let mut targets = target::read_file(&text)
             .map_err(|error| CliError { message: format!("{file}: {}", error.message), ..error })?;
         let client = context.client().await?;
-        let names: Vec<&str> = targets.keys().map(|place| &*place.topic).collect();
+        let names: Vec<&str> = targets.keys().map(|partition| &*partition.topic).collect();
         let mut unique = names.clone();
         unique.dedup();
         let mut missing = BTreeSet::new();
@@ -174,7 +174,7 @@ async fn targets(
                 }
             }
         }
-        targets.retain(|place, _| !missing.contains(&*place.topic));
+        targets.retain(|partition, _| !missing.contains(&*partition.topic));
         return Ok(targets);
     }
     let to = args.to.as_deref().unwrap_or("end");
@@ -182,8 +182,8 @@ async fn targets(
     let topics = args.topics.find_existing(context, args.include_internal, failures).await?;
     topics.iter().try_for_each(refuse)?;
     failures.extend(topics.iter().filter_map(|topic| args.partitions.as_ref()?.missing(topic)));
-    let places = measure::selected_partitions(&topics, args.partitions.as_ref());
-    Ok(places.into_iter().map(|place| (place, target)).collect())
+    let partitions = measure::selected_partitions(&topics, args.partitions.as_ref());
+    Ok(partitions.into_iter().map(|partition| (partition, target)).collect())
 }
 
 /// Converts positions to offsets. Failures are added to the list.
@@ -192,45 +192,48 @@ async fn preview(
     targets: &BTreeMap<TopicPartition, Target>,
     failures: &mut Vec<Failure>,
 ) -> Vec<TrimRow> {
-    let places: Vec<TopicPartition> = targets.keys().cloned().collect();
-    let ends = Ends::of(client, &places).await;
+    let partitions: Vec<TopicPartition> = targets.keys().cloned().collect();
+    let ends = Ends::of(client, &partitions).await;
     let times: Vec<(TopicPartition, OffsetSpec)> = targets
         .iter()
-        .filter_map(|(place, target)| match target {
-            Target::Time(ms) => Some((place.clone(), OffsetSpec::Timestamp(*ms))),
+        .filter_map(|(topic_partition, target)| match target {
+            Target::Time(ms) => Some((topic_partition.clone(), OffsetSpec::Timestamp(*ms))),
             _ => None,
         })
         .collect();
     let found = client.offsets_now(&times, kr_wire::fetch::IsolationLevel::ReadUncommitted).await;
     let mut rows = Vec::new();
-    for (place, target) in targets {
-        let (Some(start), Some(end)) = (ends.starts.get(place), ends.ends.get(place)) else {
-            let message = format!("cannot find the offsets of {place}: it has no leader or does not exist");
-            failures.push(Failure::new("UNKNOWN_OFFSETS", place.to_string(), message));
+    for (topic_partition, target) in targets {
+        let (Some(start), Some(end)) = (ends.starts.get(topic_partition), ends.ends.get(topic_partition))
+        else {
+            let message =
+                format!("cannot find the offsets of {topic_partition}: it has no leader or does not exist");
+            failures.push(Failure::new("UNKNOWN_OFFSETS", topic_partition.to_string(), message));
             continue;
         };
         let to = match target {
             Target::End => *end,
             Target::Offset(offset) => *offset,
-            Target::Time(_) => match found.get(place) {
+            Target::Time(_) => match found.get(topic_partition) {
                 // All records are older than the requested time.
                 Some(Ok(found)) => found.offset.unwrap_or(*end),
                 Some(Err(error)) => {
-                    failures.push(Failure::of(place.to_string(), error));
+                    failures.push(Failure::of(topic_partition.to_string(), error));
                     continue;
                 }
                 None => continue,
             },
         };
         if to > *end {
-            let message = format!("cannot delete records of {place} before {}: it ends at {}", to.0, end.0);
-            failures.push(Failure::new("OFFSET_OUT_OF_RANGE", place.to_string(), message));
+            let message =
+                format!("cannot delete records of {topic_partition} before {}: it ends at {}", to.0, end.0);
+            failures.push(Failure::new("OFFSET_OUT_OF_RANGE", topic_partition.to_string(), message));
             continue;
         }
         let start_after = to.max(*start);
         rows.push(TrimRow {
-            topic: place.topic.to_string(),
-            partition: place.partition.0,
+            topic: topic_partition.topic.to_string(),
+            partition: topic_partition.partition.0,
             start_before: start.0,
             end: end.0,
             start_after: start_after.0,
@@ -278,10 +281,11 @@ async fn warn_of_unread_records(client: &Client, rows: &[TrimRow], context: &mut
         context
             .warn("warning: not all groups could be examined: some may lose records that they have not read");
     }
-    let rows: BTreeMap<TopicPartition, &TrimRow> = rows.iter().map(|row| (row.place(), row)).collect();
+    let rows: BTreeMap<TopicPartition, &TrimRow> =
+        rows.iter().map(|row| (row.topic_partition(), row)).collect();
     let warning = |reader: &Reader| {
-        let unread = reader.consumed.iter().filter_map(|(place, committed)| {
-            let row = rows.get(place)?;
+        let unread = reader.consumed.iter().filter_map(|(partition, committed)| {
+            let row = rows.get(partition)?;
             Some((row.start_after - committed.as_ref()?.offset.0.max(row.start_before)).max(0))
         });
         let unread = unread.fold(0, i64::saturating_add);

@@ -80,14 +80,14 @@ pub fn read_file(text: &str) -> Result<BTreeMap<TopicPartition, Target>, CliErro
     }
     let mut targets = BTreeMap::new();
     for line in document.partitions {
-        let place = TopicPartition::new(line.topic, PartitionId(line.partition.0));
+        let partition = TopicPartition::new(line.topic, PartitionId(line.partition.0));
         let target = match line.offset.0 {
             -1 => Target::End,
             offset if offset >= 0 => Target::Offset(Offset(offset)),
-            offset => return Err(wrong(format!("{offset} of {place} is not an offset"))),
+            offset => return Err(wrong(format!("{offset} of {partition} is not an offset"))),
         };
-        if targets.insert(place.clone(), target).is_some() {
-            return Err(wrong(format!("duplicate entry for {place}")));
+        if targets.insert(partition.clone(), target).is_some() {
+            return Err(wrong(format!("duplicate entry for {partition}")));
         }
     }
     if targets.is_empty() { Err(wrong("the file contains no partitions".to_owned())) } else { Ok(targets) }

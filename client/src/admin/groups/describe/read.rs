@@ -95,15 +95,18 @@ fn topic_names(topics: &[TopicName]) -> Vec<String> {
 }
 
 /// Returns the partitions of one topic in an assignment.
-fn places<'a>(topic: &TopicName, partitions: &'a [i32]) -> impl Iterator<Item = TopicPartition> + use<'a> {
+fn partitions_of<'a>(
+    topic: &TopicName,
+    partitions: &'a [i32],
+) -> impl Iterator<Item = TopicPartition> + use<'a> {
     let name: Arc<str> = topic.as_str().into();
     partitions.iter().map(move |index| TopicPartition::new(Arc::clone(&name), PartitionId(*index)))
 }
 
-fn consumer_places(assignment: &of_consumer::Assignment) -> Vec<TopicPartition> {
+fn consumer_partitions(assignment: &of_consumer::Assignment) -> Vec<TopicPartition> {
     let topics = assignment.topic_partitions.iter();
     let mut all: Vec<TopicPartition> =
-        topics.flat_map(|topic| places(&topic.topic_name, &topic.partitions)).collect();
+        topics.flat_map(|topic| partitions_of(&topic.topic_name, &topic.partitions)).collect();
     all.sort();
     all
 }
@@ -120,8 +123,8 @@ fn consumer_member(member: &of_consumer::Member, tells_type: bool) -> GroupMembe
         topics: Some(topic_names(&member.subscribed_topic_names)),
         topic_pattern,
         is_classic: tells_type.then_some(member.member_type == 0),
-        assignment: Some(consumer_places(&member.assignment)),
-        target: Some(consumer_places(&member.target_assignment)),
+        assignment: Some(consumer_partitions(&member.assignment)),
+        target: Some(consumer_partitions(&member.target_assignment)),
         tasks: None,
     }
 }
@@ -145,7 +148,7 @@ fn classic_member(member: &of_classic::DescribedGroupMember, protocol_type: &str
 fn share_member(member: &of_share::Member) -> GroupMember {
     let topics = member.assignment.topic_partitions.iter();
     let mut assignment: Vec<TopicPartition> =
-        topics.flat_map(|topic| places(&topic.topic_name, &topic.partitions)).collect();
+        topics.flat_map(|topic| partitions_of(&topic.topic_name, &topic.partitions)).collect();
     assignment.sort();
     GroupMember {
         id: member.member_id.as_str().to_owned(),

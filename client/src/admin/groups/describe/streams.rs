@@ -149,7 +149,8 @@ fn of_member(
     sizes: &PartitionCounts,
 ) -> GroupMember {
     let (current, target) = (tasks(&member.assignment), tasks(&member.target_assignment));
-    let places = |tasks: &Tasks| topology.map(|topology| places(&tasks.active, topology, sizes));
+    let task_partitions =
+        |tasks: &Tasks| topology.map(|topology| task_partitions(&tasks.active, topology, sizes));
     let topics = topology.map(|topology| {
         let mut topics: Vec<String> = parts(topology).flat_map(|part| texts(&part.source_topics)).collect();
         topics.sort();
@@ -166,8 +167,8 @@ fn of_member(
         topics,
         topic_pattern: None,
         is_classic: Some(member.is_classic),
-        assignment: places(&current),
-        target: places(&target),
+        assignment: task_partitions(&current),
+        target: task_partitions(&target),
         tasks: Some(StreamsMemberTasks {
             process_id: member.process_id.to_string(),
             endpoint: member.user_endpoint.map(|endpoint| format!("{}:{}", endpoint.host, endpoint.port)),
@@ -200,7 +201,11 @@ fn tasks(assignment: &answer::Assignment) -> Tasks {
 
 /// Returns the partitions that the tasks read: the partition with the task's number in each topic of its subtopology,
 /// if the topic has that many.
-fn places(active: &[TaskId], topology: &answer::Topology, sizes: &PartitionCounts) -> Vec<TopicPartition> {
+fn task_partitions(
+    active: &[TaskId],
+    topology: &answer::Topology,
+    sizes: &PartitionCounts,
+) -> Vec<TopicPartition> {
     let of_task = |task: &TaskId| {
         let part = parts(topology).find(|part| part.subtopology_id.as_str() == task.subtopology);
         let topics = part.into_iter().flat_map(sources);
@@ -208,9 +213,9 @@ fn places(active: &[TaskId], topology: &answer::Topology, sizes: &PartitionCount
         let partition = PartitionId(task.partition);
         has_it.map(|topic| TopicPartition::new(Arc::from(topic), partition)).collect::<Vec<_>>()
     };
-    let mut places: Vec<TopicPartition> = active.iter().flat_map(of_task).collect();
-    places.sort();
-    places
+    let mut task_partitions: Vec<TopicPartition> = active.iter().flat_map(of_task).collect();
+    task_partitions.sort();
+    task_partitions
 }
 
 #[cfg(test)]
@@ -238,9 +243,10 @@ mod tests {
         ]);
         let tasks: Vec<TaskId> =
             [0, 3].map(|partition| TaskId { subtopology: "1".to_owned(), partition }).to_vec();
-        let names: Vec<String> = places(&tasks, &topology, &sizes).iter().map(ToString::to_string).collect();
+        let names: Vec<String> =
+            task_partitions(&tasks, &topology, &sizes).iter().map(ToString::to_string).collect();
         assert_eq!(names, ["app-x-repartition-0", "app-x-repartition-3", "narrow-0", "wide-0", "wide-3"]);
         let other = [TaskId { subtopology: "2".to_owned(), partition: 0 }];
-        assert_eq!(places(&other, &topology, &sizes), []);
+        assert_eq!(task_partitions(&other, &topology, &sizes), []);
     }
 }

@@ -14,7 +14,7 @@ use crate::commands::topic::partition_set::{PartitionSet, parse_partition, unkno
 pub struct PartitionSelection {
     /// Partitions, as TOPIC-NUMBER
     #[arg(value_name = "PARTITION")]
-    pub(super) places: Vec<String>,
+    pub(super) partition_names: Vec<String>,
     /// Select all partitions of this topic; may be repeated
     #[arg(short = 't', long = "topic", value_name = "TOPIC")]
     topics: Vec<String>,
@@ -28,7 +28,7 @@ pub struct PartitionSelection {
 pub(super) struct SelectedPartitions {
     /// Topics, ascending by name.
     pub(super) topics: Vec<Topic>,
-    pub(super) places: Vec<TopicPartition>,
+    pub(super) partitions: Vec<TopicPartition>,
 }
 
 impl SelectedPartitions {
@@ -39,15 +39,15 @@ impl SelectedPartitions {
     }
 
     /// Finds a partition.
-    pub(super) fn partition(&self, place: &TopicPartition) -> Option<&Partition> {
-        self.topic(&place.topic)?.partition(place.partition)
+    pub(super) fn partition(&self, topic_partition: &TopicPartition) -> Option<&Partition> {
+        self.topic(&topic_partition.topic)?.partition(topic_partition.partition)
     }
 }
 
 impl PartitionSelection {
     /// Returns true if no partition was specified.
     pub(super) fn is_empty(&self) -> bool {
-        self.places.is_empty() && self.topics.is_empty()
+        self.partition_names.is_empty() && self.topics.is_empty()
     }
 
     /// Returns the selected partitions. Missing ones are added to the failures.
@@ -62,27 +62,27 @@ impl PartitionSelection {
                     .hint("use TOPIC-NUMBER, such as orders-0")
             })
         };
-        let wanted = self.places.iter().map(read).collect::<Result<Vec<_>, _>>()?;
-        let mut names: Vec<&str> = wanted.iter().map(|place| &*place.topic).collect();
+        let wanted = self.partition_names.iter().map(read).collect::<Result<Vec<_>, _>>()?;
+        let mut names: Vec<&str> = wanted.iter().map(|topic_partition| &*topic_partition.topic).collect();
         names.extend(self.topics.iter().map(String::as_str));
         names.sort_unstable();
         names.dedup();
         let mut named = SelectedPartitions::default();
         let topics = successes(client.describe_topics(&names).await?, failures);
         named.topics = topics.into_iter().map(|(_, topic)| topic).collect();
-        for place in wanted {
-            let Some(topic) = named.topic(&place.topic) else { continue };
-            match topic.partition(place.partition) {
-                Some(_) => named.places.push(place),
-                None => failures.push(unknown_partition(&place, topic.partitions.len())),
+        for topic_partition in wanted {
+            let Some(topic) = named.topic(&topic_partition.topic) else { continue };
+            match topic.partition(topic_partition.partition) {
+                Some(_) => named.partitions.push(topic_partition),
+                None => failures.push(unknown_partition(&topic_partition, topic.partitions.len())),
             }
         }
         let whole: BTreeSet<&String> = self.topics.iter().collect();
         let whole = named.topics.iter().filter(|topic| whole.contains(&topic.name));
         failures.extend(whole.clone().filter_map(|topic| self.partitions.as_ref()?.missing(topic)));
-        named.places.extend(measure::selected_partitions(whole, self.partitions.as_ref()));
-        named.places.sort();
-        named.places.dedup();
+        named.partitions.extend(measure::selected_partitions(whole, self.partitions.as_ref()));
+        named.partitions.sort();
+        named.partitions.dedup();
         Ok(named)
     }
 }

@@ -232,29 +232,29 @@ mod tests {
     #[test]
     fn lock_has_one_holder_and_is_visible_to_others() {
         let root = tempfile::tempdir().expect("a directory");
-        let place = ClusterDir::of(root.path(), "dev");
-        assert!(!place.is_running());
-        place.create().expect("created");
-        let lock = place.lock().expect("lockable").expect("free");
-        assert!(place.is_running());
-        assert!(place.lock().expect("lockable").is_none());
+        let cluster_dir = ClusterDir::of(root.path(), "dev");
+        assert!(!cluster_dir.is_running());
+        cluster_dir.create().expect("created");
+        let lock = cluster_dir.lock().expect("lockable").expect("free");
+        assert!(cluster_dir.is_running());
+        assert!(cluster_dir.lock().expect("lockable").is_none());
         drop(lock);
-        assert!(!place.is_running());
-        assert!(place.lock().expect("lockable").is_some());
+        assert!(!cluster_dir.is_running());
+        assert!(cluster_dir.lock().expect("lockable").is_some());
     }
 
     #[test]
     fn lock_of_a_removed_directory_is_invalid() {
         let root = tempfile::tempdir().expect("a directory");
-        let place = ClusterDir::of(root.path(), "dev");
-        place.create().expect("created");
-        let old = place.lock().expect("lockable").expect("free");
+        let cluster_dir = ClusterDir::of(root.path(), "dev");
+        cluster_dir.create().expect("created");
+        let old = cluster_dir.lock().expect("lockable").expect("free");
         assert!(old.is_in_place());
-        place.remove().expect("removed");
+        cluster_dir.remove().expect("removed");
         assert!(!old.is_in_place());
-        assert_eq!(place.lock().expect_err("no directory").kind(), io::ErrorKind::NotFound);
-        place.create().expect("created");
-        let _new = place.lock().expect("lockable").expect("free");
+        assert_eq!(cluster_dir.lock().expect_err("no directory").kind(), io::ErrorKind::NotFound);
+        cluster_dir.create().expect("created");
+        let _new = cluster_dir.lock().expect("lockable").expect("free");
         assert!(!old.is_in_place());
     }
 
@@ -271,36 +271,37 @@ mod tests {
     #[test]
     fn vacate_removes_only_its_own_files() {
         let root = tempfile::tempdir().expect("a directory");
-        let place = ClusterDir::of(root.path(), "dev");
+        let cluster_dir = ClusterDir::of(root.path(), "dev");
         let occupy = || {
-            place.create().expect("created");
-            drop((place.process_log().expect("opened"), place.lock().expect("lockable")));
+            cluster_dir.create().expect("created");
+            drop((cluster_dir.process_log().expect("opened"), cluster_dir.lock().expect("lockable")));
         };
         occupy();
-        place.vacate();
-        assert!(!place.dir().exists());
-        fs::create_dir(place.dir()).expect("created");
-        fs::write(place.dir().join("notes.txt"), "mine").expect("written");
+        cluster_dir.vacate();
+        assert!(!cluster_dir.dir().exists());
+        fs::create_dir(cluster_dir.dir()).expect("created");
+        fs::write(cluster_dir.dir().join("notes.txt"), "mine").expect("written");
         occupy();
-        place.vacate();
-        let names =
-            fs::read_dir(place.dir()).expect("it stays").map(|entry| entry.expect("a name").file_name());
+        cluster_dir.vacate();
+        let names = fs::read_dir(cluster_dir.dir())
+            .expect("it stays")
+            .map(|entry| entry.expect("a name").file_name());
         assert_eq!(names.collect::<Vec<_>>(), ["notes.txt"]);
     }
 
     #[test]
     fn foreign_files_are_found_and_wipe_keeps_the_lock() {
         let root = tempfile::tempdir().expect("a directory");
-        let place = ClusterDir::of(root.path(), "dev");
-        place.create().expect("created");
-        let _lock = place.lock().expect("lockable").expect("free");
-        assert_eq!(place.holds_foreign_files().expect("readable"), None);
-        fs::create_dir(place.dir().join("node-1")).expect("created");
-        fs::write(place.logs().join("node-1.log"), "").expect("written");
-        assert_eq!(place.holds_foreign_files().expect("readable"), Some("node-1".to_owned()));
-        place.wipe().expect("wiped");
-        assert_eq!(place.holds_foreign_files().expect("readable"), None);
-        assert!(place.is_running());
-        assert_eq!(fs::read_dir(place.logs()).expect("it stays").count(), 0);
+        let cluster_dir = ClusterDir::of(root.path(), "dev");
+        cluster_dir.create().expect("created");
+        let _lock = cluster_dir.lock().expect("lockable").expect("free");
+        assert_eq!(cluster_dir.holds_foreign_files().expect("readable"), None);
+        fs::create_dir(cluster_dir.dir().join("node-1")).expect("created");
+        fs::write(cluster_dir.logs().join("node-1.log"), "").expect("written");
+        assert_eq!(cluster_dir.holds_foreign_files().expect("readable"), Some("node-1".to_owned()));
+        cluster_dir.wipe().expect("wiped");
+        assert_eq!(cluster_dir.holds_foreign_files().expect("readable"), None);
+        assert!(cluster_dir.is_running());
+        assert_eq!(fs::read_dir(cluster_dir.logs()).expect("it stays").count(), 0);
     }
 }

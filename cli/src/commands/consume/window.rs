@@ -12,7 +12,7 @@ use crate::spans::parse_time;
 
 /// Error in a position.
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
-pub enum PlaceError {
+pub enum WindowError {
     /// The text is an output format.
     #[error("-o is the position to start at, and \"{0}\" is not a position")]
     Form(String),
@@ -33,7 +33,7 @@ pub enum PlaceError {
     Empty,
 }
 
-impl PlaceError {
+impl WindowError {
     /// Returns a hint with valid positions.
     pub fn hint(&self) -> Option<&'static str> {
         match self {
@@ -75,24 +75,24 @@ pub struct Window {
 
 impl Window {
     /// Returns an error if the range cannot contain anything.
-    pub fn checked(self) -> Result<Self, PlaceError> {
+    pub fn checked(self) -> Result<Self, WindowError> {
         let is_empty = match (self.start, self.until) {
             (StartAt::Offset(start), Some(Until::Offset(end))) => start.0 >= end,
             (StartAt::Timestamp(start), Some(Until::Timestamp(end))) => start >= end,
             _ => false,
         };
-        if is_empty { Err(PlaceError::Empty) } else { Ok(self) }
+        if is_empty { Err(WindowError::Empty) } else { Ok(self) }
     }
 }
 
 /// Parses `-o POSITION`.
-pub fn parse(text: &str, now: Timestamp) -> Result<Window, PlaceError> {
+pub fn parse(text: &str, now: Timestamp) -> Result<Window, WindowError> {
     if matches!(text, "json" | "jsonl" | "yaml" | "table" | "wide" | "name" | "csv") {
-        return Err(PlaceError::Form(text.to_owned()));
+        return Err(WindowError::Form(text.to_owned()));
     }
     match parse_start(text, now) {
         Ok(start) => return Ok(Window { start, until: None }),
-        Err(PositionError::Ambiguous(why)) => return Err(PlaceError::Ambiguous(why)),
+        Err(PositionError::Ambiguous(why)) => return Err(WindowError::Ambiguous(why)),
         Err(PositionError::Unknown(_)) => {}
     }
     let mut ambiguous = None;
@@ -105,9 +105,9 @@ pub fn parse(text: &str, now: Timestamp) -> Result<Window, PlaceError> {
         }
     }
     Err(match (ambiguous, text.strip_prefix('@')) {
-        (Some(why), _) => PlaceError::Ambiguous(why),
-        (None, Some(time)) => PlaceError::Time(time.to_owned()),
-        (None, None) => PlaceError::Unknown(text.to_owned()),
+        (Some(why), _) => WindowError::Ambiguous(why),
+        (None, Some(time)) => WindowError::Time(time.to_owned()),
+        (None, None) => WindowError::Unknown(text.to_owned()),
     })
 }
 
@@ -129,10 +129,10 @@ fn range(from: &str, until: &str, now: Timestamp) -> Result<Window, PositionErro
 }
 
 /// Parses `--until POSITION`.
-pub fn parse_until(text: &str, now: Timestamp) -> Result<Until, PlaceError> {
+pub fn parse_until(text: &str, now: Timestamp) -> Result<Until, WindowError> {
     end(text, now).map_err(|error| match error {
-        PositionError::Ambiguous(why) => PlaceError::Ambiguous(why),
-        PositionError::Unknown(_) => PlaceError::UnknownEnd(text.to_owned()),
+        PositionError::Ambiguous(why) => WindowError::Ambiguous(why),
+        PositionError::Unknown(_) => WindowError::UnknownEnd(text.to_owned()),
     })
 }
 
@@ -201,7 +201,7 @@ mod tests {
     #[test]
     fn ranges_that_hold_nothing_are_refused() {
         for text in ["21:00", "5:5", "@-1h:-2h"] {
-            assert_eq!(parse(text, now()).unwrap().checked(), Err(PlaceError::Empty), "{text}");
+            assert_eq!(parse(text, now()).unwrap().checked(), Err(WindowError::Empty), "{text}");
         }
         for text in ["5:6", ":5", "5:", "@-2h:-1h", "-5:end"] {
             assert!(parse(text, now()).unwrap().checked().is_ok(), "{text}");
@@ -231,14 +231,14 @@ mod tests {
 
     #[test]
     fn invalid_position_has_a_hint() {
-        assert_eq!(parse("json", now()), Err(PlaceError::Form("json".to_owned())));
-        assert_eq!(parse("somewhere", now()), Err(PlaceError::Unknown("somewhere".to_owned())));
-        assert_eq!(parse("@soon", now()), Err(PlaceError::Time("soon".to_owned())));
-        assert_eq!(parse_until("-5", now()), Err(PlaceError::UnknownEnd("-5".to_owned())));
+        assert_eq!(parse("json", now()), Err(WindowError::Form("json".to_owned())));
+        assert_eq!(parse("somewhere", now()), Err(WindowError::Unknown("somewhere".to_owned())));
+        assert_eq!(parse("@soon", now()), Err(WindowError::Time("soon".to_owned())));
+        assert_eq!(parse_until("-5", now()), Err(WindowError::UnknownEnd("-5".to_owned())));
         for text in ["1700000000000", "1700000000000:", "5:1700000000000"] {
-            assert!(matches!(parse(text, now()), Err(PlaceError::Ambiguous(_))), "{text}");
+            assert!(matches!(parse(text, now()), Err(WindowError::Ambiguous(_))), "{text}");
         }
-        assert!(matches!(parse_until("1700000000000", now()), Err(PlaceError::Ambiguous(_))));
+        assert!(matches!(parse_until("1700000000000", now()), Err(WindowError::Ambiguous(_))));
     }
 
     proptest! {
