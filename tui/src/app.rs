@@ -14,8 +14,8 @@ use tokio::time::MissedTickBehavior;
 use crate::clock::system_time;
 use crate::export::{self, format::ExportFormat};
 use crate::model::clock::Zone;
+use crate::model::cluster_state::ClusterState;
 use crate::model::playback::PlaybackPosition;
-use crate::model::world::ClusterState;
 use crate::model::{Model, Settings};
 use crate::msg::{Cmd, Msg, PollerCommand};
 use crate::recording::{Recorder, RecordingBuffer, RecordingError, RecordingStore, ScreenState};
@@ -80,8 +80,8 @@ where
     let title = format!("kr {}", options.settings.cluster);
     let gap = if options.is_remote { GAP_REMOTE } else { GAP };
     let (tell, messages) = mpsc::channel(MESSAGES);
-    let world = ClusterState { zone: options.zone, now: system_time(), ..ClusterState::default() };
-    let mut model = Model::new(options.settings, options.theme, world);
+    let cluster = ClusterState { zone: options.zone, now: system_time(), ..ClusterState::default() };
+    let mut model = Model::new(options.settings, options.theme, cluster);
     model.size = crossterm::terminal::size().unwrap_or((80, 24));
     let recorder = start_recorder(&mut model, options.show, tell.clone())?;
     terminal::install_panic_hook();
@@ -104,20 +104,26 @@ fn start_recorder(model: &mut Model, show: ScreenSource, tell: mpsc::Sender<Msg>
     match show {
         ScreenSource::Live(store) => {
             let (settings, size) = (model.settings.clone(), model.size);
-            Recorder::record(ScreenState { settings, size, world: (*model.live).clone() }, store, tell)
+            Recorder::record(
+                ScreenState { settings, size, cluster_state: (*model.live).clone() },
+                store,
+                tell,
+            )
         }
         ScreenSource::Replay { mut buffer, from, speed } => {
             let end = buffer.span().map_or(from, |(_, last)| last);
             let damaged = |error: RecordingError| io::Error::new(io::ErrorKind::InvalidData, error);
             let zone = model.live.zone.clone();
-            let world_of = |screen_state: ScreenState| {
-                let mut world = ClusterState { zone: zone.clone(), ..screen_state.world };
-                world.settle();
-                Arc::new(world)
+            let cluster_with = |screen_state: ScreenState| {
+                let mut cluster = ClusterState { zone: zone.clone(), ..screen_state.cluster_state };
+                cluster.settle();
+                Arc::new(cluster)
             };
-            model.live = world_of(buffer.reader_at(PlaybackPosition::at(end)).map_err(damaged)?.screen_state);
-            model.frozen =
-                Some(world_of(buffer.reader_at(PlaybackPosition::at(from)).map_err(damaged)?.screen_state));
+            model.live =
+                cluster_with(buffer.reader_at(PlaybackPosition::at(end)).map_err(damaged)?.screen_state);
+            model.frozen = Some(cluster_with(
+                buffer.reader_at(PlaybackPosition::at(from)).map_err(damaged)?.screen_state,
+            ));
             model.playback.moment = Some(PlaybackPosition::at(from));
             model.playback.replay = Some(speed);
             model.playback.is_playing = true;

@@ -61,9 +61,10 @@ fn choose(model: &mut Model, offer: ActionEntry) -> Vec<Cmd> {
 fn initial_input(model: &Model, draft: &IncompleteChange) -> String {
     match draft {
         IncompleteChange::Reset(_) => String::new(),
-        IncompleteChange::Replicas(partition) => {
-            model.world().partition(partition).map_or(String::new(), |found| words::ids(found.replicas))
-        }
+        IncompleteChange::Replicas(partition) => model
+            .cluster_state()
+            .partition(partition)
+            .map_or(String::new(), |found| words::ids(found.replicas)),
     }
 }
 

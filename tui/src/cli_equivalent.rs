@@ -21,7 +21,7 @@ fn command_of_page(model: &Model) -> String {
     match model.page() {
         Page::List { screen, scope } => list_command(model, *screen, scope.as_ref()),
         Page::Detail(Entity::Partition(topic_partition)) => {
-            let ill = model.world().health(topic_partition).is_some_and(Health::is_problem);
+            let ill = model.cluster_state().health(topic_partition).is_some_and(Health::is_problem);
             let (verb, more) = if ill { ("explain", "") } else { ("describe", " --epochs") };
             format!(
                 "partition {verb} {} -p {}{more}",

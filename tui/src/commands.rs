@@ -458,7 +458,7 @@ fn can_open(model: &Model) -> bool {
     match model.page() {
         Page::List { .. } => model.list().cursor.is_some(),
         Page::Detail(Entity::Event(number)) => {
-            model.world().event(*number).is_some_and(|event| Page::of_change(&event.change).is_some())
+            model.cluster_state().event(*number).is_some_and(|event| Page::of_change(&event.change).is_some())
         }
         Page::Detail(_) => false,
     }

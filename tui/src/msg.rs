@@ -21,10 +21,10 @@ use crate::act::{ChangeRequest, Command, CommandResult};
 use crate::displayed::DisplayedContent;
 use crate::event::Event;
 use crate::export::format::ExportFormat;
+use crate::model::cluster_state::ClusterState;
 use crate::model::lab::Node;
 use crate::model::playback::{PlaybackPosition, Recording};
 use crate::model::records::Records;
-use crate::model::world::ClusterState;
 use crate::probe::report::Report;
 use crate::requests::{Failure, TrafficSummary};
 use crate::snapshot::{Observation, Time};
@@ -125,7 +125,7 @@ pub struct PastState {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PlaybackState {
     /// Snapshot, whose clock shows that time.
-    pub world: Arc<ClusterState>,
+    pub cluster_state: Arc<ClusterState>,
     /// Requested time; absent while a recording plays.
     pub wanted: Option<PlaybackPosition>,
 }

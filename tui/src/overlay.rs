@@ -261,12 +261,12 @@ fn distance(command: &Command, wanted: &str) -> Option<usize> {
 
 /// Returns the reason why the page does not exist, or `None` if it exists or that is still unknown.
 fn missing(model: &Model, page: &Page) -> Option<String> {
-    let world = model.world();
-    let is_listed = world.topics_as_of.is_some();
+    let state = model.cluster_state();
+    let is_listed = state.topics_as_of.is_some();
     match page {
         Page::List { scope: Some(Scope::Topic(name)), .. } => {
             let is_like = |known: &&Arc<str>| known.contains(&**name);
-            let like: Vec<&str> = world
+            let like: Vec<&str> = state
                 .topics
                 .iter()
                 .map(|topic| &topic.columns.name)
@@ -276,17 +276,17 @@ fn missing(model: &Model, page: &Page) -> Option<String> {
                 .collect();
             let hint =
                 if like.is_empty() { String::new() } else { format!("; similar: {}", like.join(", ")) };
-            (is_listed && world.topic(name).is_none()).then(|| format!("no topic {name}{hint}"))
+            (is_listed && state.topic(name).is_none()).then(|| format!("no topic {name}{hint}"))
         }
         Page::Detail(Entity::Partition(partition)) => {
-            (is_listed && world.partition(partition).is_none()).then(|| format!("no partition {partition}"))
+            (is_listed && state.partition(partition).is_none()).then(|| format!("no partition {partition}"))
         }
         Page::Detail(Entity::Group(id)) => {
-            let groups = &world.groups.as_ref()?.value.0;
+            let groups = &state.groups.as_ref()?.value.0;
             groups.iter().all(|group| group.id != *id).then(|| format!("no group {id}"))
         }
         Page::Detail(Entity::Broker(id)) => {
-            (world.cluster.is_some() && world.broker(*id).is_none()).then(|| format!("no broker {id}"))
+            (state.cluster.is_some() && state.broker(*id).is_none()).then(|| format!("no broker {id}"))
         }
         _ => None,
     }

@@ -6,8 +6,8 @@
 use std::sync::Arc;
 
 use crate::layout;
+use crate::model::cluster_state::ClusterState;
 use crate::model::playback::{PlaybackPosition, Scale};
-use crate::model::world::ClusterState;
 use crate::model::{Model, clock};
 use crate::msg::{Cmd, PlaybackRequest, PlaybackState};
 use crate::snapshot::{Source, Time};
@@ -102,41 +102,41 @@ pub fn to_moment_of(model: &mut Model, number: u64) -> Vec<Cmd> {
 }
 
 /// Returns the batch number and source of an event, which are equal for related events.
-fn batch(world: &ClusterState, number: u64) -> Option<(u64, Source)> {
-    world.event(number).map(|event| (event.batch, event.source))
+fn batch(cluster: &ClusterState, number: u64) -> Option<(u64, Source)> {
+    cluster.event(number).map(|event| (event.batch, event.source))
 }
 
 /// Returns the last event of the batch.
-fn last_of_batch(world: &ClusterState, number: u64) -> u64 {
-    let key = batch(world, number);
-    (number..world.events_seen).take_while(|number| batch(world, *number) == key).last().unwrap_or(number)
+fn last_of_batch(cluster: &ClusterState, number: u64) -> u64 {
+    let key = batch(cluster, number);
+    (number..cluster.events_seen).take_while(|number| batch(cluster, *number) == key).last().unwrap_or(number)
 }
 
-fn moment_of(world: &ClusterState, number: u64) -> Option<PlaybackPosition> {
-    let number = last_of_batch(world, number);
-    Some(PlaybackPosition { at: world.event(number)?.when.latest(), event: Some(number) })
+fn moment_of(cluster: &ClusterState, number: u64) -> Option<PlaybackPosition> {
+    let number = last_of_batch(cluster, number);
+    Some(PlaybackPosition { at: cluster.event(number)?.when.latest(), event: Some(number) })
 }
 
-fn event_after(world: &ClusterState, from: PlaybackPosition) -> Option<PlaybackPosition> {
+fn event_after(cluster: &ClusterState, from: PlaybackPosition) -> Option<PlaybackPosition> {
     let next = match from.event {
-        Some(number) => last_of_batch(world, number) + 1,
-        None => (world.first_event()..world.events_seen)
-            .find(|number| world.event(*number).is_some_and(|event| event.when.latest() > from.at))?,
+        Some(number) => last_of_batch(cluster, number) + 1,
+        None => (cluster.first_event()..cluster.events_seen)
+            .find(|number| cluster.event(*number).is_some_and(|event| event.when.latest() > from.at))?,
     };
-    moment_of(world, next)
+    moment_of(cluster, next)
 }
 
-fn event_before(world: &ClusterState, from: PlaybackPosition) -> Option<PlaybackPosition> {
-    let numbers = || (world.first_event()..world.events_seen).rev();
+fn event_before(cluster: &ClusterState, from: PlaybackPosition) -> Option<PlaybackPosition> {
+    let numbers = || (cluster.first_event()..cluster.events_seen).rev();
     let before = match from.event {
         Some(number) => {
-            let key = batch(world, number);
-            numbers().find(|other| *other < number && batch(world, *other) != key)?
+            let key = batch(cluster, number);
+            numbers().find(|other| *other < number && batch(cluster, *other) != key)?
         }
         None => numbers()
-            .find(|number| world.event(*number).is_some_and(|event| event.when.latest() <= from.at))?,
+            .find(|number| cluster.event(*number).is_some_and(|event| event.when.latest() <= from.at))?,
     };
-    moment_of(world, before)
+    moment_of(cluster, before)
 }
 
 /// Sets or removes a bookmark at the displayed moment.
@@ -153,36 +153,38 @@ pub fn bookmark(model: &mut Model) -> Vec<Cmd> {
 
 /// Shows the state of a moment.
 pub fn show_state(model: &mut Model, shown: PlaybackState) {
-    let PlaybackState { mut world, wanted } = shown;
+    let PlaybackState { mut cluster_state, wanted } = shown;
     match wanted {
         // This is the requested moment, or the end of a recording that was playing.
         Some(moment) if model.playback.is_playing || model.playback.moment == Some(moment) => {
             model.playback.is_playing = false;
             model.playback.moment =
-                Some(if moment.event.is_some() { moment } else { PlaybackPosition::at(world.now) });
-            notify_of_missing_data(model, &world, moment);
+                Some(if moment.event.is_some() { moment } else { PlaybackPosition::at(cluster_state.now) });
+            notify_of_missing_data(model, &cluster_state, moment);
         }
-        None if model.playback.is_playing => model.playback.moment = Some(PlaybackPosition::at(world.now)),
+        None if model.playback.is_playing => {
+            model.playback.moment = Some(PlaybackPosition::at(cluster_state.now))
+        }
         // The user has moved on since the request.
         _ => return,
     }
-    Arc::make_mut(&mut world).zone = model.live.zone.clone();
-    model.frozen = Some(world);
+    Arc::make_mut(&mut cluster_state).zone = model.live.zone.clone();
+    model.frozen = Some(cluster_state);
     model.is_stale = true;
 }
 
 /// Returns true if all changes are known, because they come from the metadata log.
-fn is_exact(world: &ClusterState) -> bool {
-    world.topics.first().is_some_and(|topic| topic.source == Source::MetadataLog)
+fn is_exact(cluster: &ClusterState) -> bool {
+    cluster.topics.first().is_some_and(|topic| topic.source == Source::MetadataLog)
 }
 
-fn notify_of_missing_data(model: &mut Model, world: &ClusterState, wanted: PlaybackPosition) {
+fn notify_of_missing_data(model: &mut Model, cluster: &ClusterState, wanted: PlaybackPosition) {
     let zone = &model.live.zone;
-    let clock = zone.moment(world.now, model.live.now);
-    if wanted.event.is_none() && world.now > wanted.at {
+    let clock = zone.moment(cluster.now, model.live.now);
+    if wanted.event.is_none() && cluster.now > wanted.at {
         model.show_notice(format!("nothing is recorded before {clock}"));
-    } else if let Some(seen) = world.topics_as_of.filter(|_| !is_exact(world)) {
-        let age = clock::span(world.now.since(seen));
+    } else if let Some(seen) = cluster.topics_as_of.filter(|_| !is_exact(cluster)) {
+        let age = clock::span(cluster.now.since(seen));
         model.show_notice(format!("{clock}: the last poll was {age} earlier"));
     }
 }

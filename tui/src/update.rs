@@ -12,9 +12,9 @@ use crate::commands::{self, CommandAction};
 use crate::displayed::DisplayedContent;
 use crate::event::Change;
 use crate::layout::{self, Layout};
+use crate::model::cluster_state::ClusterState;
 use crate::model::filter::Filter;
 use crate::model::table::{Column, Entity};
-use crate::model::world::ClusterState;
 use crate::model::{Model, Overlay, Page, Screen, events};
 use crate::msg::{Cmd, DataRequest, Key, KeyCode, Mouse, MouseAction, Msg, PollerCommand};
 use crate::snapshot::{Observation, Time};
@@ -309,7 +309,7 @@ fn run_change_command(model: &mut Model, what: CommandAction) -> Vec<Cmd> {
         }
         CommandAction::InjectFault(fault) => inject_fault(model, fault),
         CommandAction::BringBack => {
-            let state = model.subject_broker().and_then(|id| model.world().lab.state_of(id));
+            let state = model.subject_broker().and_then(|id| model.cluster_state().lab.state_of(id));
             let fault = if state == Some("paused") { Fault::Resume } else { Fault::Start };
             inject_fault(model, fault)
         }
@@ -324,8 +324,8 @@ fn move_cursor(model: &mut Model, by: isize) {
         model.detail_top = model.detail_top.saturating_add_signed(by);
         return;
     }
-    let (world, table) = (model.shared_world(), model.screen().table());
-    model.list_mut().step(by, &world, table);
+    let (cluster, table) = (model.shared_cluster_state(), model.screen().table());
+    model.list_mut().step(by, &cluster, table);
     model.detail_top = 0;
 }
 
@@ -348,13 +348,13 @@ fn arrived(model: &mut Model) {
 fn open_selected(model: &mut Model) -> Vec<Cmd> {
     let page = match model.page() {
         Page::Detail(Entity::Event(number)) => {
-            model.world().event(*number).and_then(|event| Page::of_change(&event.change))
+            model.cluster_state().event(*number).and_then(|event| Page::of_change(&event.change))
         }
         Page::Detail(_) => None,
         Page::List { .. } => match model.list().cursor.clone() {
             Some(Entity::Topic(name)) => Some(Page::partitions_of(&name)),
             Some(Entity::Event(number)) if model.list().row().is_some_and(|row| events::folded(row) > 0) => {
-                let batch = model.world().event(number).map(|event| event.batch);
+                let batch = model.cluster_state().event(number).map(|event| event.batch);
                 model.list_mut().unfolded.extend(batch);
                 model.rebuild();
                 return Vec::new();
@@ -384,7 +384,7 @@ fn partition_requests(model: &Model, topic_partition: &kr_client::admin::TopicPa
         DataRequest::Epochs(topic_partition.clone()),
         DataRequest::Config(topic_partition.topic.clone()),
     ];
-    if let Some(partition) = model.world().partition(topic_partition) {
+    if let Some(partition) = model.cluster_state().partition(topic_partition) {
         let lost = partition.replicas.iter().filter(|id| !partition.isr.contains(id));
         asks.extend(lost.map(|id| DataRequest::Reach(*id)));
     }
@@ -420,7 +420,7 @@ fn newest_records(model: &mut Model) -> Vec<Cmd> {
 }
 
 fn older_records(model: &mut Model) -> Vec<Cmd> {
-    let Some(records) = &model.world().records else {
+    let Some(records) = &model.cluster_state().records else {
         return model.notify("no records have been read yet");
     };
     let first = records.records.as_ref().ok().and_then(|records| records.first());
@@ -459,7 +459,7 @@ fn copy_name(model: &mut Model) -> Vec<Cmd> {
         Some(Entity::Topic(name) | Entity::Group(name)) => name.to_string(),
         Some(Entity::Partition(partition) | Entity::Records(partition)) => partition.to_string(),
         Some(Entity::Broker(id) | Entity::Voter(id)) => id.to_string(),
-        Some(Entity::Event(number)) => match model.world().event(*number) {
+        Some(Entity::Event(number)) => match model.cluster_state().event(*number) {
             Some(event) => crate::line::describe_change(&event.change),
             None => return Vec::new(),
         },
@@ -510,9 +510,9 @@ fn mark_selected(model: &mut Model) {
 }
 
 fn mark_all(model: &mut Model) {
-    let (world, table) = (model.shared_world(), model.screen().table());
+    let (cluster, table) = (model.shared_cluster_state(), model.screen().table());
     let list = model.list_mut();
-    let shown: BTreeSet<Entity> = list.rows.iter().filter_map(|row| (table.entity)(&world, *row)).collect();
+    let shown: BTreeSet<Entity> = list.rows.iter().filter_map(|row| (table.entity)(&cluster, *row)).collect();
     list.marks = if shown.is_subset(&list.marks) { BTreeSet::new() } else { shown };
 }
 
@@ -530,8 +530,8 @@ pub fn set_filter(model: &mut Model, text: &str) -> Result<(), String> {
         model.list_mut().filter = filter;
         model.rebuild();
     } else {
-        let (world, table) = (model.shared_world(), model.screen().table());
-        model.list_mut().filter_by(filter, &world, table);
+        let (cluster, table) = (model.shared_cluster_state(), model.screen().table());
+        model.list_mut().filter_by(filter, &cluster, table);
     }
     Ok(())
 }
@@ -587,13 +587,13 @@ fn mouse_press(model: &mut Model, mouse: Mouse) -> Vec<Cmd> {
 fn displayed_content(model: &Model) -> DisplayedContent {
     let mut focus = DisplayedContent::default();
     let Some(layout) = Layout::of(model) else { return focus };
-    let world = model.world();
+    let cluster = model.cluster_state();
     let screen = model.screen();
     let list = model.list();
     let height = usize::from(layout.list(model).height).min(FOCUS_MAX);
     let shown = list.rows.iter().skip(list.top).take(height);
     let mut entities: Vec<Entity> = match model.page() {
-        Page::List { .. } => shown.filter_map(|row| (screen.table().entity)(world, *row)).collect(),
+        Page::List { .. } => shown.filter_map(|row| (screen.table().entity)(cluster, *row)).collect(),
         Page::Detail(entity) => vec![entity.clone()],
     };
     entities.extend(model.subject_partition().cloned().map(Entity::Partition));
@@ -615,7 +615,7 @@ fn displayed_content(model: &Model) -> DisplayedContent {
     let has_groups = screen == Screen::Pulse && layout::pulse(layout.main).groups.is_some();
     focus.group_list = screen == Screen::Groups || has_groups;
     if has_groups {
-        let known = world.groups.iter().flat_map(|seen| &seen.value.0);
+        let known = cluster.groups.iter().flat_map(|seen| &seen.value.0);
         focus.groups = known.take(20).map(|group| group.id.clone()).collect();
     }
     let shows = |id: &str| {

@@ -7,8 +7,8 @@ use kr_client::admin::{ClusterNode, Reassignment, TopicPartition};
 use kr_client::cluster_view::{Partition, Topic};
 use kr_client::health::{Finding, MinIsr};
 use kr_client::options::Address;
+use kr_tui::model::cluster_state::ClusterState;
 use kr_tui::model::health::Health;
-use kr_tui::model::world::ClusterState;
 use kr_tui::snapshot::{self, Observation, ObservedValue, Source, Time, TopicColumns, TopicConfig, Topics};
 use kr_tui::why;
 use kr_wire::ids::{NodeId, PartitionId};
@@ -148,23 +148,23 @@ impl Scenario {
         };
         let topics = Topics { is_complete: true, topics: vec![Arc::new(topic)], gone: Vec::new() };
         let now = Time(1);
-        let mut world = ClusterState::default();
-        world.observe(Observation::Cluster(ObservedValue::new(cluster, now, Source::Metadata)));
-        world.observe(Observation::Topics(ObservedValue::new(topics, now, Source::Metadata)));
-        world.observe(Observation::Configs(ObservedValue::new(vec![config], now, Source::Configs)));
-        world.observe(Observation::OngoingReassignment(ObservedValue::new(
+        let mut cluster_state = ClusterState::default();
+        cluster_state.observe(Observation::Cluster(ObservedValue::new(cluster, now, Source::Metadata)));
+        cluster_state.observe(Observation::Topics(ObservedValue::new(topics, now, Source::Metadata)));
+        cluster_state.observe(Observation::Configs(ObservedValue::new(vec![config], now, Source::Configs)));
+        cluster_state.observe(Observation::OngoingReassignment(ObservedValue::new(
             Ok(vec![moving]),
             now,
             Source::Reassignments,
         )));
-        world.settle();
-        let state = match world.health(&Self::topic_partition()) {
+        cluster_state.settle();
+        let state = match cluster_state.health(&Self::topic_partition()) {
             Some(Health::Offline) => "offline",
             Some(Health::UnderMin) => "below min ISR",
             Some(Health::UnderReplicated) => "under-replicated",
             _ => "well",
         };
-        (state, words(&why::findings(&world, &Self::topic_partition())))
+        (state, words(&why::findings(&cluster_state, &Self::topic_partition())))
     }
 }
 

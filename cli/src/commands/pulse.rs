@@ -8,9 +8,9 @@ use std::time::Duration;
 use kr_client::health::{FaultTolerance, StuckRebalance};
 use kr_tui::displayed::DisplayedContent;
 use kr_tui::model::alarms::alarms;
+use kr_tui::model::cluster_state::ClusterState;
 use kr_tui::model::health::Health;
 use kr_tui::model::quorum::{is_current, lag};
-use kr_tui::model::world::ClusterState;
 use kr_tui::model::{brokers, partitions};
 use kr_tui::msg::{Msg, PollerCommand};
 use kr_tui::poller::{self, PollOptions, diagnosis};
@@ -141,27 +141,27 @@ pub async fn run(context: &mut Context) -> Result<Exit, CliError> {
     // This returns an error if the cluster is unavailable. The poller would retry forever.
     let client = context.client().await?;
     let time_limit = client.options().timeout;
-    let mut world = poll_until_complete(PollOptions::new(context.client_options()?), time_limit).await?;
-    search(&client, &mut world).await;
-    context.show(&Report::of(vec![Pulse::of(&world)]))
+    let mut cluster = poll_until_complete(PollOptions::new(context.client_options()?), time_limit).await?;
+    search(&client, &mut cluster).await;
+    context.show(&Report::of(vec![Pulse::of(&cluster)]))
 }
 
 /// Adds the results of the searches that the screen repeats, for all partitions at once.
-async fn search(client: &Client, world: &mut ClusterState) {
-    let ids = world.brokers().iter().map(|broker| broker.id);
+async fn search(client: &Client, cluster: &mut ClusterState) {
+    let ids = cluster.brokers().iter().map(|broker| broker.id);
     let silent: BTreeSet<NodeId> =
-        ids.filter(|id| !world.pulses.contains_key(id) || world.is_silent(*id)).collect();
-    let topics: Vec<_> = world.topics.iter().map(|topic| Arc::clone(&topic.columns)).collect();
+        ids.filter(|id| !cluster.pulses.contains_key(id) || cluster.is_silent(*id)).collect();
+    let topics: Vec<_> = cluster.topics.iter().map(|topic| Arc::clone(&topic.columns)).collect();
     let wait = client.patience(StuckRebalance::AFTER * 2);
     let (hidden, transactions, rebalances) = tokio::join!(
         diagnosis::hidden(client),
         timeout(wait, diagnosis::transactions(client, &topics, &silent)),
-        timeout(wait, diagnosis::rebalances(client, world.brokers(), &silent)),
+        timeout(wait, diagnosis::rebalances(client, cluster.brokers(), &silent)),
     );
     let late = || Some(UnknownReason::Unreachable("the search did not end in time".into()));
-    world.diagnosis.transactions = Search { found: Vec::new(), gap: late() };
-    world.diagnosis.rebalances = Search { found: Vec::new(), gap: late() };
-    [Ok(hidden), transactions, rebalances].into_iter().flatten().for_each(|seen| world.observe(seen));
+    cluster.diagnosis.transactions = Search { found: Vec::new(), gap: late() };
+    cluster.diagnosis.rebalances = Search { found: Vec::new(), gap: late() };
+    [Ok(hidden), transactions, rebalances].into_iter().flatten().for_each(|seen| cluster.observe(seen));
 }
 
 /// Polls until all data of the first page is available.
@@ -171,19 +171,19 @@ async fn poll_until_complete(options: PollOptions, time_limit: Duration) -> Resu
     // Sending cannot fail, because the poller runs until this function ends.
     let _ = wants.send(PollerCommand::Focus(DisplayedContent { moves: true, ..DisplayedContent::default() }));
     let poller = tokio::spawn(poller::run(options, intents, sender));
-    let mut world = ClusterState::default();
+    let mut cluster = ClusterState::default();
     let (mut has_log, mut failure, mut quorum_failure) = (false, None, None);
     let end = Instant::now() + time_limit;
     let mut grace: Option<Instant> = None;
-    while !(is_complete(&world) && has_log && world.counts.unknown_min == 0) {
+    while !(is_complete(&cluster) && has_log && cluster.counts.unknown_min == 0) {
         let until = grace.map_or(end, |grace| grace.min(end));
         match tokio::time::timeout_at(until, messages.recv()).await {
             Ok(Some(Msg::Observed(seen))) => {
                 has_log |= matches!(&seen, Observation::Topics(seen) if seen.source == Source::MetadataLog);
-                world.observe(seen);
-                world.settle();
+                cluster.observe(seen);
+                cluster.settle();
             }
-            Ok(Some(Msg::Events(events))) => world.apply_events(events),
+            Ok(Some(Msg::Events(events))) => cluster.apply_events(events),
             Ok(Some(Msg::Failed(failed))) => {
                 let error = failed.error.to_string();
                 if failed.purpose == Purpose::Quorum {
@@ -195,49 +195,49 @@ async fn poll_until_complete(options: PollOptions, time_limit: Duration) -> Resu
             Ok(Some(_)) => {}
             Ok(None) | Err(_) => break,
         }
-        if is_complete(&world) {
+        if is_complete(&cluster) {
             let last = Instant::now() + GRACE;
             grace = Some(grace.map_or(last, |grace| grace.min(last)));
         }
     }
     poller.abort();
     // Set the current time, on which alarms depend.
-    world.tick(Time(jiff::Timestamp::now().as_millisecond()));
+    cluster.tick(Time(jiff::Timestamp::now().as_millisecond()));
     // If the controller or a broker does not respond, show the other data.
-    if has_metadata(&world) {
-        if world.quorum.is_none() {
+    if has_metadata(&cluster) {
+        if cluster.quorum.is_none() {
             let why = quorum_failure.unwrap_or_else(|| "no answer; see `kr doctor`".to_owned());
             let gap = UnknownReason::Failed(why.into());
-            world.quorum = Some(ObservedValue::new(Err(gap), world.now, Source::Quorum));
+            cluster.quorum = Some(ObservedValue::new(Err(gap), cluster.now, Source::Quorum));
         }
-        return Ok(world);
+        return Ok(cluster);
     }
     let why = failure.unwrap_or_else(|| format!("no answer within {} s", time_limit.as_secs_f32()));
     Err(CliError::new(Kind::Unreachable, format!("cannot read the state of the cluster: {why}")))
 }
 
-fn is_complete(world: &ClusterState) -> bool {
+fn is_complete(cluster: &ClusterState) -> bool {
     let has_pulses =
-        world.brokers().iter().all(|broker| broker.is_fenced || world.pulses.contains_key(&broker.id));
-    has_metadata(world) && world.quorum.is_some() && world.moving.is_some() && has_pulses
+        cluster.brokers().iter().all(|broker| broker.is_fenced || cluster.pulses.contains_key(&broker.id));
+    has_metadata(cluster) && cluster.quorum.is_some() && cluster.moving.is_some() && has_pulses
 }
 
-fn has_metadata(world: &ClusterState) -> bool {
-    world.cluster.is_some() && world.topics_as_of.is_some()
+fn has_metadata(state: &ClusterState) -> bool {
+    state.cluster.is_some() && state.topics_as_of.is_some()
 }
 
 impl Pulse {
-    fn of(world: &ClusterState) -> Self {
-        let counts = world.counts;
-        let quorum = world.known_quorum();
-        let moving = world.moving.as_ref().and_then(|seen| seen.value.as_ref().ok());
-        let margin = why::margin(world);
+    fn of(state: &ClusterState) -> Self {
+        let counts = state.counts;
+        let quorum = state.known_quorum();
+        let moving = state.moving.as_ref().and_then(|seen| seen.value.as_ref().ok());
+        let margin = why::margin(state);
         Self {
-            alarms: alarms(world).into_iter().map(|alarm| alarm.text).collect(),
-            unchecked: unchecked(world),
-            findings: findings(world),
-            cluster_id: world.cluster.as_ref().and_then(|seen| seen.value.id.as_deref().map(str::to_owned)),
-            controller: world.controller().map(|id| id.0),
+            alarms: alarms(state).into_iter().map(|alarm| alarm.text).collect(),
+            unchecked: unchecked(state),
+            findings: findings(state),
+            cluster_id: state.cluster.as_ref().and_then(|seen| seen.value.id.as_deref().map(str::to_owned)),
+            controller: state.controller().map(|id| id.0),
             controller_epoch: quorum.and_then(|quorum| quorum.epoch).map(|epoch| epoch.0),
             voters_may_fail: margin.as_ref().and_then(FaultTolerance::can_fail),
             partitions: counts.partitions,
@@ -247,15 +247,15 @@ impl Pulse {
             offline: counts.offline,
             not_preferred: counts.not_preferred,
             moving: moving.map(Vec::len),
-            voters: voters(world),
-            brokers: world
+            voters: voters(state),
+            brokers: state
                 .brokers()
                 .iter()
-                .map(|broker| row_of(world, broker.id, broker.is_fenced))
+                .map(|broker| row_of(state, broker.id, broker.is_fenced))
                 .collect(),
-            worst: worst_partitions(world),
-            events: events(world),
-            quorum_gap: match world.quorum.as_ref().map(|seen| &seen.value) {
+            worst: worst_partitions(state),
+            events: events(state),
+            quorum_gap: match state.quorum.as_ref().map(|seen| &seen.value) {
                 Some(Err(gap)) => Some(gap.to_string()),
                 _ => None,
             },
@@ -264,26 +264,26 @@ impl Pulse {
     }
 }
 
-fn unchecked(world: &ClusterState) -> Vec<String> {
-    let mut gaps = world.diagnosis.gaps();
-    if let Some(Err(gap @ UnknownReason::Denied(_))) = world.quorum.as_ref().map(|seen| &seen.value) {
+fn unchecked(cluster: &ClusterState) -> Vec<String> {
+    let mut gaps = cluster.diagnosis.gaps();
+    if let Some(Err(gap @ UnknownReason::Denied(_))) = cluster.quorum.as_ref().map(|seen| &seen.value) {
         gaps.push(format!("the quorum is unknown: {gap}"));
     }
-    if let Some(Err(gap @ UnknownReason::Denied(_))) = world.moving.as_ref().map(|seen| &seen.value) {
+    if let Some(Err(gap @ UnknownReason::Denied(_))) = cluster.moving.as_ref().map(|seen| &seen.value) {
         gaps.push(format!("reassignments are unknown: {gap}"));
     }
-    let mut minimums = world.configs.values().filter_map(|config| config.value.min_isr.as_ref().err());
+    let mut minimums = cluster.configs.values().filter_map(|config| config.value.min_isr.as_ref().err());
     gaps.extend(minimums.next().map(|gap| format!("min.insync.replicas is unknown: {gap}")));
     gaps
 }
 
-fn findings(world: &ClusterState) -> Vec<PulseFinding> {
-    let transactions = world.diagnosis.transactions.found.iter().map(|found| PulseFinding {
+fn findings(cluster: &ClusterState) -> Vec<PulseFinding> {
+    let transactions = cluster.diagnosis.transactions.found.iter().map(|found| PulseFinding {
         target: found.topic_partition.to_string(),
         finding: format!("{}; {}", found.describe(), found.effect()),
         next: found.next(),
     });
-    let rebalances = world.diagnosis.rebalances.found.iter().map(|stuck| PulseFinding {
+    let rebalances = cluster.diagnosis.rebalances.found.iter().map(|stuck| PulseFinding {
         target: format!("group {}", stuck.group),
         finding: format!("the rebalance is stuck in {}: {}", stuck.state, stuck.describe()),
         next: stuck.next(),
@@ -291,42 +291,42 @@ fn findings(world: &ClusterState) -> Vec<PulseFinding> {
     transactions.chain(rebalances).take(LISTED_MAX).collect()
 }
 
-fn voters(world: &ClusterState) -> Vec<Voter> {
-    let Some(quorum) = world.known_quorum() else { return Vec::new() };
+fn voters(cluster: &ClusterState) -> Vec<Voter> {
+    let Some(quorum) = cluster.known_quorum() else { return Vec::new() };
     let voter = |voter: &kr_tui::snapshot::QuorumReplica| Voter {
         id: voter.id.0,
         leader: quorum.leader == Some(voter.id),
         lag: lag(quorum, voter),
-        current: is_current(world, quorum, voter),
+        current: is_current(cluster, quorum, voter),
     };
     quorum.voters.iter().map(voter).collect()
 }
 
-fn row_of(world: &ClusterState, id: NodeId, fenced: bool) -> Broker {
-    let load = world.loads.get(&id).copied().unwrap_or_default();
+fn row_of(cluster: &ClusterState, id: NodeId, fenced: bool) -> Broker {
+    let load = cluster.loads.get(&id).copied().unwrap_or_default();
     Broker {
         id: id.0,
         fenced,
-        silent: !fenced && world.is_silent(id),
-        was_asked: world.pulses.contains_key(&id),
+        silent: !fenced && cluster.is_silent(id),
+        was_asked: cluster.pulses.contains_key(&id),
         leads: load.leads,
         replicas: load.replicas,
         lagging: load.lagging,
-        metadata_lag: brokers::metadata_lag(world, id),
+        metadata_lag: brokers::metadata_lag(cluster, id),
     }
 }
 
-fn worst_partitions(world: &ClusterState) -> Vec<UnhealthyPartition> {
-    let mut ill: Vec<_> = (partitions::PARTITIONS.rows)(world)
+fn worst_partitions(cluster: &ClusterState) -> Vec<UnhealthyPartition> {
+    let mut ill: Vec<_> = (partitions::PARTITIONS.rows)(cluster)
         .into_iter()
-        .map(|row| (partitions::health(world, row), row))
+        .map(|row| (partitions::health(cluster, row), row))
         .filter(|(health, _)| health.is_problem())
         .collect();
     ill.sort_by_key(|(health, row)| (std::cmp::Reverse(*health), *row));
     let ids = |ids: &[NodeId]| ids.iter().map(|id| id.0).collect();
     let row = |(health, row): (Health, _)| {
-        let topic_partition = partitions::topic_partition(world, row)?;
-        let partition = world.partition(&topic_partition)?;
+        let topic_partition = partitions::topic_partition(cluster, row)?;
+        let partition = cluster.partition(&topic_partition)?;
         Some(UnhealthyPartition {
             topic: topic_partition.topic.to_string(),
             partition: topic_partition.partition.0,
@@ -334,7 +334,7 @@ fn worst_partitions(world: &ClusterState) -> Vec<UnhealthyPartition> {
             epoch: partition.epoch.map(|epoch| epoch.0),
             isr: ids(partition.isr),
             replicas: ids(partition.replicas),
-            min_isr: world.min_isr(&topic_partition),
+            min_isr: cluster.min_isr(&topic_partition),
             state: match health {
                 Health::Offline => "offline",
                 Health::UnderMin => "under-min-isr",
@@ -346,8 +346,8 @@ fn worst_partitions(world: &ClusterState) -> Vec<UnhealthyPartition> {
 }
 
 /// Returns the newest events first. Similar ones in a batch are combined.
-fn events(world: &ClusterState) -> Vec<EventLine> {
-    let exact = world.events.iter().filter(|event| event.source == Source::MetadataLog);
+fn events(cluster: &ClusterState) -> Vec<EventLine> {
+    let exact = cluster.events.iter().filter(|event| event.source == Source::MetadataLog);
     let exact: Vec<_> = exact.map(|event| (**event).clone()).collect();
     let lines = line::fold(&exact);
     let time = |at: Time| {

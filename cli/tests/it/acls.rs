@@ -32,7 +32,7 @@ pub fn cluster_with(keys: &[i16]) -> FakeCluster {
     let cluster = FakeCluster::start(1);
     for key in keys {
         let row = kr_wire::api::row(*key).unwrap();
-        cluster.world().apis.insert(*key, (row.min, row.max));
+        cluster.state().apis.insert(*key, (row.min, row.max));
     }
     cluster
 }
@@ -237,7 +237,7 @@ fn topic_description_includes_its_acls() {
         ("other", "User:b", READ, ALLOW),
         ("*", "User:eve", READ, DENY),
     ]);
-    cluster.world().add_topic("t", 1);
+    cluster.state().add_topic("t", 1);
     insta::assert_snapshot!(kr_on(&cluster, &["topic", "describe", "t", "--section", "acls"]).page(), @"
     [exit 0]
     TOPIC  PRINCIPAL  PERMISSION  OPERATION  RESOURCE  NAME  PATTERN  HOST

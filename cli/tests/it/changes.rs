@@ -24,7 +24,7 @@ impl Fixture {
     /// `rules` are added to the context's configuration.
     fn with(rules: &str) -> Self {
         let cluster = FakeCluster::start(3);
-        cluster.world().add_topic("orders", 3);
+        cluster.state().add_topic("orders", 3);
         let home = tempfile::tempdir().unwrap();
         let servers: Vec<String> = cluster.bootstrap().iter().map(|server| format!("{server:?}")).collect();
         let file = format!(
@@ -56,8 +56,8 @@ impl Fixture {
 
     /// Commits an offset in a partition for a group without members.
     fn commit(&self, group: &str, topic: &str, partition: i32, offset: i64) {
-        let mut world = self.cluster.world();
-        world
+        let mut state = self.cluster.state();
+        state
             .groups
             .entry(group.to_owned())
             .or_default()
@@ -79,7 +79,7 @@ impl Fixture {
     }
 
     fn has(&self, topic: &str) -> bool {
-        self.cluster.world().topics.contains_key(topic)
+        self.cluster.state().topics.contains_key(topic)
     }
 
     fn writes(&self) -> usize {
@@ -175,7 +175,7 @@ fn undo_recreates_a_deleted_topic_without_its_records() {
 fn undo_is_rejected_after_a_later_change() {
     let desk = Fixture::with("");
     assert_eq!(desk.kr(&["topic", "delete", "orders", "--yes"]).code, 0);
-    desk.cluster.world().add_topic("orders", 1);
+    desk.cluster.state().add_topic("orders", 1);
     let ran = desk.kr(&["undo", "apply", "last", "--yes"]);
     assert_eq!(ran.code, 6);
     assert!(ran.stderr.contains("changed since then: topic \"orders\""), "{}", ran.stderr);
@@ -209,7 +209,7 @@ fn undo_does_not_delete_a_topic_with_new_records() {
     let desk = Fixture::with("");
     assert_eq!(desk.kr(&["topic", "create", "new"]).code, 0);
     let records = batch(&["a", "b"], Codec::None);
-    desk.cluster.world().partition("new", 0).append(&records).unwrap();
+    desk.cluster.state().partition("new", 0).append(&records).unwrap();
     let ran = desk.kr(&["undo", "apply", "last", "--yes"]);
     assert_eq!(ran.code, 6, "{}", ran.page());
     assert!(desk.has("new"));
@@ -220,7 +220,7 @@ fn undo_does_not_delete_a_topic_with_new_records() {
 #[test]
 fn repeated_undo_reverts_earlier_changes() {
     let desk = Fixture::with("");
-    let retention = || desk.cluster.world().topics["orders"].configs.get("retention.ms").cloned();
+    let retention = || desk.cluster.state().topics["orders"].configs.get("retention.ms").cloned();
     for value in ["777", "888"] {
         let pair = format!("retention.ms={value}");
         assert_eq!(desk.kr(&["topic", "config", "set", "orders", &pair, "--yes"]).code, 0);
@@ -237,7 +237,7 @@ fn undo_does_not_skip_an_irreversible_change() {
     let desk = Fixture::with("");
     assert_eq!(desk.kr(&["topic", "create", "new"]).code, 0);
     let records = batch(&["a", "b"], Codec::None);
-    desk.cluster.world().partition("orders", 0).append(&records).unwrap();
+    desk.cluster.state().partition("orders", 0).append(&records).unwrap();
     assert_eq!(desk.kr(&["topic", "trim", "orders", "--to", "end", "--yes"]).code, 0);
     let ran = desk.kr(&["undo", "apply", "last", "--yes"]);
     assert_eq!(ran.code, 1, "{}", ran.page());
@@ -265,9 +265,9 @@ fn last_outcome(desk: &Fixture) -> String {
 fn failed_request_is_journalled_as_failed() {
     let desk = Fixture::with("");
     let rate = [("leader.replication.throttled.rate".to_owned(), "5".to_owned())];
-    desk.cluster.world().broker_configs.insert("1".to_owned(), rate.into());
+    desk.cluster.state().broker_configs.insert("1".to_owned(), rate.into());
     // DeleteTopics, CreatePartitions.
-    desk.cluster.world().apis.retain(|key, _| ![20, 37].contains(key));
+    desk.cluster.state().apis.retain(|key, _| ![20, 37].contains(key));
     for args in [&["topic", "delete", "orders", "--yes"][..], &["topic", "add-partitions", "orders", "9"]] {
         assert_eq!(desk.kr(args).code, 1, "{args:?}");
         assert!(last_outcome(&desk).ends_with(": failed"), "{args:?}: {}", last_outcome(&desk));
@@ -277,7 +277,7 @@ fn failed_request_is_journalled_as_failed() {
 #[test]
 fn change_without_a_response_is_journalled_as_unknown() {
     let desk = Fixture::with("");
-    desk.cluster.world().refuse.insert("orders".to_owned(), 7);
+    desk.cluster.state().refuse.insert("orders".to_owned(), 7);
     let ran = desk.kr(&["topic", "delete", "orders", "--yes", "--timeout", "300ms"]);
     assert_ne!(ran.code, 0);
     assert!(ran.stderr.contains("the cluster may have made the change anyway"), "{}", ran.page());
@@ -297,7 +297,7 @@ fn deletion_hint_mentions_that_records_are_lost() {
 #[test]
 fn undo_of_configs_asks_if_records_are_lost() {
     let desk = Fixture::with("");
-    desk.cluster.world().config_defaults.insert("retention.ms".to_owned(), "100".to_owned());
+    desk.cluster.state().config_defaults.insert("retention.ms".to_owned(), "100".to_owned());
     assert_eq!(desk.kr(&["topic", "config", "set", "orders", "retention.ms=900"]).code, 0);
     assert_eq!(desk.kr(&["undo", "apply", "last"]).code, 6);
     assert_eq!(desk.kr(&["undo", "apply", "last", "--yes"]).code, 0);
@@ -308,7 +308,7 @@ fn undo_of_configs_asks_if_records_are_lost() {
 fn cluster_wide_throttles_are_listed_and_cleared() {
     let desk = Fixture::with("");
     let rate = [("leader.replication.throttled.rate".to_owned(), "5".to_owned())];
-    desk.cluster.world().broker_configs.insert(String::new(), rate.into());
+    desk.cluster.state().broker_configs.insert(String::new(), rate.into());
     let listed: serde_json::Value =
         serde_json::from_str(&desk.kr(&["throttle", "list", "-o", "json"]).stdout).unwrap();
     assert_eq!(
@@ -320,14 +320,14 @@ fn cluster_wide_throttles_are_listed_and_cleared() {
     assert_eq!(desk.kr(&["topic", "config", "set", "orders", throttled]).code, 0);
     let ran = desk.kr(&["throttle", "clear", "--all", "--yes"]);
     assert_eq!(ran.code, 0, "{}", ran.page());
-    assert!(desk.cluster.world().broker_configs.values().all(|configs| configs.is_empty()));
+    assert!(desk.cluster.state().broker_configs.values().all(|configs| configs.is_empty()));
     assert!(desk.kr(&["throttle", "list"]).stdout.contains("no throttles"));
 }
 
 #[test]
 fn every_command_that_edits_configs_asks_when_records_are_lost() {
     let desk = Fixture::with("");
-    desk.cluster.world().config_defaults.insert("retention.ms".to_owned(), "100".to_owned());
+    desk.cluster.state().config_defaults.insert("retention.ms".to_owned(), "100".to_owned());
     for args in [
         &["topic", "config", "set", "orders", "retention.ms=5"][..],
         &["config", "set", "topic/orders", "retention.ms=5"],
@@ -358,8 +358,8 @@ fn partly_failed_change_can_be_undone() {
     assert_eq!((entry["outcome"].as_str(), entry["undoable"].as_bool()), (Some("partly"), Some(true)));
     let ran = desk.kr(&["undo", "apply", "last", "--yes"]);
     assert_eq!(ran.code, 0, "{}", ran.page());
-    let mut world = desk.cluster.world();
-    assert_eq!([0, 1].map(|index| world.partition("orders", index).replicas.clone()), [[1, 2, 3]; 2]);
+    let mut state = desk.cluster.state();
+    assert_eq!([0, 1].map(|index| state.partition("orders", index).replicas.clone()), [[1, 2, 3]; 2]);
 }
 
 #[test]

@@ -17,7 +17,7 @@ fn unreachable_cluster_exits_with_4_and_shows_the_source_of_its_address() {
 #[test]
 fn contexts_are_listed_chosen_and_used() {
     let cluster = FakeCluster::start(1);
-    cluster.world().add_topic("here", 1);
+    cluster.state().add_topic("here", 1);
     let dir = tempfile::tempdir().unwrap();
     let file = dir.path().join("config.toml");
     let servers = cluster.bootstrap().join(",");
@@ -129,7 +129,7 @@ fn invalid_file_is_named_in_the_error() {
 #[test]
 fn info_and_nodes_show_the_cluster() {
     let cluster = FakeCluster::start(3);
-    cluster.world().add_topic("orders", 6);
+    cluster.state().add_topic("orders", 6);
     insta::assert_snapshot!(kr_on(&cluster, &["cluster", "info"]).page(), @"
     [exit 0]
     Cluster ID  fake-cluster
@@ -212,7 +212,7 @@ fn info_and_nodes_show_the_cluster() {
 #[test]
 fn missing_quorum_is_reported() {
     let cluster = FakeCluster::start(1);
-    cluster.world().apis.remove(&55);
+    cluster.state().apis.remove(&55);
     insta::assert_snapshot!(kr_on(&cluster, &["quorum", "status"]).page(), @"
     [exit 1]
     [stderr]

@@ -8,19 +8,19 @@ use std::time::{Duration, Instant};
 use kr_wire::compression::Codec;
 use rustix::process::Signal;
 
-use super::fake::world::TxnStep;
+use super::fake::state::TxnStep;
 use super::fake::{Reply, batch};
 use super::process::{self, Started};
 use super::{FakeCluster, Setting, kr_on, kr_with};
 
 pub fn cluster() -> FakeCluster {
     let cluster = FakeCluster::start(2);
-    let mut world = cluster.world();
-    world.add_topic("t", 2);
-    world.add_topic("u", 2);
-    world.partition("t", 0).append(&batch(&["one", "two"], Codec::Zstd)).unwrap();
-    world.partition("t", 0).append(&batch(&["three"], Codec::None)).unwrap();
-    drop(world);
+    let mut state = cluster.state();
+    state.add_topic("t", 2);
+    state.add_topic("u", 2);
+    state.partition("t", 0).append(&batch(&["one", "two"], Codec::Zstd)).unwrap();
+    state.partition("t", 0).append(&batch(&["three"], Codec::None)).unwrap();
+    drop(state);
     cluster
 }
 
@@ -150,12 +150,12 @@ fn group_commits_only_on_request() {
     let cluster = cluster();
     let ran = kr_on(&cluster, &["consume", "t", "-g", "g", "-n", "2"]);
     assert_eq!((ran.code, ran.stdout.as_str()), (0, "one\ntwo\n"), "{}", ran.stderr);
-    assert!(cluster.world().groups["g"].committed.is_empty());
+    assert!(cluster.state().groups["g"].committed.is_empty());
     kr_on(&cluster, &["consume", "t", "-g", "g", "-n", "2", "--commit"]);
-    assert_eq!(cluster.world().groups["g"].committed[&("t".to_owned(), 0)], 2);
+    assert_eq!(cluster.state().groups["g"].committed[&("t".to_owned(), 0)], 2);
     let ran = kr_on(&cluster, &["consume", "t", "-g", "g"]);
     assert_eq!(ran.stdout, "three\n");
-    assert_eq!(cluster.world().groups["g"].member, None);
+    assert_eq!(cluster.state().groups["g"].member, None);
 }
 
 #[test]
@@ -167,7 +167,7 @@ fn group_does_not_commit_records_that_could_not_be_written() {
         let args = [&["consume", "t", "-g", "g", "--commit"], more].concat();
         let status = process::command(&cluster, &args).stdout(full_disk).status().unwrap();
         assert_eq!(status.code(), Some(1), "{more:?}");
-        assert!(cluster.world().groups["g"].committed.is_empty(), "{more:?}");
+        assert!(cluster.state().groups["g"].committed.is_empty(), "{more:?}");
     }
 }
 
@@ -176,10 +176,10 @@ fn batch_larger_than_the_output_buffer_is_printed_once_and_committed() {
     let cluster = cluster();
     let values: Vec<String> = (0..300).map(|number| format!("{number:01000}")).collect();
     let values: Vec<&str> = values.iter().map(String::as_str).collect();
-    cluster.world().partition("u", 0).append(&batch(&values, Codec::None)).unwrap();
+    cluster.state().partition("u", 0).append(&batch(&values, Codec::None)).unwrap();
     let ran = kr_on(&cluster, &["consume", "u", "-g", "g", "--commit", "-n", "200"]);
     assert!(ran.stdout.lines().eq(values[..200].iter().copied()), "{}", ran.stderr);
-    assert_eq!(cluster.world().groups["g"].committed[&("u".to_owned(), 0)], 200);
+    assert_eq!(cluster.state().groups["g"].committed[&("u".to_owned(), 0)], 200);
 }
 
 #[test]
@@ -216,14 +216,14 @@ fn follow_until_committed(cluster: &FakeCluster, more: &[&str]) -> String {
         let follower = scope.spawn(move || kr_on(cluster, &args));
         let deadline = Instant::now() + Duration::from_secs(30);
         let committed = || {
-            let world = cluster.world();
-            world.groups.get("g").and_then(|group| group.committed.get(&("t".to_owned(), 0)).copied())
+            let state = cluster.state();
+            state.groups.get("g").and_then(|group| group.committed.get(&("t".to_owned(), 0)).copied())
         };
         while committed() != Some(3) && Instant::now() < deadline {
             std::thread::sleep(Duration::from_millis(10));
         }
         let seen = committed();
-        cluster.world().partition("t", 0).append(&batch(&["four"], Codec::None)).unwrap();
+        cluster.state().partition("t", 0).append(&batch(&["four"], Codec::None)).unwrap();
         let ran = follower.join().unwrap();
         assert_eq!((ran.code, ran.stdout.as_str()), (0, "one\ntwo\nthree\nfour\n"), "{}", ran.stderr);
         assert_eq!(seen, Some(3));
@@ -239,8 +239,8 @@ fn stopped_follower_commits_printed_records_and_leaves_its_group() {
         let mut follower = Started::new(&cluster, &["consume", "t", "-g", "g", "-F", "--commit"]);
         follower.read_lines(3);
         assert_eq!(follower.end(signal), Some(130), "{signal:?}");
-        let world = cluster.world();
-        let group = &world.groups["g"];
+        let state = cluster.state();
+        let group = &state.groups["g"];
         assert_eq!((group.member.as_ref(), group.committed[&("t".to_owned(), 0)]), (None, 3), "{signal:?}");
     }
 }
@@ -249,8 +249,8 @@ fn stopped_follower_commits_printed_records_and_leaves_its_group() {
 /// offsets.
 pub fn timed() -> FakeCluster {
     let cluster = FakeCluster::start(1);
-    let mut world = cluster.world();
-    world.add_topic("t", 3);
+    let mut state = cluster.state();
+    state.add_topic("t", 3);
     let batch = |partition: i32, time: i64, value: &str| {
         let mut builder = kr_wire::batch::BatchBuilder::new(kr_wire::ids::Offset(0));
         let key = format!("k{partition}");
@@ -260,7 +260,7 @@ pub fn timed() -> FakeCluster {
     for (partition, time, value) in
         [(0, 10, "a"), (1, 20, r#"{"n":1}"#), (2, 30, "c"), (0, 40, "d"), (1, 50, r#"{"n":2}"#), (2, 60, "f")]
     {
-        world.partition("t", partition).append(&batch(partition, time, value)).unwrap();
+        state.partition("t", partition).append(&batch(partition, time, value)).unwrap();
     }
     for _ in 0..30 {
         let marker = kr_wire::batch::BatchBuilder::new(kr_wire::ids::Offset(0))
@@ -269,9 +269,9 @@ pub fn timed() -> FakeCluster {
             .control();
         let mut marker = marker;
         marker.push(70, Some(&[0, 0, 0, 1]), Some(&[0, 0, 0, 0, 0, 0]), &[]);
-        world.partition("t", 0).append(&marker.build()).unwrap();
+        state.partition("t", 0).append(&marker.build()).unwrap();
     }
-    drop(world);
+    drop(state);
     cluster
 }
 
@@ -315,9 +315,9 @@ fn where_filters_printed_records() {
 fn consume_stops_at_the_log_end_offset_of_its_start() {
     let cluster = timed();
     // Each fetch appends another record.
-    cluster.script(|seen, world| {
+    cluster.script(|seen, state| {
         if seen.header.api_key == 1 {
-            world.partition("t", 1).append(&batch(&["more"], Codec::None)).unwrap();
+            state.partition("t", 1).append(&batch(&["more"], Codec::None)).unwrap();
         }
         None
     });
@@ -374,7 +374,7 @@ fn files_are_read_by_line_or_completely() {
     assert_eq!((ran.code, ran.stderr.as_str()), (0, "1 record written\n"));
     let ran = kr_on(&cluster, &["consume", "u", "-p", "0", "-f", "%d{hex8}=%v "]);
     assert_eq!(ran.stdout, "00=1 00=2 00=3 ");
-    assert_eq!(cluster.world().values("u", 1), ["1\n2"]);
+    assert_eq!(cluster.state().values("u", 1), ["1\n2"]);
     insta::assert_snapshot!(kr_on(&cluster, &["produce", "u", "/no/such/file"]).page(), @"
     [exit 1]
     [stderr]
@@ -389,8 +389,8 @@ fn transaction_is_committed_after_all_records_are_written() {
     let ran = kr_with(&cluster, stdin("a\nb\n"), &["produce", "u", "-p", "1", "--txn", "import"]);
     assert_eq!((ran.code, ran.stderr.as_str()), (0, "2 records written\n"));
     let steps = [TxnStep::Added("u".to_owned(), 1), TxnStep::Ended { is_commit: true }];
-    assert_eq!(cluster.world().transactions, steps);
-    assert_eq!(cluster.world().values("u", 1), ["a", "b"]);
+    assert_eq!(cluster.state().transactions, steps);
+    assert_eq!(cluster.state().values("u", 1), ["a", "b"]);
 }
 
 #[test]
@@ -407,15 +407,15 @@ fn transaction_is_aborted_by_an_invalid_line() {
     error: cannot produce line 2: unknown field `valeu`, expected one of `topic`, `partition`, `offset`, `timestamp`, `ts`, `timestamp_type`, `tstype`, `broker`, `key`, `payload`, `value`, `headers` at line 1 column 8
     hint: -J expects records as `kr consume -J` prints them; for other JSON leave -J out
     ");
-    assert!(!cluster.world().transactions.contains(&TxnStep::Ended { is_commit: true }));
+    assert!(!cluster.state().transactions.contains(&TxnStep::Ended { is_commit: true }));
 }
 
 #[test]
 fn too_large_record_is_reported_with_line_and_limit() {
     let cluster = cluster();
-    let mut world = cluster.world();
-    world.topics.get_mut("u").unwrap().configs.insert("max.message.bytes".to_owned(), "1000012".to_owned());
-    drop(world);
+    let mut state = cluster.state();
+    state.topics.get_mut("u").unwrap().configs.insert("max.message.bytes".to_owned(), "1000012".to_owned());
+    drop(state);
     let mut lines = b"small\n".to_vec();
     lines.extend(std::iter::repeat_n(b'x', 1_200_000));
     lines.extend_from_slice(b"\nlast\n");
@@ -433,7 +433,7 @@ fn too_large_record_is_reported_with_line_and_limit() {
 fn rejected_record_is_the_only_failure_of_its_batch() {
     let cluster = cluster();
     let policy = ("cleanup.policy".to_owned(), "compact".to_owned());
-    cluster.world().topics.get_mut("u").unwrap().configs.extend([policy]);
+    cluster.state().topics.get_mut("u").unwrap().configs.extend([policy]);
     let lines = "{\"key\":\"k\",\"value\":\"a\"}\n{\"value\":\"b\"}\n{\"key\":\"k\",\"value\":\"c\"}\n";
     let ran = kr_with(&cluster, stdin(lines), &["produce", "u", "-J", "-p", "0"]);
     insta::assert_snapshot!(ran.page(), @"
@@ -442,7 +442,7 @@ fn rejected_record_is_the_only_failure_of_its_batch() {
     2 records written
     error: line 2: cannot write to u-0: a compacted topic wants a key (INVALID_RECORD)
     ");
-    assert_eq!(cluster.world().values("u", 0), ["a", "c"]);
+    assert_eq!(cluster.state().values("u", 0), ["a", "c"]);
     let ran = kr_with(&cluster, stdin(lines), &["produce", "u", "-J", "-p", "0", "--txn", "import"]);
     insta::assert_snapshot!(ran.page(), @"
     [exit 1]
@@ -452,7 +452,7 @@ fn rejected_record_is_the_only_failure_of_its_batch() {
     0 records written
     error: line 2: cannot write to u-0: a compacted topic wants a key (INVALID_RECORD)
     ");
-    assert!(!cluster.world().transactions.contains(&TxnStep::Ended { is_commit: true }));
+    assert!(!cluster.state().transactions.contains(&TxnStep::Ended { is_commit: true }));
 }
 
 /// A few typed lines should be distributed over all partitions, instead of all going to the first one.
@@ -461,8 +461,8 @@ fn lines_without_a_key_are_distributed_over_partitions() {
     let cluster = cluster();
     let lines: String = (0..20).map(|line| format!("{line}\n")).collect();
     kr_with(&cluster, stdin(&lines), &["produce", "u"]);
-    let mut world = cluster.world();
-    assert_eq!((world.values("u", 0).len(), world.values("u", 1).len()), (10, 10));
+    let mut state = cluster.state();
+    assert_eq!((state.values("u", 0).len(), state.values("u", 1).len()), (10, 10));
 }
 
 /// Output whose reader has closed the pipe.
@@ -491,12 +491,12 @@ fn closed_pipe_is_not_an_error() {
 #[test]
 fn pattern_matches_several_topics_but_not_internal_ones() {
     let cluster = cluster();
-    let mut world = cluster.world();
-    world.add_topic("t-2", 1);
-    world.add_topic("__t", 1);
-    world.partition("t-2", 0).append(&batch(&["four"], Codec::None)).unwrap();
-    world.partition("__t", 0).append(&batch(&["internal"], Codec::None)).unwrap();
-    drop(world);
+    let mut state = cluster.state();
+    state.add_topic("t-2", 1);
+    state.add_topic("__t", 1);
+    state.partition("t-2", 0).append(&batch(&["four"], Codec::None)).unwrap();
+    state.partition("__t", 0).append(&batch(&["internal"], Codec::None)).unwrap();
+    drop(state);
     let ran = kr_on(&cluster, &["consume", ".*t.*", "--regex", "-f", "%t=%v\\n"]);
     let mut lines: Vec<&str> = ran.stdout.lines().collect();
     lines.sort_unstable();

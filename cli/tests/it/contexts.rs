@@ -163,7 +163,7 @@ fn secrets_are_refused_on_the_command_line() {
 #[test]
 fn bootstrap_servers_of_command_config_are_used() {
     let cluster = FakeCluster::start(1);
-    cluster.world().add_topic("here", 1);
+    cluster.state().add_topic("here", 1);
     let home = Home::new();
     let file = home.file("client.properties", &format!("bootstrap.servers={}\n", servers(&cluster)));
     let ran = home.run(&["topic", "list", "--command-config", &file.display().to_string(), "-o", "name"]);
@@ -192,7 +192,7 @@ fn unsupported_sasl_mechanism_is_named_in_the_error() {
 fn change_beyond_max_blast_is_refused() {
     let cluster = FakeCluster::start(1);
     for topic in ["a", "b", "c"] {
-        cluster.world().add_topic(topic, 1);
+        cluster.state().add_topic(topic, 1);
     }
     let home = Home::new();
     home.run(&["context", "add", "prod", "-b", &servers(&cluster), "--max-blast", "2"]);
@@ -311,7 +311,7 @@ fn doctor_finds_no_problem_in_a_healthy_cluster() {
 fn doctor_names_the_advertised_listener_that_cannot_be_reached() {
     let cluster = FakeCluster::start(1);
     let closed = std::net::TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap();
-    cluster.world().brokers.insert(2, closed);
+    cluster.state().brokers.insert(2, closed);
     let home = Home::new();
     home.run(&["context", "add", "prod", "-b", &servers(&cluster)]);
     let ran = home.run(&["context", "doctor", "prod"]);

@@ -61,8 +61,8 @@ fn sizes_have_units_in_tables_and_are_bytes_in_json() {
 #[test]
 fn config_change_previews_old_and_new_values() {
     let cluster = FakeCluster::start(1);
-    cluster.world().add_topic("orders", 1);
-    cluster.world().config_defaults.insert("retention.ms".to_owned(), "1000".to_owned());
+    cluster.state().add_topic("orders", 1);
+    cluster.state().config_defaults.insert("retention.ms".to_owned(), "1000".to_owned());
     let ran =
         kr_on(&cluster, &["config", "set", "topic/orders", "retention.ms=2000", "--dry-run", "-o", "json"]);
     let plan: Value = serde_json::from_str(&ran.stdout).unwrap();
@@ -96,13 +96,13 @@ fn tui_uses_the_same_contexts_as_commands() {
 #[test]
 fn lag_of_a_thousand_groups_takes_two_round_trips() {
     let cluster = FakeCluster::start(3);
-    let mut world = cluster.world();
-    world.add_topic("t", 10);
+    let mut state = cluster.state();
+    state.add_topic("t", 10);
     for number in 0..1000 {
-        let group = world.groups.entry(format!("g{number}")).or_default();
+        let group = state.groups.entry(format!("g{number}")).or_default();
         group.committed = (0..10).map(|partition| (("t".to_owned(), partition), 0)).collect();
     }
-    drop(world);
+    drop(state);
     let ran = kr_on(&cluster, &["group", "lag", "--all-groups", "-o", "name"]);
     assert_eq!((ran.code, ran.stdout.lines().count()), (0, 1000), "{}", ran.stderr);
     // There are two requests for offsets with 500 groups each, then one request per broker for end offsets.

@@ -18,11 +18,11 @@ const HIDES_SECRET: Rights = Rights { describes_topic: |name| name != "secret", 
 /// responses.
 fn cluster(rights: Rights, more: fn(&RequestKind) -> Option<ResponseKind>) -> FakeCluster {
     let cluster = cluster_with(&[29, 65, 66]);
-    let mut world = cluster.world();
-    world.add_topic("orders", 1);
-    world.partition("orders", 0).append(&batch(&["a", "b"], Codec::None)).unwrap();
-    world.groups.entry("billing".to_owned()).or_default().committed.insert(("orders".to_owned(), 0), 2);
-    drop(world);
+    let mut state = cluster.state();
+    state.add_topic("orders", 1);
+    state.partition("orders", 0).append(&batch(&["a", "b"], Codec::None)).unwrap();
+    state.groups.entry("billing".to_owned()).or_default().committed.insert(("orders".to_owned(), 0), 2);
+    drop(state);
     cluster.script(move |seen, _| {
         let request = request(seen);
         Some(respond(seen, more(&request).or_else(|| answer(&request, rights))?))
@@ -144,11 +144,11 @@ fn hidden_topics_prevent_every_clean_verdict() {
 #[test]
 fn diff_does_not_call_a_hidden_topic_absent() {
     let (left, right) = (cluster(ALL, |_| None), cluster(HIDES_SECRET, |_| None));
-    left.world().add_topic("secret", 1);
+    left.state().add_topic("secret", 1);
     let ran = diff(&left, &right, &["--section", "topics"]);
     assert_eq!((ran.code, ran.stdout.as_str()), (5, ""), "{}", ran.page());
-    left.world().topics.remove("secret");
-    left.world().add_topic("only-left", 1);
+    left.state().topics.remove("secret");
+    left.state().add_topic("only-left", 1);
     assert_eq!(diff(&left, &right, &["--section", "topics", "-o", "name"]).stdout, "topics/only-left\n");
 }
 
@@ -165,7 +165,7 @@ fn filter_by_min_isr_fails_if_the_minimum_cannot_be_read() {
 #[test]
 fn verify_fails_if_a_replica_was_not_compared() {
     let cluster = cluster(ALL, |_| None);
-    cluster.world().partition("orders", 0).replicas.push(2);
+    cluster.state().partition("orders", 0).replicas.push(2);
     let ran = kr_on(&cluster, &["partition", "verify", "orders-0"]);
     assert!(ran.code == 1 && ran.stdout.contains("not compared"), "{}", ran.page());
 }

@@ -25,8 +25,8 @@ pub fn diff(left: &FakeCluster, right: &FakeCluster, more: &[&str]) -> Ran {
 fn clusters_with_the_same_topics_do_not_differ() {
     let clusters = [FakeCluster::start(1), FakeCluster::start(2)];
     for cluster in &clusters {
-        cluster.world().add_topic("orders", 3);
-        cluster.world().topics.get_mut("orders").unwrap().partitions.iter_mut().for_each(|partition| {
+        cluster.state().add_topic("orders", 3);
+        cluster.state().topics.get_mut("orders").unwrap().partitions.iter_mut().for_each(|partition| {
             partition.replicas = vec![1];
         });
     }
@@ -38,17 +38,17 @@ fn clusters_with_the_same_topics_do_not_differ() {
 fn diff_ignores_defaults_and_keys_of_newer_versions() {
     let clusters = [FakeCluster::start(1), FakeCluster::start(1)];
     for (cluster, retention) in clusters.iter().zip(["1000", "2000"]) {
-        let mut world = cluster.world();
-        world.add_topic("orders", 1);
-        world.topics.get_mut("orders").unwrap().configs.insert("segment.bytes".to_owned(), "7".to_owned());
-        world.config_defaults.insert("retention.ms".to_owned(), retention.to_owned());
+        let mut state = cluster.state();
+        state.add_topic("orders", 1);
+        state.topics.get_mut("orders").unwrap().configs.insert("segment.bytes".to_owned(), "7".to_owned());
+        state.config_defaults.insert("retention.ms".to_owned(), retention.to_owned());
     }
-    clusters[1].world().config_defaults.insert("key.of.a.newer.version".to_owned(), "1".to_owned());
+    clusters[1].state().config_defaults.insert("key.of.a.newer.version".to_owned(), "1".to_owned());
     let ran = diff(&clusters[0], &clusters[1], &["--section", "configs"]);
     assert_eq!(ran.page(), "[exit 0]\nno differences\n");
     let set = |cluster: &FakeCluster| {
-        let mut world = cluster.world();
-        let configs = &mut world.topics.get_mut("orders").unwrap().configs;
+        let mut state = cluster.state();
+        let configs = &mut state.topics.get_mut("orders").unwrap().configs;
         configs.insert("retention.ms".to_owned(), "1000".to_owned());
     };
     set(&clusters[0]);
@@ -58,13 +58,13 @@ fn diff_ignores_defaults_and_keys_of_newer_versions() {
 #[test]
 fn every_difference_has_a_row_and_exits_with_3() {
     let (left, right) = (FakeCluster::start(1), FakeCluster::start(1));
-    left.world().add_topic("orders", 3);
-    right.world().add_topic("orders", 4);
-    left.world().add_topic("only-left", 1);
-    right.world().groups.insert("billing".to_owned(), Default::default());
+    left.state().add_topic("orders", 3);
+    right.state().add_topic("orders", 4);
+    left.state().add_topic("only-left", 1);
+    right.state().groups.insert("billing".to_owned(), Default::default());
     let set = |cluster: &FakeCluster, value: &str| {
-        let mut world = cluster.world();
-        let topic = world.topics.get_mut("orders").unwrap();
+        let mut state = cluster.state();
+        let topic = state.topics.get_mut("orders").unwrap();
         topic.configs.insert("retention.ms".to_owned(), value.to_owned());
     };
     set(&left, "1000");

@@ -26,17 +26,17 @@ fn variants(text: &str) -> Vec<(&'static str, Vec<u8>)> {
 
 fn cluster() -> FakeCluster {
     let cluster = FakeCluster::start(2);
-    let mut world = cluster.world();
-    world.add_topic("orders", 2);
-    world.add_topic("pay", 2);
+    let mut state = cluster.state();
+    state.add_topic("orders", 2);
+    state.add_topic("pay", 2);
     for topic in ["orders", "pay"] {
         for index in 0..2 {
-            world.partition(topic, index).append(&batch(&["a", "b", "c"], Codec::None)).unwrap();
+            state.partition(topic, index).append(&batch(&["a", "b", "c"], Codec::None)).unwrap();
         }
     }
     let committed = [(("orders".to_owned(), 0), 3), (("orders".to_owned(), 1), 3)];
-    world.groups.entry("billing".to_owned()).or_default().committed = committed.into();
-    drop(world);
+    state.groups.entry("billing".to_owned()).or_default().committed = committed.into();
+    drop(state);
     cluster
 }
 
@@ -141,7 +141,7 @@ fn records_do_not_depend_on_encoding() {
     ] {
         let ran = same_for_all("records.txt", text, |file| {
             let cluster = FakeCluster::start(1);
-            cluster.world().add_topic("t", 1);
+            cluster.state().add_topic("t", 1);
             let file = file.display().to_string();
             let written = kr_with(&cluster, Setting::clean(), &[&["produce", "t", &file], args].concat());
             assert_eq!(written.code, 0, "{}", written.page());

@@ -22,22 +22,22 @@ fn json(ran: &Ran) -> Value {
 /// has a member.
 fn cluster() -> FakeCluster {
     let cluster = FakeCluster::start(2);
-    let mut world = cluster.world();
-    world.add_topic("orders", 2);
+    let mut state = cluster.state();
+    state.add_topic("orders", 2);
     for partition in 0..2 {
-        world.partition("orders", partition).append(&batch(&["a", "b", "c"], Codec::None)).unwrap();
+        state.partition("orders", partition).append(&batch(&["a", "b", "c"], Codec::None)).unwrap();
     }
-    let group = world.groups.entry("billing".to_owned()).or_default();
+    let group = state.groups.entry("billing".to_owned()).or_default();
     group.committed.insert(("orders".to_owned(), 0), 1);
     group.committed.insert(("orders".to_owned(), 1), 2);
-    world.groups.entry("busy".to_owned()).or_default().member = Some("member-1".to_owned());
-    drop(world);
+    state.groups.entry("busy".to_owned()).or_default().member = Some("member-1".to_owned());
+    drop(state);
     cluster
 }
 
 fn committed(cluster: &FakeCluster, group: &str, partition: i32) -> Option<i64> {
-    let world = cluster.world();
-    world.groups.get(group)?.committed.get(&("orders".to_owned(), partition)).copied()
+    let state = cluster.state();
+    state.groups.get(group)?.committed.get(&("orders".to_owned(), partition)).copied()
 }
 
 #[test]
@@ -121,10 +121,10 @@ fn reset_refuses_a_group_with_active_members() {
 #[test]
 fn reset_reads_back_the_committed_offsets() {
     let cluster = cluster();
-    cluster.script(|seen, world| {
+    cluster.script(|seen, state| {
         // Another client commits before the offsets are read back.
-        if seen.header.api_key == 9 && world.groups["billing"].committed.values().all(|offset| *offset == 0) {
-            let group = world.groups.get_mut("billing").unwrap();
+        if seen.header.api_key == 9 && state.groups["billing"].committed.values().all(|offset| *offset == 0) {
+            let group = state.groups.get_mut("billing").unwrap();
             group.committed.insert(("orders".to_owned(), 0), 3);
         }
         None
@@ -144,7 +144,7 @@ fn reset_reads_back_the_committed_offsets() {
 #[test]
 fn reset_reports_each_partition_separately() {
     let cluster = cluster();
-    cluster.world().refuse_offset.insert(("orders".to_owned(), 1), ErrorCode::TOPIC_AUTHORIZATION_FAILED.0);
+    cluster.state().refuse_offset.insert(("orders".to_owned(), 1), ErrorCode::TOPIC_AUTHORIZATION_FAILED.0);
     let args = ["group", "reset", "billing", "--all-topics", "--to", "latest", "--yes", "--utc"];
     let ran = kr_on(&cluster, &args);
     insta::assert_snapshot!(ran.page(), @r#"
@@ -209,7 +209,7 @@ fn members_can_be_removed_and_groups_cloned() {
     assert!(removed.stderr.contains("UNKNOWN_MEMBER_ID"), "{}", removed.stderr);
     let removed = kr_on(&cluster, &["group", "member", "remove", "busy", "--all", "-y"]);
     assert_eq!(removed.code, 0, "{}", removed.page());
-    assert_eq!(cluster.world().groups["busy"].member, None);
+    assert_eq!(cluster.state().groups["busy"].member, None);
 }
 
 /// Each command reports the result of every item.
@@ -232,14 +232,14 @@ fn groups_can_be_created_exported_and_deleted() {
     hint: stop its members first, or wait for them to leave with --wait-empty 5m
     hint: list the groups with `kr group list`
     "#);
-    assert!(!cluster.world().groups.contains_key("fresh"));
+    assert!(!cluster.state().groups.contains_key("fresh"));
 }
 
 /// A single failure determines the exit code.
 #[test]
 fn failed_group_exits_with_1() {
     let cluster = cluster();
-    cluster.world().refuse_offset.insert(("orders".to_owned(), 0), ErrorCode::GROUP_SUBSCRIBED_TO_TOPIC.0);
+    cluster.state().refuse_offset.insert(("orders".to_owned(), 0), ErrorCode::GROUP_SUBSCRIBED_TO_TOPIC.0);
     let ran = kr_on(&cluster, &["group", "offsets", "delete", "billing", "--all-topics", "-y", "-o", "json"]);
     assert_eq!(ran.code, 1);
     let document = json(&ran);
@@ -248,6 +248,6 @@ fn failed_group_exits_with_1() {
         (document["items"][0]["partition"].as_i64(), committed(&cluster, "billing", 1)),
         (Some(1), None)
     );
-    cluster.world().refuse.insert("billing".to_owned(), ErrorCode::GROUP_AUTHORIZATION_FAILED.0);
+    cluster.state().refuse.insert("billing".to_owned(), ErrorCode::GROUP_AUTHORIZATION_FAILED.0);
     assert_eq!(kr_on(&cluster, &["group", "delete", "billing", "-y"]).code, 5);
 }

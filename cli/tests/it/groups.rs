@@ -8,10 +8,10 @@ use super::{FakeCluster, Ran, kr_on};
 
 fn cluster() -> FakeCluster {
     let cluster = FakeCluster::start(2);
-    let mut world = cluster.world();
-    world.add_topic("orders", 2);
-    world.partition("orders", 0).append(&batch(&["a", "b", "c"], Codec::None)).unwrap();
-    let group = world.groups.entry("billing".to_owned()).or_default();
+    let mut state = cluster.state();
+    state.add_topic("orders", 2);
+    state.partition("orders", 0).append(&batch(&["a", "b", "c"], Codec::None)).unwrap();
+    let group = state.groups.entry("billing".to_owned()).or_default();
     group.member = Some("member-1".to_owned());
     // Assignment of partitions 0 and 1 of `orders`.
     group.assignment = vec![
@@ -20,8 +20,8 @@ fn cluster() -> FakeCluster {
     ]
     .into();
     group.committed.insert(("orders".to_owned(), 0), 1);
-    world.groups.entry("idle".to_owned()).or_default();
-    drop(world);
+    state.groups.entry("idle".to_owned()).or_default();
+    drop(state);
     cluster
 }
 
@@ -123,10 +123,10 @@ fn lists_are_filtered_by_pattern_topic_and_lag() {
 fn lag_is_summed_by_topic_and_group() {
     let cluster = cluster();
     {
-        let mut world = cluster.world();
-        world.add_topic("refunds", 1);
-        world.partition("refunds", 0).append(&batch(&["a"], Codec::None)).unwrap();
-        world.groups.get_mut("billing").unwrap().committed.insert(("refunds".to_owned(), 0), 0);
+        let mut state = cluster.state();
+        state.add_topic("refunds", 1);
+        state.partition("refunds", 0).append(&batch(&["a"], Codec::None)).unwrap();
+        state.groups.get_mut("billing").unwrap().committed.insert(("refunds".to_owned(), 0), 0);
     }
     insta::assert_snapshot!(kr_on(&cluster, &["group", "lag"]).page(), @"
     [exit 0]
@@ -146,12 +146,12 @@ fn lag_is_summed_by_topic_and_group() {
 fn unread_records_without_a_committed_offset_make_the_lag_unknown() {
     let cluster = cluster();
     {
-        let mut world = cluster.world();
-        world.partition("orders", 1).append(&batch(&["a"], Codec::None)).unwrap();
-        world.groups.get_mut("billing").unwrap().committed.insert(("orders".to_owned(), 0), 3);
+        let mut state = cluster.state();
+        state.partition("orders", 1).append(&batch(&["a"], Codec::None)).unwrap();
+        state.groups.get_mut("billing").unwrap().committed.insert(("orders".to_owned(), 0), 3);
         // The same applies to a group without members.
         let committed = [(("orders".to_owned(), 0), 2)].into();
-        world.groups.get_mut("idle").unwrap().committed = committed;
+        state.groups.get_mut("idle").unwrap().committed = committed;
     }
     insta::assert_snapshot!(kr_on(&cluster, &["group", "lag"]).page(), @"
     [exit 0]
@@ -188,7 +188,7 @@ fn lag_can_be_shown_as_time() {
     assert!(behind > 0);
     assert_eq!(document["items"][0]["behind_ms"], behind);
     // If all records have been read, the lag is zero and no record is fetched.
-    cluster.world().groups.get_mut("billing").unwrap().committed.insert(("orders".to_owned(), 0), 3);
+    cluster.state().groups.get_mut("billing").unwrap().committed.insert(("orders".to_owned(), 0), 3);
     let fetches = cluster.count(1);
     let document = json(&kr_on(&cluster, &["group", "lag", "billing", "--time", "-o", "json"]));
     assert_eq!(document["items"][0]["behind_ms"], 0);

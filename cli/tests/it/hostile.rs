@@ -10,14 +10,14 @@ const NAME: &str = "evil\u{1b}[2J\u{202e}\u{200b}\u{7}\u{9b}31m";
 
 fn cluster() -> FakeCluster {
     let cluster = FakeCluster::start(1);
-    let mut world = cluster.world();
-    world.add_topic(NAME, 1);
+    let mut state = cluster.state();
+    state.add_topic(NAME, 1);
     let configs = [(NAME.to_owned(), NAME.to_owned())];
-    world.topics.get_mut(NAME).unwrap().configs = configs.into();
-    world.partition(NAME, 0).append(&batch(&[NAME], Codec::None)).unwrap();
-    let group = world.groups.entry(NAME.to_owned()).or_default();
+    state.topics.get_mut(NAME).unwrap().configs = configs.into();
+    state.partition(NAME, 0).append(&batch(&[NAME], Codec::None)).unwrap();
+    let group = state.groups.entry(NAME.to_owned()).or_default();
     group.member = Some(NAME.to_owned());
-    drop(world);
+    drop(state);
     cluster
 }
 

@@ -60,7 +60,7 @@ fn controllers(port: u16) -> DescribeClusterResponse {
 
 fn kraft() -> (FakeCluster, RecordedRequests) {
     let cluster = cluster_with(&[80, 81]);
-    cluster.world().features.push(("kraft.version", 1, 0, 1));
+    cluster.state().features.push(("kraft.version", 1, 0, 1));
     let port: u16 = cluster.bootstrap()[0].rsplit_once(':').unwrap().1.parse().unwrap();
     let caught = RecordedRequests::default();
     let seen_by_us = Arc::clone(&caught);
@@ -234,7 +234,7 @@ fn generated_password_is_always_shown() {
 /// Starts a cluster with a topic that has had an open transaction since 1970, whose producer no coordinator knows.
 fn hung() -> (FakeCluster, RecordedRequests) {
     let cluster = cluster_with(&[27, 61, 66]);
-    cluster.world().add_topic("t", 1);
+    cluster.state().add_topic("t", 1);
     let caught = RecordedRequests::default();
     let seen_by_us = Arc::clone(&caught);
     cluster.script(move |seen, _| match seen.header.api_key {
@@ -294,9 +294,9 @@ fn hanging_transactions_are_aborted_only_after_confirmation() {
 #[test]
 fn configs_are_changed_only_incrementally() {
     let cluster = cluster_with(&[44]);
-    cluster.world().add_topic("t", 1);
+    cluster.state().add_topic("t", 1);
     let configs = [("retention.ms".to_owned(), "5".to_owned())];
-    cluster.world().topics.get_mut("t").unwrap().configs = configs.into();
+    cluster.state().topics.get_mut("t").unwrap().configs = configs.into();
     let caught = RecordedRequests::default();
     let seen_by_us = Arc::clone(&caught);
     cluster.script(move |seen, _| {

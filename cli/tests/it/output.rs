@@ -9,8 +9,8 @@ use super::{FakeCluster, Setting, kr, kr_on, kr_with};
 
 fn cluster() -> FakeCluster {
     let cluster = FakeCluster::start(3);
-    cluster.world().add_topic("orders", 3);
-    cluster.world().add_topic("payments", 1);
+    cluster.state().add_topic("orders", 3);
+    cluster.state().add_topic("payments", 1);
     cluster
 }
 
@@ -55,7 +55,7 @@ fn table_has_one_header_and_fixed_column_order() {
 fn table_fits_the_terminal_and_is_complete_in_a_pipe() {
     let cluster = cluster();
     let name = "a".repeat(200);
-    cluster.world().add_topic(&name, 1);
+    cluster.state().add_topic(&name, 1);
     let setting = Setting { is_terminal: true, ..Setting::clean() };
     let seen = kr_with(&cluster, setting, &["topic", "list", "--no-color"]).stdout;
     assert!(seen.lines().all(|line| line.chars().count() <= 120), "{seen}");
@@ -120,11 +120,11 @@ fn watched_json_lines_contain_changes() {
         format!("{} {}", event["event"].as_str().unwrap(), event["item"]["name"].as_str().unwrap())
     };
     assert_eq!([event(), event()], ["added orders", "added payments"]);
-    cluster.world().partition("orders", 0).isr = vec![1];
+    cluster.state().partition("orders", 0).isr = vec![1];
     assert_eq!(event(), "changed orders");
-    cluster.world().topics.remove("payments");
+    cluster.state().topics.remove("payments");
     assert_eq!(event(), "removed payments");
-    cluster.world().add_topic("refunds", 1);
+    cluster.state().add_topic("refunds", 1);
     assert_eq!(event(), "added refunds");
     assert_eq!(interrupt(child), (Some(130), String::new()));
 }
@@ -172,7 +172,7 @@ fn completions(cluster: &FakeCluster, words: &[&str]) -> Vec<String> {
 #[test]
 fn names_of_the_cluster_are_completed() {
     let cluster = cluster();
-    cluster.world().add_topic("evil\u{1b}[2J", 1);
+    cluster.state().add_topic("evil\u{1b}[2J", 1);
     assert_eq!(completions(&cluster, &["kr", "topic", "desc"]), ["describe"]);
     assert_eq!(completions(&cluster, &["kr", "topic", "describe", "pay"]), ["payments"]);
     assert_eq!(completions(&cluster, &["kr", "topic", "describe", "orders", "p"]), ["payments"]);
@@ -189,7 +189,7 @@ fn names_of_the_cluster_are_completed() {
 fn completed_names_are_quoted_and_never_become_options() {
     let cluster = cluster();
     for group in ["x$(touch ran)", "--all-of-them"] {
-        cluster.world().groups.entry(group.to_owned()).or_default();
+        cluster.state().groups.entry(group.to_owned()).or_default();
     }
     assert_eq!(completions(&cluster, &["kr", "group", "delete", r"x\$"]), [r"x\$\(touch\ ran\)"]);
     assert_eq!(completions(&cluster, &["kr", "group", "delete", "--all-o"]), Vec::<String>::new());
@@ -201,10 +201,10 @@ fn printed_names_and_exports_name_the_same_groups_when_they_are_read() {
     let cluster = cluster();
     let mut names = ["#1", " a", "a", "a b,c;d,e", "-x", "=1+1", "a\nb", r"a\x0ab", "*", "it's \"so\""];
     names.sort_unstable();
-    cluster.world().groups.clear();
+    cluster.state().groups.clear();
     for name in names {
         cluster
-            .world()
+            .state()
             .groups
             .entry(name.to_owned())
             .or_default()

@@ -32,9 +32,9 @@ const TOPIC_DENIED: i16 = ErrorCode::TOPIC_AUTHORIZATION_FAILED.0;
 /// that no coordinator lists.
 fn cluster(rights: Rights) -> FakeCluster {
     let cluster = cluster_with(&[27, 29, 65, 66]);
-    cluster.world().add_topic("orders", 1);
+    cluster.state().add_topic("orders", 1);
     cluster
-        .world()
+        .state()
         .groups
         .entry("billing".to_owned())
         .or_default()
@@ -209,8 +209,8 @@ fn transaction_of_a_possibly_hidden_id_is_not_aborted() {
 #[test]
 fn transaction_is_not_aborted_while_a_coordinator_is_offline() {
     let cluster = cluster(ALL);
-    cluster.world().add_topic("__transaction_state", 1);
-    cluster.world().partition("__transaction_state", 0).leader = -1;
+    cluster.state().add_topic("__transaction_state", 1);
+    cluster.state().partition("__transaction_state", 0).leader = -1;
     let ran = kr_on(&cluster, &["txn", "abort", "orders-0", "--start-offset", "0", "--yes"]);
     assert_eq!((ran.code, cluster.writes()), (6, Vec::new()), "{}", ran.page());
 }
@@ -225,7 +225,7 @@ fn hidden_partition_is_not_reported_as_offline() {
 #[test]
 fn document_of_a_failed_command_names_the_missing_right() {
     let cluster = cluster(Rights { describes_topic: |name| name != "secret", ..ALL });
-    cluster.world().groups.get_mut("billing").unwrap().committed.clear();
+    cluster.state().groups.get_mut("billing").unwrap().committed.clear();
     let ran = kr_on(&cluster, &["group", "peek", "billing", "-o", "json"]);
     let document: Value = serde_json::from_str(&ran.stdout).unwrap();
     assert_eq!((ran.code, &document["incomplete"][0]["needs"]), (1, &json!("Describe on all topics")));
@@ -256,7 +256,7 @@ fn deletion_does_not_claim_that_no_other_group_reads_a_topic() {
 fn broker_that_may_have_hidden_replicas_is_not_drained() {
     let cluster = cluster(Rights { describes_cluster: false, ..ALL });
     // DescribeLogDirs, which would list the replicas of hidden topics.
-    cluster.world().apis.remove(&35);
+    cluster.state().apis.remove(&35);
     let ran = kr_on(&cluster, &["reassign", "plan", "drain", "1"]);
     assert!(ran.code == 6 && ran.stderr.contains("needs Describe on the cluster"), "{}", ran.page());
 }

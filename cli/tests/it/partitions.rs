@@ -13,19 +13,19 @@ fn document(ran: &Ran) -> serde_json::Value {
 
 fn cluster() -> FakeCluster {
     let cluster = FakeCluster::start(3);
-    let mut world = cluster.world();
-    world.add_topic("orders", 2);
+    let mut state = cluster.state();
+    state.add_topic("orders", 2);
     for _ in 0..3 {
-        world.partition("orders", 0).append(&batch(&["a", "b"], Codec::None)).unwrap();
+        state.partition("orders", 0).append(&batch(&["a", "b"], Codec::None)).unwrap();
     }
-    drop(world);
+    drop(state);
     cluster
 }
 
 #[test]
 fn preferred_leaders_are_elected_if_necessary() {
     let cluster = cluster();
-    cluster.world().partition("orders", 0).leader = 2;
+    cluster.state().partition("orders", 0).leader = 2;
     let elect = |more: &[&str]| {
         kr_on(&cluster, &[&["partition", "leaders", "elect", "--preferred", "--all"], more].concat())
     };
@@ -38,17 +38,17 @@ fn preferred_leaders_are_elected_if_necessary() {
     assert_eq!(cluster.count(ELECT_LEADERS), 0);
     let ran = elect(&[]);
     assert_eq!(ran.code, 0, "{}", ran.page());
-    assert_eq!(cluster.world().partition("orders", 1).leader, 1);
+    assert_eq!(cluster.state().partition("orders", 1).leader, 1);
     assert_eq!(elect(&[]).stdout, "every partition already has the right leader\n");
 }
 
 #[test]
 fn electing_a_preferred_leader_outside_the_isr_fails() {
     let cluster = cluster();
-    let mut world = cluster.world();
-    world.partition("orders", 0).leader = 2;
-    world.partition("orders", 0).isr = vec![2, 3];
-    drop(world);
+    let mut state = cluster.state();
+    state.partition("orders", 0).leader = 2;
+    state.partition("orders", 0).isr = vec![2, 3];
+    drop(state);
     let ran = kr_on(&cluster, &["partition", "leaders", "elect", "--preferred", "orders-0", "-o", "json"]);
     assert_eq!(ran.code, 1, "{}", ran.page());
     assert_eq!(document(&ran)["errors"][0]["name"], "PREFERRED_LEADER_NOT_AVAILABLE");
@@ -58,7 +58,7 @@ fn electing_a_preferred_leader_outside_the_isr_fails() {
 #[test]
 fn unclean_election_requires_yes() {
     let cluster = cluster();
-    cluster.world().partition("orders", 0).leader = -1;
+    cluster.state().partition("orders", 0).leader = -1;
     let elect =
         |more: &[&str]| kr_on(&cluster, &[&["partition", "elect", "--unclean", "orders-0"], more].concat());
     assert_eq!(elect(&[]).code, 6);
@@ -71,11 +71,11 @@ fn unclean_election_requires_yes() {
 #[test]
 fn explain_names_the_lagging_broker() {
     let cluster = cluster();
-    let mut world = cluster.world();
-    let partition = world.partition("orders", 0);
+    let mut state = cluster.state();
+    let partition = state.partition("orders", 0);
     partition.isr = vec![1, 2];
     partition.ends.insert(3, 2);
-    drop(world);
+    drop(state);
     let ran = kr_on(&cluster, &["partition", "explain", "--interval", "0", "-o", "json"]);
     let items = &document(&ran)["items"];
     assert_eq!(items.as_array().unwrap().len(), 1, "{}", ran.page());
@@ -87,7 +87,7 @@ fn explain_names_the_lagging_broker() {
         finding.starts_with("broker 3 is 4 records behind and does not fetch this partition"),
         "{finding}"
     );
-    cluster.world().partition("orders", 0).isr = vec![1, 2, 3];
+    cluster.state().partition("orders", 0).isr = vec![1, 2, 3];
     let ran = kr_on(&cluster, &["partition", "explain", "--interval", "0"]);
     assert_eq!(ran.stdout, "every partition has a leader and all replicas in sync\n");
 }
@@ -102,15 +102,15 @@ fn verify_finds_the_replica_with_different_data() {
     orders-0   1,2,3     -            0   6        3  231 B  same
     orders-1   2,1,3     -            0   0        0    0 B  same
     ");
-    let mut world = cluster.world();
-    let mut copy = world.partition("orders", 0).batches.clone();
+    let mut state = cluster.state();
+    let mut copy = state.partition("orders", 0).batches.clone();
     copy[1] = {
         let mut other = batch(&["a", "x"], Codec::None).to_vec();
         kr_wire::batch::set_base_offset(&mut other, kr_wire::ids::Offset(2)).unwrap();
         other.into()
     };
-    world.partition("orders", 0).copies.insert(3, copy);
-    drop(world);
+    state.partition("orders", 0).copies.insert(3, copy);
+    drop(state);
     let ran = kr_on(&cluster, &["partition", "verify", "orders-0", "-o", "json"]);
     assert_eq!(ran.code, 3, "{}", ran.page());
     let item = &document(&ran)["items"][0];
@@ -133,14 +133,14 @@ fn partitions_are_listed_and_described() {
 #[test]
 fn leader_election_accepts_the_file_format_of_apache_kafka() {
     let cluster = cluster();
-    cluster.world().partition("orders", 1).leader = 2;
+    cluster.state().partition("orders", 1).leader = 2;
     let directory = tempfile::tempdir().unwrap();
     let file = directory.path().join("partitions.json");
     std::fs::write(&file, r#"{"partitions":[{"topic":"orders","partition":1,"replicas":[1]}]}"#).unwrap();
     let elect =
         |file: &str| kr_on(&cluster, &["partition", "leaders", "elect", "--preferred", "--from-file", file]);
     let ran = elect(file.to_str().unwrap());
-    assert_eq!((ran.code, cluster.world().partition("orders", 1).leader), (0, 1), "{}", ran.page());
+    assert_eq!((ran.code, cluster.state().partition("orders", 1).leader), (0, 1), "{}", ran.page());
     std::fs::write(&file, r#"{"partitions":[]}"#).unwrap();
     assert_eq!(elect(file.to_str().unwrap()).code, 2);
 }
@@ -149,7 +149,7 @@ fn leader_election_accepts_the_file_format_of_apache_kafka() {
 #[test]
 fn replicas_that_a_reassignment_adds_are_not_missing() {
     let cluster = cluster();
-    cluster.world().partition("orders", 0).isr = vec![1, 2];
+    cluster.state().partition("orders", 0).isr = vec![1, 2];
     let reports = || {
         [
             &["topic", "list", "--under-replicated", "-o", "name"][..],
@@ -161,6 +161,6 @@ fn replicas_that_a_reassignment_adds_are_not_missing() {
     };
     let is_full = |wait| kr_on(&cluster, &["wait", "--for", "isr-full", "--timeout", wait]).code;
     assert_eq!((reports(), is_full("2s")), ([1; 4], 3));
-    cluster.world().adding.insert(("orders".to_owned(), 0), vec![3]);
+    cluster.state().adding.insert(("orders".to_owned(), 0), vec![3]);
     assert_eq!((reports(), is_full("30s")), ([0; 4], 0));
 }

@@ -19,12 +19,12 @@ fn run_with_brokers_that_lag(looks: usize) -> super::Ran {
     let moves = [0, 1].map(|index| format!(r#"{{"topic":"t","partition":{index},"replicas":[1]}}"#));
     std::fs::write(&plan, format!(r#"{{"version":1,"partitions":[{}]}}"#, moves.join(","))).unwrap();
     let cluster = cluster_with(&[45, 46]);
-    cluster.world().add_topic("t", 2);
+    cluster.state().add_topic("t", 2);
     for index in 0..2 {
-        cluster.world().partition("t", index).replicas = vec![1, 7];
+        cluster.state().partition("t", index).replicas = vec![1, 7];
     }
     let mut left = None;
-    cluster.script(move |seen, world| match seen.header.api_key {
+    cluster.script(move |seen, state| match seen.header.api_key {
         45 => {
             use alter_partition_reassignments_response::{
                 ReassignablePartitionResponse, ReassignableTopicResponse,
@@ -51,7 +51,7 @@ fn run_with_brokers_that_lag(looks: usize) -> super::Ran {
         }
         3 => {
             match &mut left {
-                Some((0, index)) => world.partition("t", *index).replicas = vec![1],
+                Some((0, index)) => state.partition("t", *index).replicas = vec![1],
                 Some((more, _)) => *more -= 1,
                 None => {}
             }
@@ -83,7 +83,7 @@ fn cancelled_reassignment_is_a_failure() {
 #[test]
 fn cancelling_a_completed_reassignment_is_not_a_failure() {
     let cluster = cluster_with(&[45, 46]);
-    cluster.world().add_topic("t", 2);
+    cluster.state().add_topic("t", 2);
     cluster.script(move |seen, _| match request(seen) {
         RequestKind::ListPartitionReassignments(_) => {
             use list_partition_reassignments_response::{
@@ -144,10 +144,10 @@ fn dead_and_silent_brokers_do_not_delay_reassignments() {
     let cluster = FakeCluster::start(3);
     for key in [45, 46] {
         let row = kr_wire::api::row(key).unwrap();
-        cluster.world().apis.insert(key, (row.min, row.max));
+        cluster.state().apis.insert(key, (row.min, row.max));
     }
-    cluster.world().add_topic("t", 1);
-    cluster.world().partition("t", 0).replicas = vec![1, 7];
+    cluster.state().add_topic("t", 1);
+    cluster.state().partition("t", 0).replicas = vec![1, 7];
     let throttled = Arc::new(Mutex::new(BTreeSet::new()));
     let seen_throttled = Arc::clone(&throttled);
     cluster.script(move |seen, _| match seen.header.api_key {
@@ -177,5 +177,5 @@ fn dead_and_silent_brokers_do_not_delay_reassignments() {
     assert!(ran.stderr.contains("warning: broker 3 is not throttled"), "{}", ran.stderr);
     let throttled: Vec<String> = throttled.lock().unwrap().iter().cloned().collect();
     assert_eq!(throttled, ["1", "2"]);
-    assert_eq!(cluster.world().partition("t", 0).replicas, [2, 3]);
+    assert_eq!(cluster.state().partition("t", 0).replicas, [2, 3]);
 }

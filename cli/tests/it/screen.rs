@@ -18,7 +18,7 @@ use kr_client::admin::TopicPartition;
 use kr_devcluster::{Action, Cluster, Remote, Spec, Target, Up, up};
 use kr_tui::commands::parse_key;
 use kr_tui::event::{Change, Event};
-use kr_tui::model::world::ClusterState;
+use kr_tui::model::cluster_state::ClusterState;
 use kr_tui::model::{Model, Settings};
 use kr_tui::msg::{Cmd, Msg, PollerCommand};
 use kr_tui::poller::{self, PollOptions};
@@ -124,13 +124,13 @@ impl Screen {
         lines.collect::<Vec<_>>().join("\n")
     }
 
-    fn world(&self) -> &ClusterState {
-        self.model.world()
+    fn cluster_state(&self) -> &ClusterState {
+        self.model.cluster_state()
     }
 
     fn has_event(&self, since: u64, is_it: impl Fn(&Event) -> bool) -> bool {
-        (since..self.world().events_seen)
-            .filter_map(|number| self.world().event(number))
+        (since..self.cluster_state().events_seen)
+            .filter_map(|number| self.cluster_state().event(number))
             .any(|event| is_it(event))
     }
 }
@@ -152,22 +152,22 @@ async fn start(home: &Path) -> (Cluster, Screen) {
         .await
         .expect("the topic is created");
     let mut screen = Screen::open(&cluster, home);
-    screen.until("the whole picture", |screen| is_healthy(screen.world())).await;
+    screen.until("the whole picture", |screen| is_healthy(screen.cluster_state())).await;
     (cluster, screen)
 }
 
 /// Returns true if the state is complete and healthy.
-fn is_healthy(world: &ClusterState) -> bool {
-    let is_well = world.counts.partitions >= 3 && world.counts.under_replicated == 0;
-    is_well && world.traffic.is_exact && world.controller().is_some() && world.brokers().len() == 3
+fn is_healthy(cluster: &ClusterState) -> bool {
+    let is_well = cluster.counts.partitions >= 3 && cluster.counts.under_replicated == 0;
+    is_well && cluster.traffic.is_exact && cluster.controller().is_some() && cluster.brokers().len() == 3
 }
 
 fn orders() -> TopicPartition {
     TopicPartition::new("orders", PartitionId(0))
 }
 
-fn leader(world: &ClusterState) -> (NodeId, LeaderEpoch) {
-    let partition = world.partition(&orders()).expect("the partition exists");
+fn leader(cluster: &ClusterState) -> (NodeId, LeaderEpoch) {
+    let partition = cluster.partition(&orders()).expect("the partition exists");
     (partition.leader.expect("the partition has a leader"), partition.epoch.expect("the epoch is known"))
 }
 
@@ -178,9 +178,9 @@ async fn act(cluster: &Cluster, action: Action, node: NodeId) {
 
 /// Injects a fault into the leader of a partition. Waits for the event, the new epoch and the explanation.
 async fn lose_leader(cluster: &Cluster, screen: &mut Screen, fault: Action, heal: Action, why: &str) {
-    screen.until("all is well", |screen| is_healthy(screen.world())).await;
-    let (lost, epoch) = leader(screen.world());
-    let seen = screen.world().events_seen;
+    screen.until("all is well", |screen| is_healthy(screen.cluster_state())).await;
+    let (lost, epoch) = leader(screen.cluster_state());
+    let seen = screen.cluster_state().events_seen;
     act(cluster, fault, lost).await;
     let partition = orders();
     let is_step = |event: &Event| match &event.change {
@@ -190,7 +190,7 @@ async fn lose_leader(cluster: &Cluster, screen: &mut Screen, fault: Action, heal
         _ => false,
     };
     screen.until("the event", |screen| screen.has_event(seen, is_step)).await;
-    screen.until("the epoch's step", |screen| leader(screen.world()).1 > epoch).await;
+    screen.until("the epoch's step", |screen| leader(screen.cluster_state()).1 > epoch).await;
     screen.shows(&format!("the controller fenced broker {lost}")).await;
     screen.shows(why).await;
     act(cluster, heal, lost).await;
@@ -214,19 +214,19 @@ async fn lost_controller_is_shown_with_the_epoch_of_its_successor() {
     let (cluster, mut screen) = start(home.path()).await;
     screen.press("2");
     for (fault, heal) in [(Action::Kill, Action::Start), (Action::Pause, Action::Resume)] {
-        screen.until("all is well", |screen| is_healthy(screen.world())).await;
-        let lost = screen.world().controller().expect("there is an active controller");
-        let epoch = screen.world().known_quorum().and_then(|quorum| quorum.epoch);
-        let seen = screen.world().events_seen;
+        screen.until("all is well", |screen| is_healthy(screen.cluster_state())).await;
+        let lost = screen.cluster_state().controller().expect("there is an active controller");
+        let epoch = screen.cluster_state().known_quorum().and_then(|quorum| quorum.epoch);
+        let seen = screen.cluster_state().events_seen;
         act(&cluster, fault, lost).await;
         let is_step = |event: &Event| match &event.change {
             Change::Controller { to: Some(to), to_epoch, .. } => *to != lost && *to_epoch > epoch,
             _ => false,
         };
         screen.until("the event", |screen| screen.has_event(seen, is_step)).await;
-        let is_next = |screen: &Screen| screen.world().controller().is_some_and(|now| now != lost);
+        let is_next = |screen: &Screen| screen.cluster_state().controller().is_some_and(|now| now != lost);
         screen.until("the next controller", is_next).await;
-        let next = screen.world().controller().expect("there is an active controller");
+        let next = screen.cluster_state().controller().expect("there is an active controller");
         screen.shows(&format!("Active controller {next}")).await;
         screen.until("its loss counts", |screen| screen.text().contains("one more controller down")).await;
         act(&cluster, heal, lost).await;
@@ -244,7 +244,7 @@ async fn deletion_of_a_topic_is_journalled() {
     screen.press("enter");
     screen.shows("kr undo apply").await;
     screen.press("esc");
-    screen.until("its end", |screen| screen.world().topic("orders").is_none()).await;
+    screen.until("its end", |screen| screen.cluster_state().topic("orders").is_none()).await;
     let journal = home.path().join(".local/state/kr/journal.jsonl");
     let journal = std::fs::read_to_string(journal).expect("the journal exists");
     assert!(journal.contains("topic.delete") && journal.contains("\"orders\""), "{journal}");
@@ -257,11 +257,11 @@ async fn lab_shows_nodes_and_the_effect_of_a_fault_on_clients() {
     let (cluster, mut screen) = start(home.path()).await;
     screen.press("8 L");
     let acknowledged =
-        |screen: &Screen| screen.world().lab.probe.as_ref().map_or(0, |probe| probe.counts.read);
+        |screen: &Screen| screen.cluster_state().lab.probe.as_ref().map_or(0, |probe| probe.counts.read);
     screen.until("records", |screen| acknowledged(screen) > 50).await;
     let partition = TopicPartition::new(kr_tui::probe::TOPIC, PartitionId(0));
     let victim = screen
-        .world()
+        .cluster_state()
         .partition(&partition)
         .and_then(|found| found.leader)
         .expect("the partition has a leader");
@@ -270,8 +270,8 @@ async fn lab_shows_nodes_and_the_effect_of_a_fault_on_clients() {
     let before = acknowledged(&screen);
     screen.until("more records", |screen| acknowledged(screen) > before + 100).await;
     act(&cluster, Action::Start, victim).await;
-    screen.until("all is well", |screen| is_healthy(screen.world())).await;
-    let report = screen.world().lab.probe.clone().expect("the probe is running");
+    screen.until("all is well", |screen| is_healthy(screen.cluster_state())).await;
+    let report = screen.cluster_state().lab.probe.clone().expect("the probe is running");
     let counts = report.counts;
     assert_eq!((counts.lost, counts.duplicated, counts.reordered), (0, 0, 0), "{report:?}");
     cluster.down().await;

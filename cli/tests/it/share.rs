@@ -15,16 +15,16 @@ use crate::process::Started;
 /// record.
 fn cluster() -> FakeCluster {
     let cluster = FakeCluster::start(2);
-    let mut world = cluster.world();
+    let mut state = cluster.state();
     for key in [76, 78, 79] {
         let row = kr_wire::api::row(key).unwrap();
-        world.apis.insert(key, (row.min, row.max));
+        state.apis.insert(key, (row.min, row.max));
     }
-    world.add_topic("jobs", 2);
-    world.partition("jobs", 0).append(&batch(&["one", "two"], Codec::Zstd)).unwrap();
-    world.partition("jobs", 0).append(&batch(&["three"], Codec::None)).unwrap();
-    world.partition("jobs", 1).append(&batch(&["four"], Codec::None)).unwrap();
-    drop(world);
+    state.add_topic("jobs", 2);
+    state.partition("jobs", 0).append(&batch(&["one", "two"], Codec::Zstd)).unwrap();
+    state.partition("jobs", 0).append(&batch(&["three"], Codec::None)).unwrap();
+    state.partition("jobs", 1).append(&batch(&["four"], Codec::None)).unwrap();
+    drop(state);
     cluster
 }
 
@@ -34,8 +34,8 @@ fn consume(cluster: &FakeCluster, more: &[&str]) -> Ran {
 
 /// Returns the acknowledgements: partition, first and last offset, and type.
 fn acknowledgements(cluster: &FakeCluster) -> Vec<(i32, i64, i64, i8)> {
-    let mut world = cluster.world();
-    let share = world.shares.get_mut("workers").unwrap();
+    let mut state = cluster.state();
+    let share = state.shares.get_mut("workers").unwrap();
     assert_eq!((share.member.as_ref(), share.sessions.len()), (None, 0), "the member has left");
     let mut acknowledgements: Vec<_> =
         share.acknowledged.iter().map(|(_, p, first, last, what)| (*p, *first, *last, *what)).collect();
@@ -70,7 +70,7 @@ fn stopped_follower_leaves_its_group() {
 #[test]
 fn fetched_records_that_were_not_printed_are_released() {
     let cluster = cluster();
-    cluster.world().topics.get_mut("jobs").unwrap().partitions.truncate(1);
+    cluster.state().topics.get_mut("jobs").unwrap().partitions.truncate(1);
     let ran = consume(&cluster, &["-n", "2", "--ack", "reject"]);
     assert_eq!((ran.code, ran.stdout.as_str()), (0, "one\ntwo\n"), "{}", ran.stderr);
     // The third record is not acknowledged; the end of the session releases it.
@@ -133,7 +133,7 @@ fn assignment_in_a_lost_response_is_requested_again() {
 #[test]
 fn missing_records_cause_a_hint_about_the_start_position() {
     let cluster = cluster();
-    cluster.world().add_topic("idle", 1);
+    cluster.state().add_topic("idle", 1);
     let ran = kr_on(&cluster, &["consume", "idle", "--share", "workers"]);
     assert_eq!((ran.code, ran.stdout.as_str()), (0, ""), "{}", ran.stderr);
     assert!(ran.stderr.contains("share.auto.offset.reset=earliest"), "{}", ran.stderr);

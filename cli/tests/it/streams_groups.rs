@@ -50,11 +50,11 @@ fn member() -> answer::Member {
 fn cluster(members: Vec<answer::Member>) -> FakeCluster {
     let cluster = FakeCluster::start(1);
     {
-        let mut world = cluster.world();
-        world.apis.insert(STREAMS_GROUP_DESCRIBE, (0, 0));
-        world.add_topic("words", 2);
-        world.add_topic("app-counts-changelog", 2);
-        world.add_topic("app-orders", 1);
+        let mut state = cluster.state();
+        state.apis.insert(STREAMS_GROUP_DESCRIBE, (0, 0));
+        state.add_topic("words", 2);
+        state.add_topic("app-counts-changelog", 2);
+        state.add_topic("app-orders", 1);
     }
     cluster.script(move |seen, _| {
         if seen.header.api_key != STREAMS_GROUP_DESCRIBE {
@@ -100,7 +100,7 @@ fn internal_topics_are_deleted_only_if_the_group_is_empty() {
     let active = cluster(vec![member()]);
     let ran = kr_on(&active, &["group", "internal-topics", "delete", "app", "--yes"]);
     assert_eq!(ran.code, 6, "{}", ran.stderr);
-    assert!(active.world().topics.contains_key("app-counts-changelog"));
+    assert!(active.state().topics.contains_key("app-counts-changelog"));
 
     let empty = cluster(Vec::new());
     let ran = kr_on(&empty, &["group", "internal-topics", "delete", "app", "-t", "app-orders", "--yes"]);
@@ -110,7 +110,7 @@ fn internal_topics_are_deleted_only_if_the_group_is_empty() {
     assert_eq!(empty.count(20), 0, "a dry run deletes nothing");
     let ran = kr_on(&empty, &["group", "internal-topics", "delete", "app", "--yes"]);
     assert_eq!(ran.code, 0, "{}", ran.stderr);
-    let left: Vec<String> = empty.world().topics.keys().cloned().collect();
+    let left: Vec<String> = empty.state().topics.keys().cloned().collect();
     assert_eq!(left, ["app-orders", "words"]);
 }
 
@@ -122,7 +122,7 @@ fn unregistering_a_controller_requires_support_and_confirmation() {
     assert!(ran.stderr.contains("does not support UnregisterController"), "{}", ran.stderr);
     assert!(ran.stderr.contains("Kafka 4.4"), "{}", ran.stderr);
 
-    cluster.world().apis.insert(UNREGISTER_CONTROLLER, (0, 0));
+    cluster.state().apis.insert(UNREGISTER_CONTROLLER, (0, 0));
     cluster.script(|seen, _| {
         (seen.header.api_key == UNREGISTER_CONTROLLER).then(|| {
             let RequestKind::UnregisterController(request) = request(seen) else {

@@ -183,7 +183,7 @@ fn arguments(cluster: &FakeCluster) -> [String; 4] {
 
 fn cluster() -> FakeCluster {
     let cluster = FakeCluster::start(1);
-    cluster.world().add_topic("orders", 3);
+    cluster.state().add_topic("orders", 3);
     cluster
 }
 

@@ -22,15 +22,15 @@ fn document(ran: &Ran) -> serde_json::Value {
 
 fn cluster() -> FakeCluster {
     let cluster = FakeCluster::start(3);
-    let mut world = cluster.world();
-    world.add_topic("orders", 2);
-    world.add_topic("orders-dlq", 1);
-    world.add_topic("pay.ments", 1);
-    world.add_topic("__consumer_offsets", 1);
+    let mut state = cluster.state();
+    state.add_topic("orders", 2);
+    state.add_topic("orders-dlq", 1);
+    state.add_topic("pay.ments", 1);
+    state.add_topic("__consumer_offsets", 1);
     let defaults = [("cleanup.policy", "delete"), ("retention.ms", "100"), ("min.insync.replicas", "2")];
-    world.config_defaults = defaults.map(|(key, value)| (key.to_owned(), value.to_owned())).into();
-    world.partition("orders", 0).append(&batch(&["a", "b", "c"], Codec::None)).unwrap();
-    drop(world);
+    state.config_defaults = defaults.map(|(key, value)| (key.to_owned(), value.to_owned())).into();
+    state.partition("orders", 0).append(&batch(&["a", "b", "c"], Codec::None)).unwrap();
+    drop(state);
     cluster
 }
 
@@ -49,7 +49,7 @@ fn topic_names_are_literal_and_regex_matches_whole_names() {
     assert_eq!(writes(&cluster), 0);
     let ran = kr_on(&cluster, &["topic", "delete", "orders-.*", "--regex", "--yes", "-o", "name"]);
     assert_eq!((ran.code, ran.stdout.as_str()), (0, "orders-dlq\n"));
-    assert!(cluster.world().topics.contains_key("orders"));
+    assert!(cluster.state().topics.contains_key("orders"));
 }
 
 /// `kr topic groups T` shows the lag of each group.
@@ -57,9 +57,9 @@ fn topic_names_are_literal_and_regex_matches_whole_names() {
 fn topic_groups_lists_readers_with_lag() {
     let cluster = cluster();
     let committed = [(("orders".to_owned(), 0), 1), (("orders".to_owned(), 1), 0)];
-    cluster.world().groups.entry("billing".to_owned()).or_default().committed = committed.into();
+    cluster.state().groups.entry("billing".to_owned()).or_default().committed = committed.into();
     let other = [(("orders-dlq".to_owned(), 0), 0)];
-    cluster.world().groups.entry("other".to_owned()).or_default().committed = other.into();
+    cluster.state().groups.entry("other".to_owned()).or_default().committed = other.into();
     insta::assert_snapshot!(kr_on(&cluster, &["topic", "groups", "orders"]).page(), @"
     [exit 0]
     TOPIC   GROUP    TYPE     STATE  PARTITIONS  LAG
@@ -74,7 +74,7 @@ fn topic_groups_lists_readers_with_lag() {
 #[test]
 fn list_distinguishes_leader_and_replica_sizes() {
     let cluster = cluster();
-    let bytes = cluster.world().partition("orders", 0).batches[0].len();
+    let bytes = cluster.state().partition("orders", 0).batches[0].len();
     let ran = kr_on(&cluster, &["topic", "list", "orders", "--size", "--count"]);
     let head = ran.stdout.lines().next().unwrap().to_owned();
     assert_eq!(
@@ -91,11 +91,11 @@ fn list_distinguishes_leader_and_replica_sizes() {
 #[test]
 fn lists_are_filtered_by_health_and_overrides() {
     let cluster = cluster();
-    let mut world = cluster.world();
-    world.partition("orders", 1).isr = vec![2];
-    world.partition("orders-dlq", 0).isr = vec![1, 2];
-    world.topics.get_mut("pay.ments").unwrap().configs.insert("retention.ms".to_owned(), "5".to_owned());
-    drop(world);
+    let mut state = cluster.state();
+    state.partition("orders", 1).isr = vec![2];
+    state.partition("orders-dlq", 0).isr = vec![1, 2];
+    state.topics.get_mut("pay.ments").unwrap().configs.insert("retention.ms".to_owned(), "5".to_owned());
+    drop(state);
     let names = |args: &[&str]| kr_on(&cluster, &[&["topic", "list", "-o", "name"], args].concat()).stdout;
     assert_eq!(names(&["--under-replicated"]), "orders\norders-dlq\n");
     assert_eq!(names(&["--under-min-isr"]), "orders\n");
@@ -110,7 +110,7 @@ fn lists_are_filtered_by_health_and_overrides() {
 fn config_set_changes_single_keys_and_verifies_them() {
     let cluster = cluster();
     let own = [("segment.bytes".to_owned(), "7".to_owned())];
-    cluster.world().topics.get_mut("orders").unwrap().configs = own.into();
+    cluster.state().topics.get_mut("orders").unwrap().configs = own.into();
     let change = |args: &[&str]| kr_on(&cluster, &[&["topic", "config"], args].concat());
     insta::assert_snapshot!(change(&["append", "orders", "cleanup.policy=compact", "--yes"]).page(), @r#"
     [exit 0]
@@ -131,7 +131,7 @@ fn config_set_changes_single_keys_and_verifies_them() {
     [stderr]
     warning: cleanup.policy of topic "orders": older records will be deleted
     "#);
-    assert_eq!(cluster.world().topics["orders"].configs["segment.bytes"], "7");
+    assert_eq!(cluster.state().topics["orders"].configs["segment.bytes"], "7");
     assert_eq!((cluster.count(INCREMENTAL_ALTER_CONFIGS), cluster.count(ALTER_CONFIGS)), (3, 0));
     insta::assert_snapshot!(change(&["append", "orders", "cleanup.policy=delete"]).page(), @"
     [exit 0]
@@ -156,9 +156,9 @@ fn config_that_deletes_records_requires_yes() {
     [stderr]
     warning: retention.ms of topic "orders": older records will be deleted
     "#);
-    assert!(cluster.world().topics["orders"].configs.is_empty());
+    assert!(cluster.state().topics["orders"].configs.is_empty());
     assert_eq!(set(&["--yes"]).code, 0);
-    assert_eq!(cluster.world().topics["orders"].configs["retention.ms"], "5");
+    assert_eq!(cluster.state().topics["orders"].configs["retention.ms"], "5");
     let diff = kr_on(&cluster, &["topic", "config", "diff", "orders"]);
     assert_eq!(diff.code, 3, "{}", diff.page());
 }
@@ -166,7 +166,7 @@ fn config_that_deletes_records_requires_yes() {
 #[test]
 fn brokers_without_incremental_config_changes_are_rejected() {
     let cluster = cluster();
-    cluster.world().apis.remove(&INCREMENTAL_ALTER_CONFIGS);
+    cluster.state().apis.remove(&INCREMENTAL_ALTER_CONFIGS);
     let ran = kr_on(&cluster, &["topic", "config", "set", "orders", "retention.ms=500"]);
     insta::assert_snapshot!(ran.page(), @"
     [exit 1]
@@ -182,14 +182,14 @@ fn brokers_without_incremental_config_changes_are_rejected() {
 #[test]
 fn set_rf_drops_dead_replicas_first() {
     let cluster = cluster();
-    let mut world = cluster.world();
+    let mut state = cluster.state();
     for index in 0..2 {
-        let partition = world.partition("orders", index);
+        let partition = state.partition("orders", index);
         partition.replicas = vec![9, 1, 2];
         partition.isr = vec![1, 2];
         partition.leader = 1;
     }
-    drop(world);
+    drop(state);
     insta::assert_snapshot!(kr_on(&cluster, &["topic", "set-rf", "orders", "2"]).page(), @"
     [exit 0]
     TOPIC   PARTITION  FROM   TO   TO COPY  OUTCOME
@@ -199,7 +199,7 @@ fn set_rf_drops_dead_replicas_first() {
     let ran = kr_on(&cluster, &["topic", "set-rf", "orders", "1", "--dry-run"]);
     assert_eq!(ran.code, 0);
     assert!(ran.stderr.contains("1 replica, fewer than min.insync.replicas=2"), "{}", ran.stderr);
-    assert_eq!(cluster.world().partition("orders", 0).replicas, [1, 2]);
+    assert_eq!(cluster.state().partition("orders", 0).replicas, [1, 2]);
 }
 
 /// There is one header with the same columns, regardless of the number of topics.
@@ -222,9 +222,9 @@ fn partitions_are_added_with_a_warning_and_cannot_be_removed() {
     let add = |args: &[&str]| kr_on(&cluster, &[&["topic", "add-partitions", "orders"], args].concat());
     let ran = add(&["4", "--dry-run"]);
     assert!(ran.stderr.contains("existing keys may move to other partitions"), "{}", ran.page());
-    assert_eq!(cluster.world().topics["orders"].partitions.len(), 2);
+    assert_eq!(cluster.state().topics["orders"].partitions.len(), 2);
     assert_eq!(add(&["4"]).code, 0);
-    assert_eq!(cluster.world().topics["orders"].partitions.len(), 4);
+    assert_eq!(cluster.state().topics["orders"].partitions.len(), 4);
     insta::assert_snapshot!(add(&["3"]).page(), @r#"
     [exit 1]
     [stderr]
@@ -248,7 +248,7 @@ fn trim_deletes_only_the_displayed_records() {
     assert_eq!(writes(&cluster), 0);
     let ran = trim(&["--to", "2", "-p", "0", "--yes", "-o", "json"]);
     assert_eq!((ran.code, document(&ran)["items"][0]["start_after"].clone()), (0, 2.into()));
-    assert_eq!(cluster.world().partition("orders", 0).start, 2);
+    assert_eq!(cluster.state().partition("orders", 0).start, 2);
     let ran = trim(&["--to", "9", "-p", "0", "--yes"]);
     assert_eq!(
         (ran.code, ran.stderr.as_str()),
@@ -263,32 +263,32 @@ fn trim_accepts_the_file_format_of_kafka_delete_records() {
     let setting = Setting { stdin: file.as_bytes().to_vec(), ..Setting::clean() };
     let ran = kr_with(&cluster, setting, &["topic", "trim", "--from-file", "-", "--yes"]);
     assert_eq!(ran.code, 0, "{}", ran.page());
-    assert_eq!(cluster.world().partition("orders", 0).start, 3);
+    assert_eq!(cluster.state().partition("orders", 0).start, 3);
 }
 
 #[test]
 fn topics_can_be_created_from_a_template_or_a_file() {
     let cluster = cluster();
     let own = [("retention.ms".to_owned(), "7".to_owned())];
-    cluster.world().topics.get_mut("orders").unwrap().configs = own.into();
+    cluster.state().topics.get_mut("orders").unwrap().configs = own.into();
     assert_eq!(kr_on(&cluster, &["topic", "create", "copy", "--like", "orders", "-C", "a=b"]).code, 0);
-    let world = cluster.world();
-    assert_eq!(world.topics["copy"].partitions.len(), 2);
-    assert_eq!(world.topics["copy"].configs["retention.ms"], "7");
-    assert_eq!(world.topics["copy"].configs["a"], "b");
-    drop(world);
+    let state = cluster.state();
+    assert_eq!(state.topics["copy"].partitions.len(), 2);
+    assert_eq!(state.topics["copy"].configs["retention.ms"], "7");
+    assert_eq!(state.topics["copy"].configs["a"], "b");
+    drop(state);
     let file = "- name: x.y\n  partitions: 2\n- name: x_y\n  configs: {retention.ms: 9}\n";
     let setting = Setting { stdin: file.as_bytes().to_vec(), ..Setting::clean() };
     let ran = kr_with(&cluster, setting, &["topic", "create", "--from-file", "-"]);
     assert_eq!(ran.code, 0, "{}", ran.page());
     assert!(ran.stderr.contains("\"x.y\" and \"x_y\" have the same name in metrics"), "{}", ran.stderr);
-    assert_eq!(cluster.world().topics["x_y"].configs["retention.ms"], "9");
+    assert_eq!(cluster.state().topics["x_y"].configs["retention.ms"], "9");
 }
 
 #[test]
 fn old_brokers_require_the_number_of_partitions_and_replicas() {
     let cluster = cluster();
-    cluster.world().apis.insert(19, (2, 3));
+    cluster.state().apis.insert(19, (2, 3));
     insta::assert_snapshot!(kr_on(&cluster, &["topic", "create", "new", "-p", "3"]).page(), @"
     [exit 2]
     [stderr]
@@ -308,7 +308,7 @@ fn offsets_can_be_listed_for_several_positions() {
     orders          0  earliest       0  -              -
     orders          0  latest         3  -              3
     ");
-    cluster.world().apis.insert(2, (1, 5));
+    cluster.state().apis.insert(2, (1, 5));
     let ran = kr_on(&cluster, &["topic", "offsets", "orders", "--at", "max-timestamp", "-p", "0"]);
     assert_eq!(ran.code, 1, "{}", ran.page());
     assert!(ran.stderr.contains("UNSUPPORTED_VERSION"), "{}", ran.stderr);
@@ -318,20 +318,20 @@ fn offsets_can_be_listed_for_several_positions() {
 fn throttle_is_removed_after_a_change_of_replicas() {
     let cluster = cluster();
     let row = kr_wire::api::row(46).unwrap();
-    cluster.world().apis.insert(46, (row.min, row.max));
+    cluster.state().apis.insert(46, (row.min, row.max));
     let args = ["topic", "set-rf", "orders", "1", "--throttle", "1MiB/s", "--yes"];
     let ran = kr_on(&cluster, &args);
     assert_eq!(ran.code, 0, "{}", ran.page());
     assert!(ran.stdout.contains("done"), "{}", ran.stdout);
     // Removing replicas copies no data and needs no throttle; adding them does.
-    assert!(cluster.world().broker_configs.is_empty());
+    assert!(cluster.state().broker_configs.is_empty());
     let args = ["topic", "set-rf", "orders", "2", "--throttle", "1MiB/s", "--yes"];
     let ran = kr_on(&cluster, &args);
     assert_eq!((ran.code, ran.stdout.matches("done").count()), (0, 2), "{}", ran.page());
-    let world = cluster.world();
-    assert!(!world.broker_configs.is_empty(), "a throttle was set");
-    assert!(world.broker_configs.values().all(|configs| configs.is_empty()), "{:?}", world.broker_configs);
-    assert!(world.topics["orders"].configs.keys().all(|key| !key.contains("throttled")));
+    let state = cluster.state();
+    assert!(!state.broker_configs.is_empty(), "a throttle was set");
+    assert!(state.broker_configs.values().all(|configs| configs.is_empty()), "{:?}", state.broker_configs);
+    assert!(state.topics["orders"].configs.keys().all(|key| !key.contains("throttled")));
 }
 
 #[test]
@@ -344,7 +344,7 @@ fn command_line_configs_override_those_in_a_file() {
     let ran =
         kr_on(&cluster, &["config", "set", "topic/orders", "retention.ms=6", "--from-file", file, "--yes"]);
     assert_eq!(ran.code, 0, "{}", ran.page());
-    let configs = cluster.world().topics["orders"].configs.clone();
+    let configs = cluster.state().topics["orders"].configs.clone();
     assert_eq!((&*configs["retention.ms"], &*configs["segment.bytes"]), ("6", "7"));
     std::fs::write(file, "# nothing\n").unwrap();
     assert_eq!(kr_on(&cluster, &["config", "set", "topic/orders", "--from-file", file]).code, 2);
@@ -365,7 +365,7 @@ fn missing_objects_are_an_error() {
     }
     let ran = kr_on(&cluster, &["topic", "delete", "", "--prefix", "--yes"]);
     assert_eq!(ran.code, 2, "{}", ran.page());
-    assert_eq!(cluster.world().topics.len(), 4);
+    assert_eq!(cluster.state().topics.len(), 4);
     for filter in [["--state", "emtpy"], ["--type", "clasic"]] {
         assert_eq!(kr_on(&cluster, &[&["group", "list"][..], &filter].concat()).code, 2);
     }
@@ -375,7 +375,7 @@ fn missing_objects_are_an_error() {
 fn enabling_unclean_elections_requires_confirmation() {
     let cluster = cluster();
     let set = ["topic", "config", "set", "orders", "unclean.leader.election.enable=true"];
-    cluster.world().config_defaults.insert("unclean.leader.election.enable".to_owned(), "false".to_owned());
+    cluster.state().config_defaults.insert("unclean.leader.election.enable".to_owned(), "false".to_owned());
     assert_eq!(kr_on(&cluster, &set).code, 6);
     assert_eq!(kr_on(&cluster, &[&set[..], &["--yes"]].concat()).code, 0);
 }

@@ -22,14 +22,14 @@ fn writes(cluster: &FakeCluster) -> usize {
 
 fn cluster() -> FakeCluster {
     let cluster = FakeCluster::start(3);
-    let mut world = cluster.world();
-    world.add_topic("orders", 3);
-    world.add_topic("orders-dlq", 1);
-    world.add_topic("__consumer_offsets", 2);
-    world.partition("orders", 0).append(&batch(&["a", "b"], Codec::None)).unwrap();
-    world.partition("orders", 1).isr = vec![2];
-    world.partition("orders-dlq", 0).leader = -1;
-    drop(world);
+    let mut state = cluster.state();
+    state.add_topic("orders", 3);
+    state.add_topic("orders-dlq", 1);
+    state.add_topic("__consumer_offsets", 2);
+    state.partition("orders", 0).append(&batch(&["a", "b"], Codec::None)).unwrap();
+    state.partition("orders", 1).isr = vec![2];
+    state.partition("orders-dlq", 0).leader = -1;
+    drop(state);
     cluster
 }
 
@@ -37,7 +37,7 @@ fn cluster() -> FakeCluster {
 #[test]
 fn health_is_unconfirmed_without_a_controller() {
     let cluster = FakeCluster::start(1);
-    cluster.world().add_topic("orders", 3);
+    cluster.state().add_topic("orders", 3);
     assert!(kr_on(&cluster, &["topic", "list"]).stdout.contains(" ok"));
     cluster.script(|seen, _| (seen.header.api_key == 55).then_some(Reply::Silence));
     let ran = kr_on(&cluster, &["topic", "list", "--timeout", "1s"]);
@@ -107,7 +107,7 @@ fn list_shows_health_and_hides_internal_topics() {
 fn describe_shows_partitions_with_offsets() {
     let cluster = cluster();
     let configs = [("retention.ms".to_owned(), "5".to_owned())];
-    cluster.world().topics.get_mut("orders").unwrap().configs = configs.into();
+    cluster.state().topics.get_mut("orders").unwrap().configs = configs.into();
     insta::assert_snapshot!(kr_on(&cluster, &["topic", "describe", "orders", "orders-dlq"]).page(), @"
     [exit 0]
     TOPIC       ID                      PARTITIONS  REPLICAS  INTERNAL
@@ -184,7 +184,7 @@ fn create_reports_each_topic() {
     error: cannot create topic "orders": a topic with this name already exists (TOPIC_ALREADY_EXISTS)
     hint: to accept this, use --if-not-exists
     "#);
-    assert_eq!(cluster.world().topics["new"].configs["retention.ms"], "1");
+    assert_eq!(cluster.state().topics["new"].configs["retention.ms"], "1");
     let ran = kr_on(&cluster, &["topic", "create", "orders", "--if-not-exists"]);
     insta::assert_snapshot!(ran.page(), @"
     [exit 0]
@@ -215,7 +215,7 @@ fn create_dry_run_is_validated_by_the_cluster() {
       "errors": []
     }
     "#);
-    assert!(!cluster.world().topics.contains_key("new"));
+    assert!(!cluster.state().topics.contains_key("new"));
 }
 
 #[test]
@@ -247,7 +247,7 @@ fn delete_in_a_terminal_asks_for_confirmation() {
         let cluster = cluster();
         let setting = Setting { stdin: answer.as_bytes().to_vec(), is_terminal: true, ..Setting::clean() };
         let ran = kr_with(&cluster, setting, &["topic", "delete", "orders", "--no-color"]);
-        (ran, cluster.world().topics.contains_key("orders"))
+        (ran, cluster.state().topics.contains_key("orders"))
     };
     let (ran, exists) = answered("no\n");
     assert_eq!(ran.code, 6);
@@ -268,7 +268,7 @@ fn delete_in_a_terminal_asks_for_confirmation() {
 fn delete_reports_each_topic() {
     let cluster = cluster();
     let denied = ErrorCode::TOPIC_AUTHORIZATION_FAILED.0;
-    cluster.world().refuse.insert("orders-dlq".to_owned(), denied);
+    cluster.state().refuse.insert("orders-dlq".to_owned(), denied);
     let ran = kr_on(&cluster, &["topic", "rm", "orders", "orders-dlq", "gone", "-y", "--columns", DELETED]);
     insta::assert_snapshot!(ran.page(), @r#"
     [exit 1]
@@ -298,13 +298,13 @@ fn internal_topics_are_not_deleted_by_accident() {
 #[test]
 fn config_diff_includes_defaults_set_in_another_unit() {
     let cluster = FakeCluster::start(1);
-    let mut world = cluster.world();
-    world.add_topic("orders", 1);
+    let mut state = cluster.state();
+    state.add_topic("orders", 1);
     let own = [("retention.ms", "5"), ("segment.ms", "6")];
-    world.topics.get_mut("orders").unwrap().configs = own.map(|(k, v)| (k.to_owned(), v.to_owned())).into();
+    state.topics.get_mut("orders").unwrap().configs = own.map(|(k, v)| (k.to_owned(), v.to_owned())).into();
     let of_broker = [("log.retention.minutes", "30"), ("log.retention.hours", "48"), ("log.roll.hours", "2")];
-    world.broker_configs.insert("1".to_owned(), of_broker.map(|(k, v)| (k.to_owned(), v.to_owned())).into());
-    drop(world);
+    state.broker_configs.insert("1".to_owned(), of_broker.map(|(k, v)| (k.to_owned(), v.to_owned())).into());
+    drop(state);
     let ran = kr_on(&cluster, &["topic", "config", "diff", "orders", "-o", "json"]);
     let document: serde_json::Value = serde_json::from_str(&ran.stdout).unwrap();
     let defaults: Vec<_> = document["items"]

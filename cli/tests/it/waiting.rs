@@ -36,7 +36,7 @@ fn interrupted_member_does_not_wait_for_an_unresponsive_coordinator() {
 #[test]
 fn partition_without_a_leader_is_named_and_the_others_are_printed() {
     let cluster = timed();
-    cluster.world().partition("t", 1).leader = -1;
+    cluster.state().partition("t", 1).leader = -1;
     let args = ["--timeout", "900ms", "consume", "t", "-f", "%p:%v\\n"];
     let ran = kr_on(&cluster, &args);
     let mut printed: Vec<&str> = ran.stdout.lines().collect();
@@ -52,7 +52,7 @@ fn partition_without_a_leader_is_named_and_the_others_are_printed() {
 #[test]
 fn records_for_a_partition_without_a_leader_fail_after_the_timeout() {
     let cluster = timed();
-    cluster.world().partition("t", 1).leader = -1;
+    cluster.state().partition("t", 1).leader = -1;
     let ran = kr_with(&cluster, stdin("a\nb\n"), &["--timeout", "300ms", "produce", "t", "-p", "1"]);
     assert_eq!(ran.code, 4, "{}", ran.stderr);
     assert!(

@@ -8,16 +8,16 @@ use super::{kr, kr_on};
 /// Starts a cluster in which partition 0 of each topic gets a new leader after the first poll.
 fn moving(epochs: i32) -> FakeCluster {
     let cluster = FakeCluster::start(2);
-    cluster.world().add_topic("orders", 1);
-    cluster.world().add_topic("pay", 1);
+    cluster.state().add_topic("orders", 1);
+    cluster.state().add_topic("pay", 1);
     let mut asked = 0;
-    cluster.script(move |seen, world| {
+    cluster.script(move |seen, state| {
         if seen.header.api_key == 3 {
             asked += 1;
             // The earlier requests belong to the start of the client and the first poll.
             if asked == 6 {
                 for topic in ["orders", "pay"] {
-                    let partition = world.partition(topic, 0);
+                    let partition = state.partition(topic, 0);
                     partition.leader = 2;
                     partition.epoch += epochs;
                 }

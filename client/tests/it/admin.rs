@@ -40,13 +40,13 @@ fn refuse_creation(seen: &Seen<'_>, code: ErrorCode) -> Reply {
 #[tokio::test]
 async fn each_topic_has_its_own_outcome() {
     let cluster = FakeCluster::start(1);
-    cluster.world().add_topic("old", 1);
+    cluster.state().add_topic("old", 1);
     let client = connect(&cluster).await;
     let results = client.create_topics(&topics(&["new", "old"]), false).await.unwrap();
     assert!(results[0].1.is_ok());
     assert_eq!(results[1].1.as_ref().unwrap_err().code(), Some(ErrorCode::TOPIC_ALREADY_EXISTS));
     assert_eq!(results.iter().map(|result| result.0.as_str()).collect::<Vec<_>>(), ["new", "old"]);
-    assert!(cluster.world().topics.contains_key("new"));
+    assert!(cluster.state().topics.contains_key("new"));
 }
 
 #[tokio::test]
@@ -55,7 +55,7 @@ async fn validation_creates_nothing() {
     let client = connect(&cluster).await;
     let results = client.create_topics(&topics(&["new"]), true).await.unwrap();
     assert_eq!(results[0].1.as_ref().unwrap().partitions, Some(1));
-    assert!(cluster.world().topics.is_empty());
+    assert!(cluster.state().topics.is_empty());
 }
 
 #[tokio::test]
@@ -82,11 +82,11 @@ async fn error_mentions_that_an_earlier_attempt_may_have_succeeded() {
     let cluster = FakeCluster::start(1);
     let client = connect(&cluster).await;
     let mut has_refused = false;
-    cluster.script(move |seen, world| {
+    cluster.script(move |seen, state| {
         let refuses = seen.header.api_key == 19 && !has_refused;
         refuses.then(|| {
             has_refused = true;
-            world.add_topic("t", 1);
+            state.add_topic("t", 1);
             refuse_creation(seen, ErrorCode::NOT_CONTROLLER)
         })
     });
@@ -126,7 +126,7 @@ async fn retries_end_at_the_deadline_and_name_the_last_failure() {
 #[tokio::test]
 async fn unknown_topic_is_reported() {
     let cluster = FakeCluster::start(1);
-    cluster.world().add_topic("t", 2);
+    cluster.state().add_topic("t", 2);
     let client = connect(&cluster).await;
     let described = client.describe_topics(&["t", "u"]).await.unwrap();
     assert_eq!(described[0].1.as_ref().unwrap().partitions.len(), 2);
@@ -139,9 +139,9 @@ async fn unknown_topic_is_reported() {
 #[tokio::test]
 async fn configs_include_their_source() {
     let cluster = FakeCluster::start(1);
-    cluster.world().add_topic("t", 1);
+    cluster.state().add_topic("t", 1);
     let configs = [("retention.ms".to_owned(), "5".to_owned())];
-    cluster.world().topics.get_mut("t").unwrap().configs = configs.into();
+    cluster.state().topics.get_mut("t").unwrap().configs = configs.into();
     let client = connect(&cluster).await;
     let configs = client.describe_configs(&ConfigTarget::Topic("t".to_owned())).await.unwrap();
     assert_eq!(configs[0].source.name(), "topic");
@@ -150,7 +150,7 @@ async fn configs_include_their_source() {
 #[tokio::test]
 async fn moved_coordinator_is_looked_up_again() {
     let cluster = FakeCluster::start(1);
-    cluster.world().groups.entry("g".to_owned()).or_default().committed.insert(("t".to_owned(), 1), 42);
+    cluster.state().groups.entry("g".to_owned()).or_default().committed.insert(("t".to_owned(), 1), 42);
     let client = connect(&cluster).await;
     let mut refusals = 1;
     cluster.script(move |seen, _| {
@@ -171,8 +171,8 @@ async fn groups_with_the_same_coordinator_share_one_request() {
     let cluster = FakeCluster::start(1);
     let ids: Vec<String> = (0..300).map(|index| format!("g{index}")).collect();
     for (offset, id) in (0..).zip(&ids) {
-        let mut world = cluster.world();
-        world.groups.entry(id.clone()).or_default().committed.insert(("t".to_owned(), 0), offset);
+        let mut state = cluster.state();
+        state.groups.entry(id.clone()).or_default().committed.insert(("t".to_owned(), 0), offset);
     }
     let client = connect(&cluster).await;
     let offsets = client.committed_offsets_of(&ids).await;
@@ -186,7 +186,7 @@ async fn groups_with_the_same_coordinator_share_one_request() {
 async fn only_groups_whose_coordinator_moved_are_retried() {
     let cluster = FakeCluster::start(1);
     for id in ["here", "moved"] {
-        cluster.world().groups.entry(id.to_owned()).or_default().committed.insert(("t".to_owned(), 0), 7);
+        cluster.state().groups.entry(id.to_owned()).or_default().committed.insert(("t".to_owned(), 0), 7);
     }
     let client = connect(&cluster).await;
     let mut asked = 0;
@@ -220,7 +220,7 @@ async fn only_groups_whose_coordinator_moved_are_retried() {
 #[tokio::test]
 async fn offset_commit_waits_for_the_coordinator_and_reports_each_partition() {
     let cluster = FakeCluster::start(1);
-    cluster.world().refuse_offset.insert(("t".to_owned(), 1), ErrorCode::OFFSET_METADATA_TOO_LARGE.0);
+    cluster.state().refuse_offset.insert(("t".to_owned(), 1), ErrorCode::OFFSET_METADATA_TOO_LARGE.0);
     let client = connect(&cluster).await;
     let partition = |index| TopicPartition::new("t", PartitionId(index));
     let new = |offset| kr_client::admin::NewOffset::of(kr_wire::ids::Offset(offset));
@@ -228,7 +228,7 @@ async fn offset_commit_waits_for_the_coordinator_and_reports_each_partition() {
     let results = client.set_group_offsets("g", &wanted).await.unwrap();
     assert!(results[0].1.is_ok());
     assert_eq!(results[1].1.as_ref().unwrap_err().code(), Some(ErrorCode::OFFSET_METADATA_TOO_LARGE));
-    assert_eq!(cluster.world().groups["g"].committed[&("t".to_owned(), 0)], 4);
+    assert_eq!(cluster.state().groups["g"].committed[&("t".to_owned(), 0)], 4);
 }
 
 #[tokio::test]

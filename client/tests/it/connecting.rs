@@ -49,7 +49,7 @@ async fn api_versions_and_metadata_requests_are_pipelined() {
 async fn client_falls_back_to_the_version_of_an_older_broker() {
     let cluster = FakeCluster::start(1);
     for (key, max) in [(18, 2), (3, 7), (19, 3), (2, 4)] {
-        cluster.world().apis.insert(key, (0, max));
+        cluster.state().apis.insert(key, (0, max));
     }
     let client = connect(&cluster).await;
     client.list_topics().await.unwrap();
@@ -63,7 +63,7 @@ async fn client_falls_back_to_the_version_of_an_older_broker() {
 #[tokio::test]
 async fn an_api_without_a_common_version_is_named() {
     let cluster = FakeCluster::start(1);
-    cluster.world().apis.remove(&55);
+    cluster.state().apis.remove(&55);
     let error = connect(&cluster).await.describe_quorum().await.unwrap_err();
     assert!(matches!(error, Error::Unsupported { api: "DescribeQuorum", .. }), "{error}");
 }
@@ -72,7 +72,7 @@ async fn an_api_without_a_common_version_is_named() {
 async fn client_fails_over_to_another_broker() {
     let cluster = FakeCluster::start(2);
     let client = connect(&cluster).await;
-    cluster.world().add_topic("t", 1);
+    cluster.state().add_topic("t", 1);
     // From now on, the broker that was asked first closes its connections.
     let first = cluster.requests().last().unwrap().0;
     cluster.script(move |seen, _| (seen.node == first).then_some(Reply::Close));
@@ -85,7 +85,7 @@ async fn client_fails_over_to_another_broker() {
 async fn metadata_comes_from_another_broker_when_one_is_silent() {
     let cluster = FakeCluster::start(3);
     let client = connect(&cluster).await;
-    cluster.world().add_topic("t", 1);
+    cluster.state().add_topic("t", 1);
     let first = cluster.requests().last().unwrap().0;
     cluster.script(move |seen, _| (seen.node == first).then_some(Reply::Silence));
     let began = Instant::now();

@@ -24,16 +24,16 @@ fn topic_partition(partition: i32) -> TopicPartition {
 /// A cluster with a topic of two partitions and ten batches of two records in each.
 fn cluster_with_records() -> FakeCluster {
     let cluster = FakeCluster::start(2);
-    let mut world = cluster.world();
-    world.add_topic("t", 2);
+    let mut state = cluster.state();
+    state.add_topic("t", 2);
     for partition in 0..2 {
         for number in 0..10 {
             let (a, b) = (format!("{partition}/{number}a"), format!("{partition}/{number}b"));
             let codec = Codec::ALL[number % Codec::ALL.len()];
-            world.partition("t", partition).append(&batch(&[&a, &b], codec)).unwrap();
+            state.partition("t", partition).append(&batch(&[&a, &b], codec)).unwrap();
         }
     }
-    drop(world);
+    drop(state);
     cluster
 }
 
@@ -86,7 +86,7 @@ async fn read_available(consumer: &mut Consumer) -> (BTreeMap<i32, usize>, Vec<(
 #[tokio::test]
 async fn partition_without_a_leader_is_lost_and_the_others_are_read() {
     let cluster = cluster_with_records();
-    cluster.world().partition("t", 1).leader = -1;
+    cluster.state().partition("t", 1).leader = -1;
     let client = Client::connect(Options { timeout: Duration::from_millis(900), ..options(&cluster) }).await;
     let mut consumer = Consumer::new(&client.unwrap(), ConsumerOptions::default());
     consumer.add(vec![whole(0, true), whole(1, true)]);
@@ -102,11 +102,11 @@ async fn partition_that_goes_offline_midway_is_lost_and_the_others_are_read() {
     let cluster = cluster_with_records();
     let client = Client::connect(Options { timeout: Duration::from_millis(500), ..options(&cluster) }).await;
     let mut consumer = Consumer::new(&client.unwrap(), ConsumerOptions::default());
-    let silent = cluster.world().partition("t", 1).leader;
-    cluster.script(move |seen, world| {
+    let silent = cluster.state().partition("t", 1).leader;
+    cluster.script(move |seen, state| {
         let is_fetch = seen.node == silent && seen.header.api_key == 1;
         is_fetch.then(|| {
-            let partition = world.partition("t", 1);
+            let partition = state.partition("t", 1);
             partition.leader = -1;
             partition.epoch += 1;
             Reply::Close
@@ -124,7 +124,7 @@ async fn partition_that_goes_offline_midway_is_lost_and_the_others_are_read() {
 #[tokio::test]
 async fn partition_that_regains_a_leader_is_read_from_its_start_position() {
     let cluster = cluster_with_records();
-    let leader = std::mem::replace(&mut cluster.world().partition("t", 1).leader, -1);
+    let leader = std::mem::replace(&mut cluster.state().partition("t", 1).leader, -1);
     let client = connect(&cluster).await;
     let mut consumer = Consumer::new(&client, ConsumerOptions::default());
     consumer.add(vec![whole(0, false), whole(1, false)]);
@@ -134,8 +134,8 @@ async fn partition_that_regains_a_leader_is_read_from_its_start_position() {
         if let ReadEvent::Records(chunk) = event.unwrap().unwrap().expect("a follower has no end") {
             *read.entry(chunk.topic_partition.partition.0).or_default() += chunk.to_records().unwrap().len();
             if read.get(&0) == Some(&20) && !read.contains_key(&1) {
-                let mut world = cluster.world();
-                let partition = world.partition("t", 1);
+                let mut state = cluster.state();
+                let partition = state.partition("t", 1);
                 partition.leader = leader;
                 partition.epoch += 1;
             }
@@ -170,7 +170,7 @@ async fn consumer_stops_at_the_initial_end_offsets() {
     let starts = [(topic_partition(0), StartAt::Earliest), (topic_partition(1), StartAt::Tail(3))];
     let mut consumer = consumer(&client, &starts, true).await;
     // Records appended later are not read.
-    cluster.world().partition("t", 0).append(&batch(&["late"], Codec::None)).unwrap();
+    cluster.state().partition("t", 0).append(&batch(&["late"], Codec::None)).unwrap();
     let offsets = drain(&mut consumer).await.unwrap();
     assert_eq!(offsets[&0], (0..20).collect::<Vec<i64>>());
     assert_eq!(offsets[&1], [17, 18, 19]);
@@ -181,12 +181,12 @@ async fn consumer_continues_at_the_new_leader() {
     let cluster = cluster_with_records();
     let client = connect(&cluster).await;
     let mut fetches = 0;
-    cluster.script(move |seen, world| {
+    cluster.script(move |seen, state| {
         if seen.header.api_key == 1 {
             fetches += 1;
             if fetches == 3 {
                 for index in 0..2 {
-                    let partition = world.partition("t", index);
+                    let partition = state.partition("t", index);
                     partition.leader = 3 - partition.leader;
                     partition.epoch += 1;
                 }
@@ -207,14 +207,14 @@ async fn consumer_abandons_an_unresponsive_leader_once_it_is_fenced() {
     let options = Options { request_timeout: Duration::from_secs(4), ..options(&cluster) };
     let client = Client::connect(options).await.unwrap();
     let mut consumer = consumer(&client, &[(topic_partition(0), StartAt::Earliest)], true).await;
-    let leader = cluster.world().partition("t", 0).leader;
+    let leader = cluster.state().partition("t", 0).leader;
     cluster.script(move |seen, _| (seen.node == leader).then_some(Reply::Silence));
-    let mut world = cluster.world();
-    world.brokers.remove(&leader);
-    let partition = world.partition("t", 0);
+    let mut state = cluster.state();
+    state.brokers.remove(&leader);
+    let partition = state.partition("t", 0);
     partition.leader = 3 - leader;
     partition.epoch += 1;
-    drop(world);
+    drop(state);
     let began = Instant::now();
     assert_eq!(drain(&mut consumer).await.unwrap()[&0], (0..20).collect::<Vec<i64>>());
     assert!(began.elapsed() < Duration::from_secs(3), "{:?}", began.elapsed());
@@ -226,13 +226,13 @@ async fn a_leader_that_is_not_listed_is_looked_up_again() {
     let cluster = cluster_with_records();
     let client = connect(&cluster).await;
     let mut consumer = consumer(&client, &[(topic_partition(0), StartAt::Earliest)], true).await;
-    let leader = std::mem::replace(&mut cluster.world().partition("t", 0).leader, 9);
+    let leader = std::mem::replace(&mut cluster.state().partition("t", 0).leader, 9);
     client.describe_topics(&["t"]).await.unwrap();
     let mut asked = 0;
-    cluster.script(move |seen, world| {
+    cluster.script(move |seen, state| {
         asked += i32::from(seen.header.api_key == 3);
         if asked == 3 {
-            world.partition("t", 0).leader = leader;
+            state.partition("t", 0).leader = leader;
         }
         None
     });
@@ -245,8 +245,8 @@ async fn consumer_reports_and_skips_deleted_records() {
     let client = connect(&cluster).await;
     let mut consumer = consumer(&client, &[(topic_partition(0), StartAt::Earliest)], true).await;
     {
-        let mut world = cluster.world();
-        let partition = world.partition("t", 0);
+        let mut state = cluster.state();
+        let partition = state.partition("t", 0);
         partition.batches.drain(..5);
         partition.start = 10;
     }
@@ -269,7 +269,7 @@ async fn next_notice(consumer: &mut Consumer) -> ReadNotice {
 #[tokio::test]
 async fn consumer_returns_to_the_offset_at_which_a_new_leader_diverges() {
     let cluster = cluster_with_records();
-    for stored in &mut cluster.world().partition("t", 0).batches {
+    for stored in &mut cluster.state().partition("t", 0).batches {
         let mut bytes = stored.to_vec();
         kr_wire::batch::set_leader_epoch(&mut bytes, LeaderEpoch(2)).unwrap();
         *stored = bytes.into();
@@ -312,10 +312,10 @@ async fn topic_that_is_created_again_is_not_read_from_the_old_offset() {
     let client = connect(&cluster).await;
     let mut consumer = consumer(&client, &[(topic_partition(0), StartAt::Latest)], false).await;
     let mut is_first = true;
-    cluster.script(move |seen, world| {
+    cluster.script(move |seen, state| {
         if seen.header.api_key == 1 && std::mem::take(&mut is_first) {
-            world.add_topic("t", 1);
-            world.partition("t", 0).append(&batch(&["new"; 30], Codec::None)).unwrap();
+            state.add_topic("t", 1);
+            state.partition("t", 0).append(&batch(&["new"; 30], Codec::None)).unwrap();
         }
         None
     });
@@ -340,7 +340,7 @@ async fn a_topic_that_is_deleted_while_read_ends_in_an_error() {
     let cluster = cluster_with_records();
     let client = connect(&cluster).await;
     let mut consumer = consumer(&client, &[(topic_partition(0), StartAt::Earliest)], true).await;
-    cluster.world().topics.clear();
+    cluster.state().topics.clear();
     let error =
         tokio::time::timeout(Duration::from_secs(10), drain(&mut consumer)).await.unwrap().unwrap_err();
     assert_eq!(error.code(), Some(ErrorCode::UNKNOWN_TOPIC_OR_PARTITION));
@@ -360,7 +360,7 @@ fn group(cluster: &FakeCluster, client: &Client, to_the_end: bool) -> GroupConsu
 async fn member_reads_its_assignment_and_commits_only_on_request() {
     let cluster = cluster_with_records();
     let client = connect(&cluster).await;
-    cluster.world().groups.entry("g".to_owned()).or_default().committed.insert(("t".to_owned(), 0), 18);
+    cluster.state().groups.entry("g".to_owned()).or_default().committed.insert(("t".to_owned(), 0), 18);
     let mut member = group(&cluster, &client, true);
     let mut read = Vec::new();
     let mut positions = BTreeMap::new();
@@ -385,8 +385,8 @@ async fn member_reads_its_assignment_and_commits_only_on_request() {
     assert_eq!(cluster.count(8), 0);
     member.commit(&positions).await.unwrap();
     member.leave().await.unwrap();
-    let world = cluster.world();
-    let group = &world.groups["g"];
+    let state = cluster.state();
+    let group = &state.groups["g"];
     assert_eq!(group.committed, BTreeMap::from([(("t".to_owned(), 0), 20), (("t".to_owned(), 1), 20)]));
     assert_eq!(group.member, None);
 }
@@ -401,7 +401,7 @@ async fn paused_member_sends_heartbeats_until_a_rebalance() {
     // The pause is longer than the heartbeat interval, a third of the session timeout.
     assert!(member.rest(Duration::from_millis(100)).await.unwrap());
     assert!(cluster.count(12) > beats);
-    cluster.world().groups.get_mut("g").unwrap().rebalance = true;
+    cluster.state().groups.get_mut("g").unwrap().rebalance = true;
     assert!(!member.rest(Duration::from_secs(3600)).await.unwrap());
     assert!(matches!(member.next().await.unwrap(), Some(GroupEvent::Revoking)));
     assert!(matches!(member.next().await.unwrap(), Some(GroupEvent::Assigned(_))));
@@ -435,7 +435,7 @@ async fn member_reports_a_rebalance_and_rejoins() {
         match event.expect("a follower has no end") {
             GroupEvent::Assigned(_) => {
                 history.push("assigned");
-                cluster.world().groups.get_mut("g").unwrap().rebalance = history.len() == 1;
+                cluster.state().groups.get_mut("g").unwrap().rebalance = history.len() == 1;
             }
             GroupEvent::Revoking => {
                 history.push("revoking");
@@ -449,6 +449,6 @@ async fn member_reports_a_rebalance_and_rejoins() {
         }
     }
     assert_eq!(history, ["assigned", "revoking", "assigned"]);
-    assert_eq!(cluster.world().groups["g"].generation, 2);
+    assert_eq!(cluster.state().groups["g"].generation, 2);
     assert!(next.values().all(|offset| *offset <= Offset(20)));
 }

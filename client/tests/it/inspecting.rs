@@ -20,7 +20,7 @@ use super::{connect, options};
 fn serve(cluster: &FakeCluster, keys: &[i16]) {
     for key in keys {
         let row = kr_wire::api::row(*key).unwrap();
-        cluster.world().apis.insert(*key, (row.min, row.max));
+        cluster.state().apis.insert(*key, (row.min, row.max));
     }
 }
 
@@ -34,7 +34,7 @@ fn respond(seen: &Seen<'_>, response: message::ResponseKind) -> Reply {
 #[tokio::test]
 async fn epoch_history_is_read_backwards_from_the_leader() {
     let cluster = FakeCluster::start(2);
-    cluster.world().add_topic("t", 2);
+    cluster.state().add_topic("t", 2);
     serve(&cluster, &[23]);
     // The current epoch 3 starts at offset 20. Epoch 1 wrote the earlier records, and epoch 2 wrote none.
     cluster.script(|seen, _| {
@@ -76,7 +76,7 @@ async fn epoch_history_is_read_backwards_from_the_leader() {
 #[tokio::test]
 async fn raw_metadata_does_not_add_topics_to_the_cache() {
     let cluster = FakeCluster::start(2);
-    cluster.world().add_topic("t", 3);
+    cluster.state().add_topic("t", 3);
     let client = connect(&cluster).await;
     let bytes = client.metadata_bytes(Route::Any, Topics::All).await.unwrap();
     assert!(bytes.len() > 50 && bytes.version() >= 9);
@@ -90,10 +90,10 @@ async fn raw_metadata_does_not_add_topics_to_the_cache() {
 #[tokio::test]
 async fn replicas_report_log_end_offsets_and_the_leader_reports_the_high_watermark() {
     let cluster = FakeCluster::start(2);
-    cluster.world().add_topic("t", 1);
+    cluster.state().add_topic("t", 1);
     {
-        let mut world = cluster.world();
-        let partition = world.partition("t", 0);
+        let mut state = cluster.state();
+        let partition = state.partition("t", 0);
         partition.append(&super::fake::batch(&["a", "b"], kr_wire::compression::Codec::None)).unwrap();
         partition.ends.insert(2, 1);
     }
@@ -135,14 +135,14 @@ async fn applied_metadata_offset_is_not_cached() {
 async fn client_waits_until_a_lagging_broker_has_all_committed_metadata() {
     let cluster = FakeCluster::start(1);
     let client = connect(&cluster).await;
-    cluster.world().applied = 90;
-    cluster.script(|seen, world| {
-        world.applied += i64::from(seen.header.api_key == 18);
+    cluster.state().applied = 90;
+    cluster.script(|seen, state| {
+        state.applied += i64::from(seen.header.api_key == 18);
         None
     });
     assert!(client.catch_up(&[Route::Any]).await);
-    assert_eq!(cluster.world().applied, 97);
-    cluster.world().apis.remove(&55);
+    assert_eq!(cluster.state().applied, 97);
+    cluster.state().apis.remove(&55);
     assert!(
         !connect(&cluster).await.catch_up(&[Route::Any]).await,
         "only the quorum knows what is committed"

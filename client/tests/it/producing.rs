@@ -45,23 +45,23 @@ fn small_batches() -> ProducerOptions {
 async fn records_are_written_with_every_codec_and_return_their_offsets() {
     for codec in Codec::ALL {
         let cluster = FakeCluster::start(1);
-        cluster.world().add_topic("t", 1);
+        cluster.state().add_topic("t", 1);
         let client = connect(&cluster).await;
         let producer = Producer::new(&client, ProducerOptions { codec, ..small_batches() });
         let offsets: Vec<i64> =
             send(&producer, "t", 50).await.into_iter().map(|offset| offset.unwrap().unwrap()).collect();
         assert_eq!(offsets, (0..50).collect::<Vec<i64>>());
-        assert_eq!(cluster.world().values("t", 0), numbers(50));
+        assert_eq!(cluster.state().values("t", 0), numbers(50));
     }
 }
 
 #[tokio::test]
 async fn lost_responses_and_leader_changes_neither_lose_nor_duplicate_records() {
     let cluster = FakeCluster::start(3);
-    cluster.world().add_topic("t", 1);
+    cluster.state().add_topic("t", 1);
     let client = connect(&cluster).await;
     let mut produced = 0;
-    cluster.script(move |seen, world| {
+    cluster.script(move |seen, state| {
         if seen.header.api_key != 0 {
             return None;
         }
@@ -71,7 +71,7 @@ async fn lost_responses_and_leader_changes_neither_lose_nor_duplicate_records() 
             1 => Some(Reply::ActAndClose),
             // Another broker leads from now on.
             3 => {
-                let partition = world.partition("t", 0);
+                let partition = state.partition("t", 0);
                 partition.leader = partition.leader % 3 + 1;
                 partition.epoch += 1;
                 None
@@ -85,19 +85,19 @@ async fn lost_responses_and_leader_changes_neither_lose_nor_duplicate_records() 
     let offsets: Vec<i64> =
         send(&producer, "t", 300).await.into_iter().map(|offset| offset.unwrap().unwrap()).collect();
     assert_eq!(offsets, (0..300).collect::<Vec<i64>>());
-    assert_eq!(cluster.world().values("t", 0), numbers(300));
+    assert_eq!(cluster.state().values("t", 0), numbers(300));
 }
 
 #[tokio::test]
 async fn leader_hint_in_an_error_avoids_a_metadata_request() {
     let cluster = FakeCluster::start(2);
-    cluster.world().add_topic("t", 1);
+    cluster.state().add_topic("t", 1);
     let client = connect(&cluster).await;
     let producer = Producer::new(&client, ProducerOptions::default());
     send(&producer, "t", 1).await;
     {
-        let mut world = cluster.world();
-        let partition = world.partition("t", 0);
+        let mut state = cluster.state();
+        let partition = state.partition("t", 0);
         (partition.leader, partition.epoch) = (2, 4);
     }
     let before = cluster.count(3);
@@ -121,8 +121,8 @@ async fn records_for_a_missing_topic_fail() {
 #[tokio::test]
 async fn records_for_a_partition_without_a_leader_fail_at_the_delivery_timeout() {
     let cluster = FakeCluster::start(1);
-    cluster.world().add_topic("t", 1);
-    cluster.world().partition("t", 0).leader = -1;
+    cluster.state().add_topic("t", 1);
+    cluster.state().partition("t", 0).leader = -1;
     let client = connect(&cluster).await;
     let options =
         ProducerOptions { delivery_timeout: Duration::from_millis(200), ..ProducerOptions::default() };
@@ -133,14 +133,14 @@ async fn records_for_a_partition_without_a_leader_fail_at_the_delivery_timeout()
         assert_eq!(source.code(), Some(ErrorCode::LEADER_NOT_AVAILABLE));
     }
     // Writes succeed once the partition has a leader again.
-    cluster.world().partition("t", 0).leader = 1;
+    cluster.state().partition("t", 0).leader = 1;
     assert_eq!(*send(&producer, "t", 1).await[0].as_ref().unwrap(), Some(0));
 }
 
 #[tokio::test]
 async fn records_fail_at_the_delivery_timeout_when_the_leader_never_answers() {
     let cluster = FakeCluster::start(1);
-    cluster.world().add_topic("t", 1);
+    cluster.state().add_topic("t", 1);
     let client =
         Client::connect(Options { request_timeout: Duration::from_secs(60), ..options(&cluster) }).await;
     let options =
@@ -154,7 +154,7 @@ async fn records_fail_at_the_delivery_timeout_when_the_leader_never_answers() {
 #[tokio::test]
 async fn batch_without_a_response_fails_at_the_delivery_timeout() {
     let cluster = FakeCluster::start(1);
-    cluster.world().add_topic("t", 1);
+    cluster.state().add_topic("t", 1);
     let client = connect(&cluster).await;
     let options =
         ProducerOptions { delivery_timeout: Duration::from_millis(200), ..ProducerOptions::default() };
@@ -174,7 +174,7 @@ async fn batch_without_a_response_fails_at_the_delivery_timeout() {
 #[tokio::test]
 async fn record_after_an_unconfirmed_one_is_not_taken_for_a_duplicate() {
     let cluster = FakeCluster::start(1);
-    cluster.world().add_topic("t", 1);
+    cluster.state().add_topic("t", 1);
     let producer = Producer::new(&connect(&cluster).await, ProducerOptions::default());
     let mut replies = [Reply::ActAndClose, Reply::Raw(b"HTTP/1.1 400 Bad Request".to_vec())].into_iter();
     cluster.script(move |seen, _| if seen.header.api_key == 0 { replies.next() } else { None });
@@ -182,14 +182,14 @@ async fn record_after_an_unconfirmed_one_is_not_taken_for_a_duplicate() {
     assert!(matches!(*error, Error::Unconfirmed(_)), "{error}");
     let ack = producer.send(record("t", "next".to_owned())).await.unwrap().await.unwrap();
     assert_eq!(ack.offset.map(|offset| offset.0), Some(1));
-    assert_eq!(cluster.world().values("t", 0), ["unknown", "next"]);
+    assert_eq!(cluster.state().values("t", 0), ["unknown", "next"]);
 }
 
 #[tokio::test]
 async fn throttled_producer_pauses_and_its_records_do_not_expire() {
     const THROTTLE: Duration = Duration::from_secs(3);
     let cluster = FakeCluster::start(1);
-    cluster.world().add_topic("t", 1);
+    cluster.state().add_topic("t", 1);
     let options = ProducerOptions { delivery_timeout: THROTTLE * 2 / 3, ..ProducerOptions::default() };
     let producer = Producer::new(&connect(&cluster).await, options);
     cluster.twist(|seen, mut frame| {
@@ -210,7 +210,7 @@ async fn throttled_producer_pauses_and_its_records_do_not_expire() {
 #[tokio::test]
 async fn records_without_a_producer_id_are_reported_as_not_sent() {
     let cluster = FakeCluster::start(1);
-    cluster.world().add_topic("t", 1);
+    cluster.state().add_topic("t", 1);
     let options = Options { timeout: Duration::from_millis(300), ..options(&cluster) };
     let client = Client::connect(options).await.unwrap();
     cluster.script(|seen, _| (seen.header.api_key == 22).then_some(Reply::Silence));
@@ -224,7 +224,7 @@ async fn records_without_a_producer_id_are_reported_as_not_sent() {
 #[tokio::test]
 async fn stuck_batch_does_not_block_other_partitions() {
     let cluster = FakeCluster::start(1);
-    cluster.world().add_topic("t", 2);
+    cluster.state().add_topic("t", 2);
     let client = connect(&cluster).await;
     let producer = Producer::new(&client, ProducerOptions::default());
     cluster.script(|seen, _| {
@@ -244,7 +244,7 @@ async fn stuck_batch_does_not_block_other_partitions() {
 #[tokio::test]
 async fn keys_are_partitioned_as_in_java_and_keyless_records_are_spread() {
     let cluster = FakeCluster::start(2);
-    cluster.world().add_topic("t", 4);
+    cluster.state().add_topic("t", 4);
     let client = Client::connect(options(&cluster)).await.unwrap();
     let producer = Producer::new(&client, ProducerOptions::default());
     let keyed = |key: &'static str| NewRecord {

@@ -5,9 +5,9 @@ use std::net::SocketAddr;
 use kr_node::{Event, LinkDownReason, Listener};
 
 use super::net::{Attempt, ConnectionId, Dialler, Parcel, Way};
-use super::world::World;
+use super::simulation::Simulation;
 
-impl World {
+impl Simulation {
     pub(super) fn connect(&mut self, id: ConnectionId) {
         let Some(connection) = self.net.get(id) else { return };
         let (server, listener) = (connection.server, connection.listener);

@@ -18,7 +18,7 @@ use super::machine::DiskFault;
 use super::net::CLIENTS;
 use super::plan::Mode;
 use super::processes::Death;
-use super::world::World;
+use super::simulation::Simulation;
 
 /// Kinds of faults, in the order of [`super::plan::FaultPlan::weights`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -54,7 +54,7 @@ const FAULTS: [Fault; 13] = [
     Fault::Blackout,
 ];
 
-impl World {
+impl Simulation {
     /// Injects a fault and schedules the next one.
     pub(super) fn fault(&mut self) {
         let interval = self.plan.fault_interval;

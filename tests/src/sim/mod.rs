@@ -25,16 +25,16 @@ pub mod net;
 pub mod plan;
 mod processes;
 pub mod share_groups;
+pub mod simulation;
 pub mod streams_groups;
 pub mod trace;
 pub mod transactions;
 pub mod truth;
-pub mod world;
 
 pub use mutant::Mutant;
 pub use plan::{Mode, Plan};
 
-use world::World;
+use simulation::Simulation;
 
 /// Result of a run.
 #[derive(Debug)]
@@ -57,5 +57,5 @@ pub struct Report {
 
 /// Runs a plan to its end or its first failure. With `with_log`, keeps the last events as text.
 pub fn run(plan: Plan, steps: Option<u64>, with_log: bool) -> Report {
-    World::new(plan, with_log).run(steps)
+    Simulation::new(plan, with_log).run(steps)
 }

@@ -14,7 +14,7 @@ use super::checks::End;
 use super::clients::strip;
 use super::machine::{DiskFault, Machine, node_of_port};
 use super::net::{ConnectionId, Dialler, Parcel, Way};
-use super::world::{Phase, World};
+use super::simulation::{Phase, Simulation};
 
 /// Forced end of a process.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -33,7 +33,7 @@ const CLEANER_STEP: u64 = 20 * MS;
 /// Maximum number of consecutive ticks at the same time. More are reported as an endless loop.
 const MAX_IDLE_TICKS: u32 = 1000;
 
-impl World {
+impl Simulation {
     pub(super) fn start(&mut self, id: i32) {
         let seed = self.chance.any();
         let at = self.agenda.now();

@@ -9,7 +9,7 @@ use kr_client::Options;
 use kr_tui::app::GAP;
 use kr_tui::canvas::Canvas;
 use kr_tui::commands::parse_key;
-use kr_tui::model::world::ClusterState;
+use kr_tui::model::cluster_state::ClusterState;
 use kr_tui::model::{Model, Settings};
 use kr_tui::msg::{Cmd, Msg, PollerCommand};
 use kr_tui::poller::{self, PollOptions};
@@ -69,7 +69,7 @@ impl Bench {
         let mut model =
             Model::new(Settings::default(), theme, ClusterState { now: now(), ..ClusterState::default() });
         let screen_state =
-            ScreenState { settings: Settings::default(), size: SIZE, world: (*model.live).clone() };
+            ScreenState { settings: Settings::default(), size: SIZE, cluster_state: (*model.live).clone() };
         let recorder = Recorder::record(screen_state, None, sender.clone()).expect("there are threads");
         model.size = SIZE;
         let (canvas, pressed) = (Canvas::new(sink()), Arc::default());

@@ -63,7 +63,7 @@ fn main() -> ExitCode {
 fn serve() -> ExitCode {
     let cluster = fake::FakeCluster::start(3);
     for number in 0..10_000 {
-        cluster.world().add_topic(&format!("events.region-{}.stream-{number:05}", number % 7), 10);
+        cluster.state().add_topic(&format!("events.region-{}.stream-{number:05}", number % 7), 10);
     }
     println!("{}", cluster.bootstrap().join(" "));
     let _ = std::io::stdin().read_line(&mut String::new());

@@ -63,9 +63,9 @@ pub fn measure() {
         let frames = times(500, |index| {
             // The clock and the cursor move, so that there is something to write.
             model.live = {
-                let mut world = (*model.live).clone();
-                world.now = Time(NOW.0 + index as i64 * 1000);
-                world.into()
+                let mut cluster = (*model.live).clone();
+                cluster.now = Time(NOW.0 + index as i64 * 1000);
+                cluster.into()
             };
             canvas.draw(&model, SIZE).expect("nothing can fail");
         });
@@ -125,7 +125,7 @@ fn differences() {
 fn recording() {
     let model = large::model(SIZE.0, SIZE.1);
     let screen_state =
-        ScreenState { settings: model.settings.clone(), size: SIZE, world: (*model.live).clone() };
+        ScreenState { settings: model.settings.clone(), size: SIZE, cluster_state: (*model.live).clone() };
     let mut buffer = RecordingBuffer::new(usize::MAX, screen_state);
     let begun = Instant::now();
     buffer.record(NOW, &Msg::Tick(NOW));

@@ -79,7 +79,7 @@ fn of_partition(model: &Model, topic_partition: &TopicPartition, offers: &mut Ve
         IncompleteChange::Replicas(topic_partition.clone()),
     ));
     let has_leader =
-        model.world().partition(topic_partition).is_none_or(|partition| partition.leader.is_some());
+        model.cluster_state().partition(topic_partition).is_none_or(|partition| partition.leader.is_some());
     offers.push(ActionEntry {
         obstacle: has_leader.then(|| "the partition has a leader".to_owned()),
         ..offer(
@@ -100,13 +100,13 @@ fn of_group(group: &Arc<str>, offers: &mut Vec<ActionEntry>) {
 }
 
 fn of_node(model: &Model, id: NodeId, offers: &mut Vec<ActionEntry>) {
-    if model.world().broker(id).is_some() {
+    if model.cluster_state().broker(id).is_some() {
         offers.push(offer(format!("move all replicas away from broker {id}"), ChangeRequest::Drain(id)));
     }
     if !model.settings.has_lab {
         return;
     }
-    let is = |state: &str| model.world().lab.state_of(id).is_none_or(|found| found == state);
+    let is = |state: &str| model.cluster_state().lab.state_of(id).is_none_or(|found| found == state);
     for (fault, title, is_possible) in [
         (Fault::Kill, "kill", !is("killed")),
         (Fault::Pause, "pause", is("running")),

@@ -5,16 +5,16 @@ use kr_client::admin::TopicPartition;
 use kr_wire::ids::NodeId;
 
 use crate::model::clock::counted;
+use crate::model::cluster_state::ClusterState;
 use crate::model::words::{count_more, ids};
-use crate::model::world::ClusterState;
 
 use super::ChangeRequest;
 
 impl ChangeRequest {
     /// Warnings about lost data or reduced safety, as sentences for the confirmation.
-    pub fn warnings(&self, world: &ClusterState) -> Vec<String> {
+    pub fn warnings(&self, cluster: &ClusterState) -> Vec<String> {
         match self {
-            Self::Reassign(partition, to) => of_replicas(world, partition, to),
+            Self::Reassign(partition, to) => of_replicas(cluster, partition, to),
             Self::ElectUnclean(_) => {
                 vec!["records that only the missing replicas have are lost permanently".to_owned()]
             }
@@ -31,13 +31,13 @@ impl ChangeRequest {
     }
 
     /// Expected effects, from the displayed state; other changes rely on the dry run.
-    pub fn effects(&self, world: &ClusterState) -> Vec<String> {
+    pub fn effects(&self, cluster: &ClusterState) -> Vec<String> {
         let Self::ElectPreferred(partitions) = self else { return Vec::new() };
         let one = |id: Option<NodeId>| id.map_or("none".to_owned(), |id| id.to_string());
         let mut lines =
             vec!["each partition gets a new leader; clients switch to it by themselves".to_owned()];
         lines.extend(partitions.iter().take(6).filter_map(|topic_partition| {
-            let partition = world.partition(topic_partition)?;
+            let partition = cluster.partition(topic_partition)?;
             Some(format!(
                 "{topic_partition}: {} > {}",
                 one(partition.leader),
@@ -51,17 +51,17 @@ impl ChangeRequest {
     }
 }
 
-fn of_replicas(world: &ClusterState, topic_partition: &TopicPartition, to: &[NodeId]) -> Vec<String> {
+fn of_replicas(state: &ClusterState, topic_partition: &TopicPartition, to: &[NodeId]) -> Vec<String> {
     let mut warnings = Vec::new();
-    let adding = world.reassignment(topic_partition).map_or(&[][..], |moving| &moving.adding);
-    let now = world
+    let adding = state.reassignment(topic_partition).map_or(&[][..], |moving| &moving.adding);
+    let now = state
         .partition(topic_partition)
         .map_or(0, |partition| partition.replicas.iter().filter(|replica| !adding.contains(replica)).count());
     if to.len() < now {
         warnings.push(format!("fewer replicas: {now} now, {} after this", to.len()));
     }
     let min =
-        world.configs.get(&topic_partition.topic).and_then(|seen| seen.value.min_isr.as_ref().ok().copied());
+        state.configs.get(&topic_partition.topic).and_then(|seen| seen.value.min_isr.as_ref().ok().copied());
     match (to, min) {
         ([only], _) => warnings.push(format!(
             "a single replica: when broker {only} fails the partition is offline, and its disk holds the only copy"
@@ -72,15 +72,15 @@ fn of_replicas(world: &ClusterState, topic_partition: &TopicPartition, to: &[Nod
         )),
         _ => {}
     }
-    let is_known = world.cluster.is_some();
+    let is_known = state.cluster.is_some();
     let missing = |is_missing: &dyn Fn(NodeId) -> bool| -> Vec<NodeId> {
         to.iter().copied().filter(|id| is_known && is_missing(*id)).collect()
     };
-    let unknown = missing(&|id| world.broker(id).is_none());
+    let unknown = missing(&|id| state.broker(id).is_none());
     if !unknown.is_empty() {
         warnings.push(format!("not registered: broker {}", ids(&unknown)));
     }
-    let fenced = missing(&|id| world.broker(id).is_some_and(|broker| broker.is_fenced));
+    let fenced = missing(&|id| state.broker(id).is_some_and(|broker| broker.is_fenced));
     if !fenced.is_empty() {
         warnings.push(format!("fenced: broker {}; the reassignment waits until it returns", ids(&fenced)));
     }
@@ -106,13 +106,13 @@ mod tests {
         topic.push(Partition { leader, epoch: None, replicas: &replicas, isr: &replicas, offline: &[] });
         let topics = Topics { is_complete: true, topics: vec![Arc::new(topic)], gone: Vec::new() };
         let config = TopicConfig { topic: "orders".into(), min_isr: Ok(2), overrides: Vec::new() };
-        let mut world = ClusterState::default();
-        world.observe(Observation::Topics(ObservedValue::new(topics, Time(1), Source::Metadata)));
-        world.observe(Observation::Configs(ObservedValue::new(vec![config], Time(1), Source::Configs)));
+        let mut cluster = ClusterState::default();
+        cluster.observe(Observation::Topics(ObservedValue::new(topics, Time(1), Source::Metadata)));
+        cluster.observe(Observation::Configs(ObservedValue::new(vec![config], Time(1), Source::Configs)));
         let partition = TopicPartition::new("orders", PartitionId(0));
         let warnings = |to: &[i32]| {
             let to = to.iter().copied().map(NodeId).collect();
-            ChangeRequest::Reassign(partition.clone(), to).warnings(&world)
+            ChangeRequest::Reassign(partition.clone(), to).warnings(&cluster)
         };
         assert_eq!(warnings(&[3, 2, 1]), [""; 0]);
         assert_eq!(

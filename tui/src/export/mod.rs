@@ -37,7 +37,7 @@ fn is_light(model: &Model) -> bool {
 }
 
 fn title(model: &Model) -> String {
-    let at = model.world().zone.with_offset(model.world().now);
+    let at = model.cluster_state().zone.with_offset(model.cluster_state().now);
     format!("{}: {} at {at}", model.settings.cluster, model.screen().name())
 }
 
@@ -70,7 +70,7 @@ pub fn text(frame: &Buffer) -> String {
 
 /// Returns the name and the content of the exported file, or `None` if the format needs a list and the page has none.
 pub fn file(model: &Model, format: ExportFormat) -> Option<(String, String)> {
-    let stamp = model.world().now.0 / 1_000;
+    let stamp = model.cluster_state().now.0 / 1_000;
     let name = format!("kr-{}-{stamp}.{}", model.screen().name().to_lowercase(), format.ending());
     Some((name, page(model, format)?))
 }

@@ -2,8 +2,8 @@
 
 use crate::model::Model;
 use crate::model::clock::Zone;
+use crate::model::cluster_state::ClusterState;
 use crate::model::playback::PlaybackPosition;
-use crate::model::world::ClusterState;
 use crate::msg::{Cmd, Key, Msg, PlaybackRequest};
 use crate::recording::{RecordingBuffer, RecordingError, ScreenState};
 use crate::snapshot::Time;
@@ -71,9 +71,9 @@ fn replay_until(buffer: &mut RecordingBuffer, still: &FrameOptions) -> Result<Mo
 }
 
 fn begin(screen_state: ScreenState, still: &FrameOptions) -> Model {
-    let world = ClusterState { zone: still.zone.clone(), ..screen_state.world };
-    let (now, size) = (world.now, still.size.unwrap_or(screen_state.size));
-    let mut model = Model::new(screen_state.settings, still.theme, world);
+    let cluster = ClusterState { zone: still.zone.clone(), ..screen_state.cluster_state };
+    let (now, size) = (cluster.now, still.size.unwrap_or(screen_state.size));
+    let mut model = Model::new(screen_state.settings, still.theme, cluster);
     // Lists are filtered and scrolled as after any other message.
     update(&mut model, Msg::Resize { columns: size.0, rows: size.1 });
     model.clock = now;

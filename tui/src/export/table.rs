@@ -14,7 +14,7 @@ pub fn csv(model: &Model) -> String {
     let mut text = String::new();
     line(&mut text, table.columns.iter().map(|column| column.id.to_owned()));
     for row in model.list().rows.iter() {
-        line(&mut text, table.columns.iter().map(|column| raw(&(column.value)(model.world(), *row))));
+        line(&mut text, table.columns.iter().map(|column| raw(&(column.value)(model.cluster_state(), *row))));
     }
     text
 }
@@ -51,10 +51,10 @@ fn line(text: &mut String, fields: impl Iterator<Item = String>) {
 /// Returns the list of the page as JSON: name and time of the list, then an object for each row.
 pub fn json(model: &Model) -> String {
     let table = model.screen().table();
-    let world = model.world();
+    let cluster = model.cluster_state();
     let mut text = String::from("{\n  \"kind\": \"kr.tui.list/v1\",\n");
     let name = model.screen().name().to_lowercase();
-    let at = jiff::Timestamp::from_millisecond(world.now.0).unwrap_or_default();
+    let at = jiff::Timestamp::from_millisecond(cluster.now.0).unwrap_or_default();
     let _ =
         writeln!(text, "  \"list\": {},\n  \"cluster\": {},", quoted(&name), quoted(&model.settings.cluster));
     let _ = write!(text, "  \"time\": {},\n  \"rows\": [", quoted(&at.to_string()));
@@ -62,7 +62,7 @@ pub fn json(model: &Model) -> String {
         text.push_str(if index == 0 { "\n    {" } else { ",\n    {" });
         for (index, column) in table.columns.iter().enumerate() {
             let gap = if index == 0 { "" } else { ", " };
-            let _ = write!(text, "{gap}{}: {}", quoted(column.id), value(&(column.value)(world, *row)));
+            let _ = write!(text, "{gap}{}: {}", quoted(column.id), value(&(column.value)(cluster, *row)));
         }
         text.push('}');
     }

@@ -9,8 +9,8 @@ use crate::theme::Tone;
 use crate::why;
 
 use super::clock::counted;
+use super::cluster_state::ClusterState;
 use super::diagnosis::Diagnosis;
-use super::world::ClusterState;
 
 /// Time for which an unclean election remains an alarm.
 const UNCLEAN_FOR: Duration = Duration::from_secs(3_600);
@@ -31,49 +31,49 @@ pub struct Alarm {
 }
 
 /// Returns all alarms, most severe first.
-pub fn alarms(world: &ClusterState) -> Vec<Alarm> {
+pub fn alarms(cluster: &ClusterState) -> Vec<Alarm> {
     let mut alarms = Vec::new();
     let mut add = |tone, is_on_pulse, text| alarms.push(Alarm { tone, text, is_on_pulse });
-    if world.lost_since().is_some() {
+    if cluster.lost_since().is_some() {
         add(Tone::Bad, true, "no broker answers".to_owned());
     }
-    let counts = world.counts;
+    let counts = cluster.counts;
     let partitions = |count: usize, state: &str| format!("{} {state}", counted(count as i64, "partition"));
     if counts.offline > 0 {
         add(Tone::Bad, true, partitions(counts.offline, "offline"));
     }
-    let stranded = usize::try_from(world.led_by_silent()).unwrap_or(0);
+    let stranded = usize::try_from(cluster.led_by_silent()).unwrap_or(0);
     if stranded > 0 {
         add(Tone::Bad, true, partitions(stranded, "led by brokers that do not answer"));
     }
     if counts.under_min > counts.offline {
         add(Tone::Bad, true, partitions(counts.under_min, "below min ISR"));
     }
-    if let Some((tone, text)) = of_quorum(world) {
+    if let Some((tone, text)) = of_quorum(cluster) {
         add(tone, true, text);
     }
-    if let Some(text) = unclean(world) {
+    if let Some(text) = unclean(cluster) {
         add(Tone::Bad, false, text);
     }
-    for (tone, text) in searched(&world.diagnosis) {
+    for (tone, text) in searched(&cluster.diagnosis) {
         add(tone, false, text);
     }
     if counts.under_replicated > 0 {
         add(Tone::Warn, true, partitions(counts.under_replicated, "under-replicated"));
     }
-    for broker in world.brokers() {
-        let has_replicas = world.loads.get(&broker.id).is_some_and(|load| load.replicas > 0);
+    for broker in cluster.brokers() {
+        let has_replicas = cluster.loads.get(&broker.id).is_some_and(|load| load.replicas > 0);
         // A fenced broker without replicas may have been taken out of service, so it causes no alarm.
         if broker.is_fenced && has_replicas {
             add(Tone::Warn, true, format!("broker {} is fenced", broker.id));
         }
         // The partitions that a silent broker leads already have an alarm.
-        let leads = world.loads.get(&broker.id).is_some_and(|load| load.leads > 0);
-        if !broker.is_fenced && !leads && world.is_silent(broker.id) {
+        let leads = cluster.loads.get(&broker.id).is_some_and(|load| load.leads > 0);
+        if !broker.is_fenced && !leads && cluster.is_silent(broker.id) {
             add(Tone::Warn, true, format!("broker {} does not answer", broker.id));
         }
     }
-    if let Some(text) = unsteady(world) {
+    if let Some(text) = unsteady(cluster) {
         add(Tone::Warn, false, text);
     }
     alarms.sort_by_key(|alarm| std::cmp::Reverse(alarm.tone));
@@ -100,15 +100,15 @@ fn searched(diagnosis: &Diagnosis) -> impl Iterator<Item = (Tone, String)> {
     .filter_map(alarm)
 }
 
-fn of_quorum(world: &ClusterState) -> Option<(Tone, String)> {
+fn of_quorum(cluster: &ClusterState) -> Option<(Tone, String)> {
     // `kr pulse` polls only once, so there is no earlier response that could be outdated.
     let has_failed = |seen: &ObservedValue<Known<_>>| {
         matches!(seen.value, Err(UnknownReason::Failed(_) | UnknownReason::Unreachable(_)))
     };
-    if world.is_quorum_lost() || world.quorum.as_ref().is_some_and(has_failed) {
+    if cluster.is_quorum_lost() || cluster.quorum.as_ref().is_some_and(has_failed) {
         return Some((Tone::Bad, "the controller quorum does not answer".to_owned()));
     }
-    let margin = why::margin(world)?;
+    let margin = why::margin(cluster)?;
     match margin.can_fail() {
         None => Some((Tone::Bad, "no majority of controllers".to_owned())),
         // A quorum of one or two voters was configured that way, so it is no alarm by itself.
@@ -122,10 +122,10 @@ fn of_quorum(world: &ClusterState) -> Option<(Tone, String)> {
 }
 
 /// Returns an alarm for recent unclean elections, which may have lost records.
-fn unclean(world: &ClusterState) -> Option<String> {
-    let events = world.event_index.unclean().filter_map(|number| world.event(number));
+fn unclean(cluster: &ClusterState) -> Option<String> {
+    let events = cluster.event_index.unclean().filter_map(|number| cluster.event(number));
     let recent: Vec<_> =
-        events.take_while(|event| world.now.since(event.when.latest()) < UNCLEAN_FOR).collect();
+        events.take_while(|event| cluster.now.since(event.when.latest()) < UNCLEAN_FOR).collect();
     match &recent[..] {
         [] => None,
         [event] => match &event.change {
@@ -139,10 +139,10 @@ fn unclean(world: &ClusterState) -> Option<String> {
 }
 
 /// Returns an alarm if the controller changed often in a short time.
-fn unsteady(world: &ClusterState) -> Option<String> {
+fn unsteady(cluster: &ClusterState) -> Option<String> {
     // The oldest known controller is not a change.
-    let changes = world.terms.iter().take(world.terms.len().saturating_sub(1));
-    let is_recent = |at| world.now.since(at) < ELECTION_WINDOW;
+    let changes = cluster.terms.iter().take(cluster.terms.len().saturating_sub(1));
+    let is_recent = |at| cluster.now.since(at) < ELECTION_WINDOW;
     let count = changes.take_while(|term| is_recent(term.since.latest())).count();
     (count >= FREQUENT_ELECTIONS).then(|| format!("{count} controller changes in 10 minutes"))
 }
@@ -161,12 +161,12 @@ mod tests {
         TopicColumns, Topics,
     };
 
-    fn texts(world: &ClusterState) -> Vec<String> {
-        alarms(world).into_iter().map(|alarm| alarm.text).collect()
+    fn texts(cluster: &ClusterState) -> Vec<String> {
+        alarms(cluster).into_iter().map(|alarm| alarm.text).collect()
     }
 
     /// Sets the leader and ISR of partitions with replicas on brokers 1, 2 and 3.
-    fn with_partitions(world: &mut ClusterState, partitions: &[(Option<i32>, &[i32])]) {
+    fn with_partitions(cluster: &mut ClusterState, partitions: &[(Option<i32>, &[i32])]) {
         let nodes = |ids: &[i32]| ids.iter().copied().map(NodeId).collect::<Vec<_>>();
         let mut topic = TopicColumns::new("orders", None, false);
         for (leader, isr) in partitions {
@@ -179,11 +179,11 @@ mod tests {
             });
         }
         let topics = Topics { is_complete: true, topics: vec![Arc::new(topic)], gone: Vec::new() };
-        world.observe(Observation::Topics(ObservedValue::new(topics, Time(1), Source::Metadata)));
-        world.settle();
+        cluster.observe(Observation::Topics(ObservedValue::new(topics, Time(1), Source::Metadata)));
+        cluster.settle();
     }
 
-    fn with_brokers(world: &mut ClusterState, brokers: &[(i32, bool)]) {
+    fn with_brokers(state: &mut ClusterState, brokers: &[(i32, bool)]) {
         let broker = |(id, is_fenced): &(i32, bool)| Broker {
             id: NodeId(*id),
             address: "".into(),
@@ -199,12 +199,12 @@ mod tests {
             zookeeper_controller: None,
             brokers: brokers.iter().map(broker).collect(),
         };
-        world.observe(Observation::Cluster(ObservedValue::new(cluster, Time(1), Source::Cluster)));
-        world.settle();
+        state.observe(Observation::Cluster(ObservedValue::new(cluster, Time(1), Source::Cluster)));
+        state.settle();
     }
 
     /// Sets the voters with the time since the last fetch of each. The first voter is the leader.
-    fn with_quorum(world: &mut ClusterState, epoch: i32, at: i64, voters: &[(i32, i64)]) {
+    fn with_quorum(cluster: &mut ClusterState, epoch: i32, at: i64, voters: &[(i32, i64)]) {
         let replica = |(id, ago): &(i32, i64)| QuorumReplica {
             id: NodeId(*id),
             directory: None,
@@ -220,30 +220,30 @@ mod tests {
             voters: voters.iter().map(replica).collect(),
             observers: Vec::new(),
         };
-        world.now = Time(at);
-        world.observe(Observation::Quorum(ObservedValue::new(Ok(quorum), Time(at), Source::Quorum)));
+        cluster.now = Time(at);
+        cluster.observe(Observation::Quorum(ObservedValue::new(Ok(quorum), Time(at), Source::Quorum)));
     }
 
     #[test]
     fn healthy_cluster_of_any_size_has_no_alarm() {
         for voters in [&[(1, 0)][..], &[(1, 0), (2, 10)], &[(1, 0), (2, 10), (3, 10)]] {
-            let mut world = ClusterState::default();
-            with_partitions(&mut world, &[(Some(1), &[1, 2, 3]), (Some(2), &[1, 2, 3])]);
+            let mut cluster = ClusterState::default();
+            with_partitions(&mut cluster, &[(Some(1), &[1, 2, 3]), (Some(2), &[1, 2, 3])]);
             // Broker 9 was taken out of service.
-            with_brokers(&mut world, &[(1, false), (2, false), (3, false), (9, true)]);
-            with_quorum(&mut world, 4, 9_000, voters);
-            assert_eq!(texts(&world), [""; 0], "{voters:?}");
+            with_brokers(&mut cluster, &[(1, false), (2, false), (3, false), (9, true)]);
+            with_quorum(&mut cluster, 4, 9_000, voters);
+            assert_eq!(texts(&cluster), [""; 0], "{voters:?}");
         }
     }
 
     #[test]
     fn all_problems_are_alarms_most_severe_first() {
-        let mut world = ClusterState::default();
-        with_partitions(&mut world, &[(Some(1), &[1, 3]), (None, &[2]), (Some(1), &[1, 3])]);
-        with_brokers(&mut world, &[(1, false), (2, true), (3, false)]);
-        with_quorum(&mut world, 4, 9_000, &[(1, 0), (2, 8_000), (3, 10)]);
+        let mut cluster = ClusterState::default();
+        with_partitions(&mut cluster, &[(Some(1), &[1, 3]), (None, &[2]), (Some(1), &[1, 3])]);
+        with_brokers(&mut cluster, &[(1, false), (2, true), (3, false)]);
+        with_quorum(&mut cluster, 4, 9_000, &[(1, 0), (2, 8_000), (3, 10)]);
         assert_eq!(
-            texts(&world),
+            texts(&cluster),
             [
                 "1 partition offline",
                 "one more controller down stops the quorum",
@@ -251,8 +251,8 @@ mod tests {
                 "broker 2 is fenced",
             ]
         );
-        with_quorum(&mut world, 4, 9_500, &[(1, 0), (2, 8_000), (3, 8_000)]);
-        assert_eq!(texts(&world)[1], "no majority of controllers");
+        with_quorum(&mut cluster, 4, 9_500, &[(1, 0), (2, 8_000), (3, 8_000)]);
+        assert_eq!(texts(&cluster)[1], "no majority of controllers");
     }
 
     #[test]
@@ -264,31 +264,31 @@ mod tests {
             (UnknownReason::Unsupported("ZooKeeper".into()), &[]),
         ];
         for (gap, expected) in cases {
-            let mut world = ClusterState::default();
-            world.observe(Observation::Quorum(ObservedValue::new(Err(gap), Time(1), Source::Quorum)));
-            assert_eq!(texts(&world), expected);
+            let mut cluster = ClusterState::default();
+            cluster.observe(Observation::Quorum(ObservedValue::new(Err(gap), Time(1), Source::Quorum)));
+            assert_eq!(texts(&cluster), expected);
         }
     }
 
     #[test]
     fn replicas_being_added_cause_no_alarm() {
-        let mut world = ClusterState::default();
-        with_partitions(&mut world, &[(Some(1), &[1, 2])]);
-        assert_eq!(texts(&world), ["1 partition under-replicated"]);
+        let mut cluster = ClusterState::default();
+        with_partitions(&mut cluster, &[(Some(1), &[1, 2])]);
+        assert_eq!(texts(&cluster), ["1 partition under-replicated"]);
         let topic_partition = TopicPartition::new("orders", PartitionId(0));
         let moving = OngoingReassignment { topic_partition, adding: vec![NodeId(3)], removing: Vec::new() };
-        world.observe(Observation::OngoingReassignment(ObservedValue::new(
+        cluster.observe(Observation::OngoingReassignment(ObservedValue::new(
             Ok(vec![moving]),
             Time(1),
             Source::Reassignments,
         )));
-        world.settle();
-        assert_eq!(texts(&world), [""; 0]);
+        cluster.settle();
+        assert_eq!(texts(&cluster), [""; 0]);
     }
 
     #[test]
     fn unclean_elections_are_an_alarm_for_an_hour() {
-        let mut world = ClusterState::default();
+        let mut cluster = ClusterState::default();
         let elected = |at, partition, is_unclean| Event {
             when: EventTime::At(Time(at)),
             source: Source::MetadataLog,
@@ -303,29 +303,29 @@ mod tests {
                 is_unclean,
             },
         };
-        world.now = Time(10_000);
-        world.apply_events(vec![
+        cluster.now = Time(10_000);
+        cluster.apply_events(vec![
             elected(1_000, 0, Some(true)),
             elected(2_000, 1, Some(false)),
             elected(3_000, 2, None),
         ]);
-        assert_eq!(texts(&world), ["unclean leader election of orders-0: records may be lost"]);
-        world.apply_events(vec![elected(4_000, 1, Some(true))]);
-        assert_eq!(texts(&world), ["2 unclean leader elections: records may be lost"]);
-        world.now = Time(3_700_000);
-        assert_eq!(texts(&world), [""; 0]);
+        assert_eq!(texts(&cluster), ["unclean leader election of orders-0: records may be lost"]);
+        cluster.apply_events(vec![elected(4_000, 1, Some(true))]);
+        assert_eq!(texts(&cluster), ["2 unclean leader elections: records may be lost"]);
+        cluster.now = Time(3_700_000);
+        assert_eq!(texts(&cluster), [""; 0]);
     }
 
     #[test]
     fn frequent_controller_changes_are_an_alarm() {
-        let mut world = ClusterState::default();
+        let mut cluster = ClusterState::default();
         let voters = [[(1, 0), (2, 0), (3, 0)], [(2, 0), (1, 0), (3, 0)]];
         for epoch in 1..=4 {
-            assert_eq!(texts(&world), [""; 0], "{epoch}");
-            with_quorum(&mut world, epoch, i64::from(epoch) * 60_000, &voters[epoch as usize % 2]);
+            assert_eq!(texts(&cluster), [""; 0], "{epoch}");
+            with_quorum(&mut cluster, epoch, i64::from(epoch) * 60_000, &voters[epoch as usize % 2]);
         }
-        assert_eq!(texts(&world), ["3 controller changes in 10 minutes"]);
-        with_quorum(&mut world, 4, 900_000, &voters[0]);
-        assert_eq!(texts(&world), [""; 0]);
+        assert_eq!(texts(&cluster), ["3 controller changes in 10 minutes"]);
+        with_quorum(&mut cluster, 4, 900_000, &voters[0]);
+        assert_eq!(texts(&cluster), [""; 0]);
     }
 }

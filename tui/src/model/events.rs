@@ -12,11 +12,11 @@ use crate::event::{BrokerChange, Change, Event, EventKind, IsrChange};
 use crate::theme::Tone;
 
 use super::clock;
+use super::cluster_state::ClusterState;
 use super::event_groups::{self, EventGroup};
 use super::scope::Scope;
 use super::table::{Column, Entity, Field, RowId, Table};
 use super::words::{ids, missing, text_or};
-use super::world::ClusterState;
 
 /// Number of bits for the event's number in a row. The others contain the number of hidden events.
 const NUMBER_BITS: u32 = 40;
@@ -24,10 +24,10 @@ const NUMBER_BITS: u32 = 40;
 /// Table of events.
 pub static EVENTS: Table = Table {
     columns: COLUMNS,
-    rows: |world| (world.first_event()..world.events_seen).rev().map(RowId).collect(),
+    rows: |cluster_state| (cluster_state.first_event()..cluster_state.events_seen).rev().map(RowId).collect(),
     entity: |_, row| Some(Entity::Event(number(row))),
-    row: |world, entity| match entity {
-        Entity::Event(number) => world.event(*number).map(|_| RowId(*number)),
+    row: |cluster_state, entity| match entity {
+        Entity::Event(number) => cluster_state.event(*number).map(|_| RowId(*number)),
         _ => None,
     },
     fold: Some(fold),
@@ -35,39 +35,47 @@ pub static EVENTS: Table = Table {
 };
 
 const COLUMNS: &[Column] = &[
-    Column::text("time", "TIME", 14, |world, row| match event_of(world, row) {
-        Some(event) => Field::Text(world.zone.when(event.when).into()),
+    Column::text("time", "TIME", 14, |cluster_state, row| match event_of(cluster_state, row) {
+        Some(event) => Field::Text(cluster_state.zone.when(event.when).into()),
         None => Field::Missing("-"),
     })
     .ordered(number)
     .about("time; `12:04:20 -2.1s` means at some time in the 2.1 s before"),
-    Column::text("kind", "KIND", 8, |world, row| match event_of(world, row) {
+    Column::text("kind", "KIND", 8, |cluster_state, row| match event_of(cluster_state, row) {
         Some(event) => Field::Ranked(event.change.kind() as u8, event.change.kind().word()),
         None => Field::Missing("-"),
     })
-    .toned(|world, row| event_of(world, row).map_or(Tone::Plain, |event| tone(event.change.kind())))
+    .toned(|cluster_state, row| {
+        event_of(cluster_state, row).map_or(Tone::Plain, |event| tone(event.change.kind()))
+    })
     .about("kind of change"),
-    Column::text("subject", "SUBJECT", 14, |world, row| match (event_of(world, row), folded(row)) {
-        (Some(event), 0) => Field::Text(subject(&event.change).into()),
-        (Some(_), more) => Field::Text(format!("{} partitions", clock::count(more as i64 + 1)).into()),
-        (None, _) => Field::Missing("-"),
+    Column::text("subject", "SUBJECT", 14, |cluster_state, row| {
+        match (event_of(cluster_state, row), folded(row)) {
+            (Some(event), 0) => Field::Text(subject(&event.change).into()),
+            (Some(_), more) => Field::Text(format!("{} partitions", clock::count(more as i64 + 1)).into()),
+            (None, _) => Field::Missing("-"),
+        }
     })
     .named()
     .about("topic, partition, broker or group that changed"),
-    Column::text("what", "WHAT", 27, |world, row| match (event_of(world, row), folded(row)) {
-        (Some(event), 0) => Field::Text(describe_event(&event.change).into()),
-        (Some(event), _) => Field::Text(common_properties(world, event.change.kind(), number(row)).into()),
-        (None, _) => Field::Missing("-"),
+    Column::text("what", "WHAT", 27, |cluster_state, row| {
+        match (event_of(cluster_state, row), folded(row)) {
+            (Some(event), 0) => Field::Text(describe_event(&event.change).into()),
+            (Some(event), _) => {
+                Field::Text(common_properties(cluster_state, event.change.kind(), number(row)).into())
+            }
+            (None, _) => Field::Missing("-"),
+        }
     })
     .growing()
     .about("what changed"),
-    Column::text("source", "SOURCE", 14, |world, row| {
-        Field::maybe_text(event_of(world, row).map(|event| event.source.name()), "-")
+    Column::text("source", "SOURCE", 14, |cluster_state, row| {
+        Field::maybe_text(event_of(cluster_state, row).map(|event| event.source.name()), "-")
     })
     .ranked(2)
     .about("the metadata log is exact; other sources compare two polls"),
-    Column::number("offset", "OFFSET", 12, |world, row| {
-        Field::maybe(event_of(world, row).and_then(|event| event.offset).map(|offset| offset.0), "-")
+    Column::number("offset", "OFFSET", 12, |cluster_state, row| {
+        Field::maybe(event_of(cluster_state, row).and_then(|event| event.offset).map(|offset| offset.0), "-")
     })
     .ranked(3)
     .about("offset in the metadata log"),
@@ -88,17 +96,17 @@ pub fn folded_row(number: u64, folded: u64) -> RowId {
     RowId(number | folded << NUMBER_BITS)
 }
 
-fn event_of(world: &ClusterState, row: RowId) -> Option<&Arc<Event>> {
-    world.event(number(row))
+fn event_of(cluster_state: &ClusterState, row: RowId) -> Option<&Arc<Event>> {
+    cluster_state.event(number(row))
 }
 
 /// Combines consecutive rows of one batch and one kind into the first of them. Batches in `unfolded` remain expanded.
-pub fn fold(world: &ClusterState, rows: &mut Vec<RowId>, unfolded: &BTreeSet<u64>) {
+pub fn fold(cluster_state: &ClusterState, rows: &mut Vec<RowId>, unfolded: &BTreeSet<u64>) {
     let mut folded: Vec<RowId> = Vec::with_capacity(rows.len());
     let mut batch = None;
     let mut heads: BTreeMap<EventKind, usize> = BTreeMap::new();
     for row in rows.drain(..) {
-        let Some(event) = event_of(world, row) else { continue };
+        let Some(event) = event_of(cluster_state, row) else { continue };
         if batch != Some((event.batch, event.source)) {
             batch = Some((event.batch, event.source));
             heads.clear();
@@ -120,9 +128,9 @@ pub fn fold(world: &ClusterState, rows: &mut Vec<RowId>, unfolded: &BTreeSet<u64
 pub const EXPANDS: &str = "   (enter expands)";
 
 /// Summarizes the common properties of related events of one kind.
-fn common_properties(world: &ClusterState, kind: EventKind, number: u64) -> String {
-    let Some(event_group) =
-        event_groups::of_batch(&world.event_groups, number).find(|event_group| event_group.kind == kind)
+fn common_properties(cluster_state: &ClusterState, kind: EventKind, number: u64) -> String {
+    let Some(event_group) = event_groups::of_batch(&cluster_state.event_groups, number)
+        .find(|event_group| event_group.kind == kind)
     else {
         return format!("similar events{EXPANDS}");
     };
@@ -266,8 +274,8 @@ pub fn tone(kind: EventKind) -> Tone {
 }
 
 /// Returns true if a row belongs to the scope of the list.
-pub fn is_in_scope(world: &ClusterState, row: RowId, scope: &Scope) -> bool {
-    event_of(world, row).is_some_and(|event| scope.contains(&event.change))
+pub fn is_in_scope(cluster_state: &ClusterState, row: RowId, scope: &Scope) -> bool {
+    event_of(cluster_state, row).is_some_and(|event| scope.contains(&event.change))
 }
 
 /// Returns the newest groups as rows of the event table, newest first.
@@ -310,9 +318,9 @@ mod tests {
             },
         };
         let said = |events| {
-            let mut world = ClusterState::default();
-            world.apply_events(events);
-            common_properties(&world, EventKind::Leader, 0)
+            let mut cluster_state = ClusterState::default();
+            cluster_state.apply_events(events);
+            common_properties(&cluster_state, EventKind::Leader, 0)
         };
         let some = vec![leader(0, Some(2)), leader(1, None), leader(2, Some(2))];
         assert_eq!(said(some), format!("1 offline !!!, 2 leaders moved from broker 1{EXPANDS}"));

@@ -14,9 +14,9 @@
 use std::cmp::Ordering;
 use std::sync::Arc;
 
+use super::cluster_state::ClusterState;
 use super::measure::Measure;
 use super::table::{Column, Field, Numbers, RowId};
-use super::world::ClusterState;
 
 /// Parsed filter with its original text.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -105,7 +105,7 @@ impl Filter {
     /// Returns the matching rows in their order.
     pub fn select(
         &self,
-        world: &ClusterState,
+        cluster: &ClusterState,
         rows: &Arc<Vec<RowId>>,
         columns: &'static [Column],
     ) -> Arc<Vec<RowId>> {
@@ -114,7 +114,7 @@ impl Filter {
         }
         let mut found = Arc::clone(rows);
         for term in &self.terms {
-            found = Arc::new(PreparedTerm::of(term, world, columns).select(world, &found));
+            found = Arc::new(PreparedTerm::of(term, cluster, columns).select(cluster, &found));
         }
         found
     }
@@ -224,7 +224,7 @@ struct TextMatcher {
 }
 
 impl<'a> PreparedTerm<'a> {
-    fn of(term: &'a Term, world: &ClusterState, columns: &'static [Column]) -> Self {
+    fn of(term: &'a Term, cluster: &ClusterState, columns: &'static [Column]) -> Self {
         let column = |id: &str| {
             columns.iter().find(|column| column.id == id).expect("the parser has checked the column")
         };
@@ -237,8 +237,8 @@ impl<'a> PreparedTerm<'a> {
                     !column.is_right && column.words.is_none_or(can_say)
                 };
                 let texts = |column: &'static Column| {
-                    let search = column.search.filter(|_| world.is_counted);
-                    TextMatcher { column, last: None, found: search.map(|search| search(world, word)) }
+                    let search = column.search.filter(|_| cluster.is_counted);
+                    TextMatcher { column, last: None, found: search.map(|search| search(cluster, word)) }
                 };
                 SearchedText::Word(word, columns.iter().filter(may_hold).map(texts).collect())
             }
@@ -257,16 +257,16 @@ impl<'a> PreparedTerm<'a> {
                     column: field,
                     op: *op,
                     value,
-                    filled: field.filled.map(|filled| filled(world)),
+                    filled: field.filled.map(|filled| filled(cluster)),
                 }
             }
         };
         Self { is_negated: term.is_negated, what }
     }
 
-    fn select(&mut self, world: &ClusterState, rows: &[RowId]) -> Vec<RowId> {
+    fn select(&mut self, cluster: &ClusterState, rows: &[RowId]) -> Vec<RowId> {
         if let SearchedText::Compare { column, op, value, .. } = &self.what
-            && let Some(numbers) = column.numbers.filter(|_| world.is_counted)
+            && let Some(numbers) = column.numbers.filter(|_| cluster.is_counted)
         {
             let right = match value {
                 OperandPair::Number(number) => Some(NumericOperand::Same(*number)),
@@ -274,7 +274,7 @@ impl<'a> PreparedTerm<'a> {
                 OperandPair::Text(_) => None,
             };
             if let Some(right) = right {
-                return select_by_numbers(world, rows, numbers, *op, right, self.is_negated);
+                return select_by_numbers(cluster, rows, numbers, *op, right, self.is_negated);
             }
         }
         if let SearchedText::Word(_, texts) = &self.what
@@ -284,21 +284,21 @@ impl<'a> PreparedTerm<'a> {
             let is_found = |row: &RowId| found.get(order(*row) as usize) == Some(&true);
             return rows.iter().copied().filter(|row| is_found(row) != self.is_negated).collect();
         }
-        rows.iter().copied().filter(|row| self.matches(world, *row)).collect()
+        rows.iter().copied().filter(|row| self.matches(cluster, *row)).collect()
     }
 
-    fn matches(&mut self, world: &ClusterState, row: RowId) -> bool {
+    fn matches(&mut self, cluster: &ClusterState, row: RowId) -> bool {
         let found = match &mut self.what {
-            SearchedText::Word(word, texts) => texts.iter_mut().any(|texts| texts.hold(word, world, row)),
+            SearchedText::Word(word, texts) => texts.iter_mut().any(|texts| texts.hold(word, cluster, row)),
             SearchedText::Compare { filled: Some(filled), .. } if filled.binary_search(&row).is_err() => {
                 false
             }
             SearchedText::Compare { column, op, value, .. } => {
-                let left = (column.value)(world, row);
+                let left = (column.value)(cluster, row);
                 match value {
                     OperandPair::Number(number) => compare_number(&left, *op, *number),
                     OperandPair::Text(text) => compare_text(&left, *op, text),
-                    OperandPair::Column(other) => compare(&left, *op, &(other.value)(world, row)),
+                    OperandPair::Column(other) => compare(&left, *op, &(other.value)(cluster, row)),
                 }
             }
         };
@@ -314,7 +314,7 @@ enum NumericOperand {
 
 /// Compares the numbers of many rows at once, which is several times faster than one row at a time.
 fn select_by_numbers(
-    world: &ClusterState,
+    cluster: &ClusterState,
     rows: &[RowId],
     numbers: Numbers,
     op: Comparison,
@@ -327,12 +327,12 @@ fn select_by_numbers(
     let mut found = Vec::new();
     for some in rows.chunks(CHUNK_ROWS) {
         lefts.clear();
-        numbers(world, some, &mut lefts);
+        numbers(cluster, some, &mut lefts);
         match right {
             NumericOperand::Same(number) => rights.resize(some.len(), number),
             NumericOperand::Each(numbers) => {
                 rights.clear();
-                numbers(world, some, &mut rights);
+                numbers(cluster, some, &mut rights);
             }
         }
         let are_wanted = lefts.iter().zip(&rights).map(|(left, right)| op.holds(*left, *right) != is_negated);
@@ -357,7 +357,7 @@ impl Comparison {
 }
 
 impl TextMatcher {
-    fn hold(&mut self, word: &str, world: &ClusterState, row: RowId) -> bool {
+    fn hold(&mut self, word: &str, cluster: &ClusterState, row: RowId) -> bool {
         let order = self.column.order.map(|order| order(row));
         if let (Some(found), Some(order)) = (&self.found, order) {
             return found.get(order as usize).copied().unwrap_or(false);
@@ -367,8 +367,9 @@ impl TextMatcher {
         {
             return found;
         }
-        let found =
-            (self.column.value)(world, row).text().is_some_and(|text| contains_word(self.column, text, word));
+        let found = (self.column.value)(cluster, row)
+            .text()
+            .is_some_and(|text| contains_word(self.column, text, word));
         self.last = order.map(|order| (order, found));
         found
     }

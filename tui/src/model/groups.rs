@@ -7,19 +7,20 @@ use kr_client::health::{LagSample, Pace};
 use crate::snapshot::{Group, Time};
 use crate::theme::Tone;
 
+use super::cluster_state::{ClusterState, GroupTrack};
 use super::measure::Measure;
 use super::table::{Column, Entity, Field, RowId, Table};
-use super::world::{ClusterState, GroupTrack};
 
 /// Table of groups.
 pub static GROUPS: Table = Table {
     columns: COLUMNS,
-    rows: |world| (0..all(world).len() as u64).map(RowId).collect(),
-    entity: |world, row| group_of(world, row).map(|group| Entity::Group(group.id.clone())),
-    row: |world, entity| match entity {
-        Entity::Group(id) => {
-            all(world).binary_search_by(|group| group.id.cmp(id)).ok().map(|index| RowId(index as u64))
-        }
+    rows: |cluster_state| (0..all(cluster_state).len() as u64).map(RowId).collect(),
+    entity: |cluster_state, row| group_of(cluster_state, row).map(|group| Entity::Group(group.id.clone())),
+    row: |cluster_state, entity| match entity {
+        Entity::Group(id) => all(cluster_state)
+            .binary_search_by(|group| group.id.cmp(id))
+            .ok()
+            .map(|index| RowId(index as u64)),
         _ => None,
     },
     fold: None,
@@ -27,53 +28,53 @@ pub static GROUPS: Table = Table {
 };
 
 const COLUMNS: &[Column] = &[
-    Column::text("group", "GROUP", 18, |world, row| {
-        Field::maybe_text(group_of(world, row).map(|group| &*group.id), "-")
+    Column::text("group", "GROUP", 18, |cluster_state, row| {
+        Field::maybe_text(group_of(cluster_state, row).map(|group| &*group.id), "-")
     })
     .growing()
     .named()
     .ordered(|row| row.0)
     .about("group id"),
-    Column::text("type", "TYPE", 8, |world, row| {
-        Field::maybe_text(group_of(world, row).and_then(|group| group.group_type.as_deref()), "?")
+    Column::text("type", "TYPE", 8, |cluster_state, row| {
+        Field::maybe_text(group_of(cluster_state, row).and_then(|group| group.group_type.as_deref()), "?")
     })
     .ranked(3)
     .about("classic, consumer (KIP-848), share or streams"),
-    Column::text("state", "STATE", 8, |world, row| {
-        let told = track(world, row).map(|track| &*track.latest.value.state);
-        Field::maybe_text(told.or_else(|| group_of(world, row)?.state.as_deref()), "?")
+    Column::text("state", "STATE", 8, |cluster_state, row| {
+        let told = track(cluster_state, row).map(|track| &*track.latest.value.state);
+        Field::maybe_text(told.or_else(|| group_of(cluster_state, row)?.state.as_deref()), "?")
     })
-    .toned(|world, row| match group_of(world, row).and_then(|group| group.state.as_deref()) {
+    .toned(|cluster_state, row| match group_of(cluster_state, row).and_then(|group| group.state.as_deref()) {
         Some("Stable") => Tone::Good,
         Some("Empty") => Tone::Dim,
         Some("Dead") => Tone::Bad,
         _ => Tone::Warn,
     })
     .about("state reported by its coordinator"),
-    Column::number("members", "MEMBERS", 7, |world, row| {
-        Field::maybe(track(world, row).map(|track| track.latest.value.members.len() as i64), "-")
+    Column::number("members", "MEMBERS", 7, |cluster_state, row| {
+        Field::maybe(track(cluster_state, row).map(|track| track.latest.value.members.len() as i64), "-")
     })
     .about("number of members"),
-    Column::number("epoch", "EPOCH", 6, |world, row| {
-        Field::maybe(track(world, row).and_then(|track| track.latest.value.epoch).map(i64::from), "-")
+    Column::number("epoch", "EPOCH", 6, |cluster_state, row| {
+        Field::maybe(track(cluster_state, row).and_then(|track| track.latest.value.epoch).map(i64::from), "-")
     })
     .ranked(2)
     .about("group epoch (KIP-848) or generation"),
-    Column::number("target", "TARGET", 6, |world, row| {
+    Column::number("target", "TARGET", 6, |cluster_state, row| {
         Field::maybe(
-            track(world, row).and_then(|track| track.latest.value.assignment_epoch).map(i64::from),
+            track(cluster_state, row).and_then(|track| track.latest.value.assignment_epoch).map(i64::from),
             "-",
         )
     })
     .ranked(4)
     .about("epoch of the target assignment (KIP-848)"),
-    Column::number("lag", "LAG", 7, |world, row| {
-        let total = track(world, row).map(GroupTrack::total).unwrap_or_default();
+    Column::number("lag", "LAG", 7, |cluster_state, row| {
+        let total = track(cluster_state, row).map(GroupTrack::total).unwrap_or_default();
         Field::maybe(total.exact(), if total.at_least().is_some() { "unknown" } else { "-" })
     })
     .about("records that it has not read; unknown while a partition has no committed offset or no leader"),
-    Column::number("eta", "ETA", 8, |world, row| {
-        track(world, row).map_or(Field::Missing("-"), |track| match catch_up(track) {
+    Column::number("eta", "ETA", 8, |cluster_state, row| {
+        track(cluster_state, row).map_or(Field::Missing("-"), |track| match catch_up(track) {
             CatchUp::Done => Field::Span(Duration::ZERO),
             CatchUp::In(span) => Field::Span(span),
             CatchUp::Never => Field::Missing("never"),
@@ -83,18 +84,18 @@ const COLUMNS: &[Column] = &[
     .measured(Measure::Seconds)
     .ranked(1)
     .about("time until it has caught up at the current rate"),
-    Column::text("trend", "TREND", 8, |world, row| {
-        Field::maybe_text(track(world, row).and_then(trend).map(Trend::word), "-")
+    Column::text("trend", "TREND", 8, |cluster_state, row| {
+        Field::maybe_text(track(cluster_state, row).and_then(trend).map(Trend::word), "-")
     })
-    .toned(|world, row| match track(world, row).and_then(trend) {
+    .toned(|cluster_state, row| match track(cluster_state, row).and_then(trend) {
         Some(Trend::Rising) => Tone::Warn,
         Some(Trend::Falling) => Tone::Good,
         _ => Tone::Plain,
     })
     .ranked(1)
     .about("direction of the lag: rising, falling or steady"),
-    Column::number("coordinator", "COORD", 6, |world, row| {
-        Field::maybe(group_of(world, row).map(|group| group.coordinator.0.into()), "-")
+    Column::number("coordinator", "COORD", 6, |cluster_state, row| {
+        Field::maybe(group_of(cluster_state, row).map(|group| group.coordinator.0.into()), "-")
     })
     .ranked(5)
     .about("broker that coordinates it"),
@@ -179,16 +180,16 @@ fn samples(track: &GroupTrack) -> Vec<LagSample> {
     track.lag.newest().filter_map(sample).collect()
 }
 
-fn all(world: &ClusterState) -> &[Group] {
-    world.groups.as_ref().map_or(&[], |seen| &seen.value.0)
+fn all(cluster_state: &ClusterState) -> &[Group] {
+    cluster_state.groups.as_ref().map_or(&[], |seen| &seen.value.0)
 }
 
-fn group_of(world: &ClusterState, row: RowId) -> Option<&Group> {
-    all(world).get(row.0 as usize)
+fn group_of(cluster_state: &ClusterState, row: RowId) -> Option<&Group> {
+    all(cluster_state).get(row.0 as usize)
 }
 
-fn track(world: &ClusterState, row: RowId) -> Option<&GroupTrack> {
-    world.group_track(&group_of(world, row)?.id)
+fn track(cluster_state: &ClusterState, row: RowId) -> Option<&GroupTrack> {
+    cluster_state.group_track(&group_of(cluster_state, row)?.id)
 }
 
 #[cfg(test)]
@@ -257,11 +258,11 @@ mod tests {
 
     #[test]
     fn outdated_lag_is_not_shown() {
-        let mut world = ClusterState::default();
-        world.group_details.insert("billing".into(), track(&[7], 1));
-        assert!(world.group_track("billing").is_some());
-        world.tick(Time(200_000));
-        assert_eq!(world.group_track("billing"), None);
+        let mut cluster_state = ClusterState::default();
+        cluster_state.group_details.insert("billing".into(), track(&[7], 1));
+        assert!(cluster_state.group_track("billing").is_some());
+        cluster_state.tick(Time(200_000));
+        assert_eq!(cluster_state.group_track("billing"), None);
     }
 
     #[test]

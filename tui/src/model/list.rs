@@ -9,9 +9,9 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use super::clock;
+use super::cluster_state::ClusterState;
 use super::filter::Filter;
 use super::table::{Column, Entity, Field, RowId, Table};
-use super::world::ClusterState;
 
 /// State of a list.
 #[derive(Clone, Debug, Default)]
@@ -49,61 +49,61 @@ impl List {
     }
 
     /// Replaces the rows. They must be in the default order of the table.
-    pub fn rebuild(&mut self, world: &ClusterState, table: &Table, mut rows: Vec<RowId>) {
+    pub fn rebuild(&mut self, cluster: &ClusterState, table: &Table, mut rows: Vec<RowId>) {
         self.total = rows.len();
         if let Some((column, largest_first)) =
             self.sort.and_then(|(id, desc)| Some((table.column(id)?, desc)))
         {
-            sort(&mut rows, world, column, largest_first);
+            sort(&mut rows, cluster, column, largest_first);
         }
         self.unfiltered = Arc::new(rows);
-        let found = self.filter.select(world, &self.unfiltered, table.columns);
-        self.show(found, world, table);
+        let found = self.filter.select(cluster, &self.unfiltered, table.columns);
+        self.show(found, cluster, table);
     }
 
     /// Changes the filter. If the new filter only narrows the old one, only the rows that matched before are checked.
-    pub fn filter_by(&mut self, filter: Filter, world: &ClusterState, table: &Table) {
+    pub fn filter_by(&mut self, filter: Filter, cluster: &ClusterState, table: &Table) {
         let is_folded = table.fold.is_some() && self.sort.is_none();
         let from = if filter.narrows(&self.filter) && !is_folded { &self.rows } else { &self.unfiltered };
-        let found = filter.select(world, from, table.columns);
+        let found = filter.select(cluster, from, table.columns);
         self.filter = filter;
-        self.show(found, world, table);
+        self.show(found, cluster, table);
     }
 
-    fn show(&mut self, mut rows: Arc<Vec<RowId>>, world: &ClusterState, table: &Table) {
+    fn show(&mut self, mut rows: Arc<Vec<RowId>>, cluster: &ClusterState, table: &Table) {
         if let Some(fold) = table.fold.filter(|_| self.sort.is_none()) {
-            fold(world, Arc::make_mut(&mut rows), &self.unfolded);
+            fold(cluster, Arc::make_mut(&mut rows), &self.unfolded);
         }
         self.rows = rows;
-        self.find_cursor(world, table);
+        self.find_cursor(cluster, table);
     }
 
-    fn find_cursor(&mut self, world: &ClusterState, table: &Table) {
+    fn find_cursor(&mut self, cluster: &ClusterState, table: &Table) {
         if !self.is_moved {
-            return self.go_to(0, world, table);
+            return self.go_to(0, cluster, table);
         }
-        let row = self.cursor.as_ref().and_then(|entity| (table.row)(world, entity));
+        let row = self.cursor.as_ref().and_then(|entity| (table.row)(cluster, entity));
         let is_row = |other: &RowId| Some(*other) == row;
-        let is_entity = |other: &RowId| row.is_some() && (table.entity)(world, *other) == self.cursor;
+        let is_entity = |other: &RowId| row.is_some() && (table.entity)(cluster, *other) == self.cursor;
         let found = match table.fold {
             None => self.rows.iter().position(is_row),
             Some(_) => self.rows.iter().position(is_entity),
         };
         match found {
             Some(position) => self.position = position,
-            None => self.go_to(self.position, world, table),
+            None => self.go_to(self.position, cluster, table),
         }
     }
 
     /// Moves the cursor to a row, or to the last one if there are fewer.
-    pub fn go_to(&mut self, position: usize, world: &ClusterState, table: &Table) {
+    pub fn go_to(&mut self, position: usize, cluster: &ClusterState, table: &Table) {
         self.position = position.min(self.rows.len().saturating_sub(1));
-        self.cursor = self.rows.get(self.position).and_then(|row| (table.entity)(world, *row));
+        self.cursor = self.rows.get(self.position).and_then(|row| (table.entity)(cluster, *row));
     }
 
     /// Moves the cursor by a number of rows.
-    pub fn step(&mut self, by: isize, world: &ClusterState, table: &Table) {
-        self.go_to(self.position.saturating_add_signed(by), world, table);
+    pub fn step(&mut self, by: isize, cluster: &ClusterState, table: &Table) {
+        self.go_to(self.position.saturating_add_signed(by), cluster, table);
         self.is_moved = self.position > 0;
     }
 
@@ -136,12 +136,12 @@ impl List {
 }
 
 /// Sorts by a column. Rows with equal values keep their order. Unknown values come last.
-fn sort(rows: &mut Vec<RowId>, world: &ClusterState, column: &Column, largest_first: bool) {
+fn sort(rows: &mut Vec<RowId>, cluster: &ClusterState, column: &Column, largest_first: bool) {
     /// Sort key of unknown values, larger than all others.
     const MISSING: u64 = u64::MAX;
     let known =
         |key: u64| if largest_first { (MISSING - 1).saturating_sub(key) } else { key.min(MISSING - 1) };
-    let filled = column.filled.map(|filled| filled(world));
+    let filled = column.filled.map(|filled| filled(cluster));
     let number = |row: RowId| {
         if let Some(order) = column.order {
             return Some(known(order(row)));
@@ -149,21 +149,21 @@ fn sort(rows: &mut Vec<RowId>, world: &ClusterState, column: &Column, largest_fi
         if filled.as_ref().is_some_and(|filled| filled.binary_search(&row).is_err()) {
             return Some(MISSING);
         }
-        match (column.value)(world, row) {
+        match (column.value)(cluster, row) {
             Field::Missing(_) => Some(MISSING),
             value => value.number().map(|number| known(in_order(number))),
         }
     };
-    let runs = match column.numbers.filter(|_| world.is_counted) {
+    let runs = match column.numbers.filter(|_| cluster.is_counted) {
         Some(all) => {
             let mut numbers = Vec::with_capacity(rows.len());
-            all(world, rows, &mut numbers);
+            all(cluster, rows, &mut numbers);
             let key = |number: f64| Some(if number.is_nan() { MISSING } else { known(in_order(number)) });
             equal_runs(numbers.into_iter().map(key))
         }
         None => equal_runs(rows.iter().copied().map(number)),
     };
-    let Some(mut runs) = runs else { return sort_texts(rows, world, column, largest_first) };
+    let Some(mut runs) = runs else { return sort_texts(rows, cluster, column, largest_first) };
     runs.sort_by_key(|(key, _)| *key);
     let mut sorted = Vec::with_capacity(rows.len());
     for (_, run) in runs {
@@ -191,8 +191,8 @@ fn in_order(number: f64) -> u64 {
     if number.is_sign_negative() { !bits } else { bits | 1 << 63 }
 }
 
-fn sort_texts(rows: &mut Vec<RowId>, world: &ClusterState, column: &Column, largest_first: bool) {
-    let text = |row: RowId| (column.value)(world, row).text().map(str::to_owned);
+fn sort_texts(rows: &mut Vec<RowId>, cluster: &ClusterState, column: &Column, largest_first: bool) {
+    let text = |row: RowId| (column.value)(cluster, row).text().map(str::to_owned);
     let mut keyed: Vec<(Option<String>, RowId)> = rows.iter().map(|row| (text(*row), *row)).collect();
     keyed.sort_by(|(a, _), (b, _)| match (a, b) {
         (Some(a), Some(b)) if largest_first => b.cmp(a),
@@ -221,22 +221,22 @@ mod tests {
 
     #[test]
     fn cursor_stays_on_the_first_row_until_it_is_moved() {
-        let (world, mut list) = (ClusterState::default(), List::default());
+        let (cluster, mut list) = (ClusterState::default(), List::default());
         let newest_first = |newest: u64| (0..=newest).rev().map(RowId).collect::<Vec<_>>();
         let at = |list: &List| (list.cursor.clone(), list.top);
-        list.rebuild(&world, &TABLE, newest_first(9));
+        list.rebuild(&cluster, &TABLE, newest_first(9));
         list.scroll(5);
-        list.rebuild(&world, &TABLE, newest_first(20));
+        list.rebuild(&cluster, &TABLE, newest_first(20));
         list.scroll(5);
         assert_eq!(at(&list), (Some(Entity::Event(20)), 0));
         assert_eq!(list.out_of_sight(5), "16 below");
-        list.step(2, &world, &TABLE);
-        list.rebuild(&world, &TABLE, newest_first(30));
+        list.step(2, &cluster, &TABLE);
+        list.rebuild(&cluster, &TABLE, newest_first(30));
         list.scroll(5);
         assert_eq!(at(&list), (Some(Entity::Event(18)), 8));
         assert_eq!(list.out_of_sight(5), "8 above, 18 below");
-        list.step(isize::MIN, &world, &TABLE);
-        list.rebuild(&world, &TABLE, newest_first(31));
+        list.step(isize::MIN, &cluster, &TABLE);
+        list.rebuild(&cluster, &TABLE, newest_first(31));
         list.scroll(5);
         assert_eq!(at(&list), (Some(Entity::Event(31)), 0));
     }

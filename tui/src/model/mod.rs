@@ -3,6 +3,7 @@
 pub mod alarms;
 pub mod brokers;
 pub mod clock;
+pub mod cluster_state;
 pub mod diagnosis;
 pub mod event_groups;
 pub mod event_index;
@@ -26,7 +27,6 @@ pub mod table;
 pub mod topic_summary;
 pub mod topics;
 pub mod words;
-pub mod world;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -42,11 +42,11 @@ use crate::msg::Cmd;
 use crate::snapshot::Time;
 use crate::theme::Theme;
 
+use cluster_state::ClusterState;
 use list::List;
 use playback::Playback;
 use serde::{Deserialize, Serialize};
 use table::{Entity, RowId, Table};
-use world::ClusterState;
 
 kr_text::named_enum! {
     /// Screens in the order of their number keys.
@@ -89,13 +89,13 @@ impl Screen {
     }
 
     /// Returns the rows of the table that belong to the scope. Only partitions and events can have one.
-    fn rows(self, world: &ClusterState, scope: Option<&Scope>) -> Vec<RowId> {
-        let all = || (self.table().rows)(world);
+    fn rows(self, cluster: &ClusterState, scope: Option<&Scope>) -> Vec<RowId> {
+        let all = || (self.table().rows)(cluster);
         match (self, scope) {
-            (Self::Pulse, _) => partitions::problem_rows(world),
-            (Self::Partitions, Some(Scope::Topic(name))) => partitions::rows_in(world, name),
+            (Self::Pulse, _) => partitions::problem_rows(cluster),
+            (Self::Partitions, Some(Scope::Topic(name))) => partitions::rows_in(cluster, name),
             (Self::Events, Some(scope)) => {
-                all().into_iter().filter(|row| events::is_in_scope(world, *row, scope)).collect()
+                all().into_iter().filter(|row| events::is_in_scope(cluster, *row, scope)).collect()
             }
             _ => all(),
         }
@@ -284,11 +284,11 @@ pub struct Model {
 
 impl Model {
     /// Creates the model of a new session.
-    pub fn new(settings: Settings, theme: Theme, world: ClusterState) -> Self {
+    pub fn new(settings: Settings, theme: Theme, cluster: ClusterState) -> Self {
         let lists = Screen::ALL.into_iter().map(|screen| (screen, List::of(screen.table()))).collect();
         Self {
             settings,
-            live: Arc::new(world),
+            live: Arc::new(cluster),
             frozen: None,
             playback: Playback::default(),
             clock: Time::default(),
@@ -334,12 +334,12 @@ impl Model {
     }
 
     /// Returns a reference to the displayed state that does not borrow the model.
-    pub fn shared_world(&self) -> Arc<ClusterState> {
+    pub fn shared_cluster_state(&self) -> Arc<ClusterState> {
         self.frozen.as_ref().unwrap_or(&self.live).clone()
     }
 
     /// Returns the displayed state of the cluster: the paused one, or the live one.
-    pub fn world(&self) -> &ClusterState {
+    pub fn cluster_state(&self) -> &ClusterState {
         self.frozen.as_deref().unwrap_or(&self.live)
     }
 
@@ -374,7 +374,7 @@ impl Model {
     pub fn subject_partition(&self) -> Option<&TopicPartition> {
         match self.subject()? {
             Entity::Partition(partition) | Entity::Records(partition) => Some(partition),
-            Entity::Event(number) => self.world().event(*number)?.change.topic_partition(),
+            Entity::Event(number) => self.cluster_state().event(*number)?.change.topic_partition(),
             _ => None,
         }
     }
@@ -390,12 +390,12 @@ impl Model {
     /// Returns the partitions for an election of preferred leaders: the marked and visible ones, or the selected one.
     /// Partitions hidden by the filter are not affected.
     pub fn electable(&self) -> Vec<TopicPartition> {
-        let world = self.world();
+        let cluster = self.cluster_state();
         let (list, table) = (self.list(), self.screen().table());
         let is_marked = |entity: &Entity| list.marks.contains(entity);
         let shown = list.rows.iter().filter(|_| !list.marks.is_empty());
         let mut wanted: Vec<_> = shown
-            .filter_map(|row| match (table.entity)(world, *row).filter(is_marked) {
+            .filter_map(|row| match (table.entity)(cluster, *row).filter(is_marked) {
                 Some(Entity::Partition(topic_partition)) => Some(topic_partition),
                 _ => None,
             })
@@ -406,7 +406,7 @@ impl Model {
         wanted
             .into_iter()
             .filter(|topic_partition| {
-                world.partition(topic_partition).is_some_and(|partition| {
+                cluster.partition(topic_partition).is_some_and(|partition| {
                     let first = partition.replicas.first();
                     first.copied() != partition.leader
                         && first.is_some_and(|first| partition.isr.contains(first))
@@ -423,7 +423,7 @@ impl Model {
             Page::Detail(_) => None,
         });
         let scope = scope.flatten();
-        let world = self.shared_world();
-        self.list_mut().rebuild(&world, screen.table(), screen.rows(&world, scope.as_ref()));
+        let cluster = self.shared_cluster_state();
+        self.list_mut().rebuild(&cluster, screen.table(), screen.rows(&cluster, scope.as_ref()));
     }
 }

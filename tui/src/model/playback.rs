@@ -42,12 +42,12 @@ pub struct Scale {
 impl Scale {
     /// Returns the shortest scale that includes the displayed time and the newest event.
     pub fn of(model: &Model, columns: usize) -> Self {
-        let world = &model.live;
-        let newest = world.events.back().map_or(world.now, |event| event.when.latest());
-        let shown = model.playback.moment.map_or(world.now, |moment| moment.at);
-        let wanted = world.now.since(newest.min(shown)).as_secs();
+        let cluster = &model.live;
+        let newest = cluster.events.back().map_or(cluster.now, |event| event.when.latest());
+        let shown = model.playback.moment.map_or(cluster.now, |moment| moment.at);
+        let wanted = cluster.now.since(newest.min(shown)).as_secs();
         let seconds = SPANS.into_iter().find(|seconds| *seconds > wanted).unwrap_or(SPANS[0]);
-        Self { end: world.now, span: Duration::from_secs(seconds), columns: columns.max(1) }
+        Self { end: cluster.now, span: Duration::from_secs(seconds), columns: columns.max(1) }
     }
 
     /// Returns the time span of a column in milliseconds.

@@ -6,21 +6,22 @@ use crate::event::EventTime;
 use crate::snapshot::{Quorum, QuorumReplica, Time};
 use crate::theme::Tone;
 
+use super::cluster_state::ClusterState;
 use super::measure::Measure;
 use super::table::{Column, Entity, Field, RowId, Table};
-use super::world::ClusterState;
 
 /// Table of the quorum.
 pub static QUORUM: Table = Table {
     columns: COLUMNS,
-    rows: |world| {
-        let count = world.known_quorum().map_or(0, |quorum| quorum.voters.len() + quorum.observers.len());
+    rows: |cluster_state| {
+        let count =
+            cluster_state.known_quorum().map_or(0, |quorum| quorum.voters.len() + quorum.observers.len());
         (0..count as u64).map(RowId).collect()
     },
-    entity: |world, row| replica_of(world, row).map(|(replica, _)| Entity::Voter(replica.id)),
-    row: |world, entity| match entity {
+    entity: |cluster_state, row| replica_of(cluster_state, row).map(|(replica, _)| Entity::Voter(replica.id)),
+    row: |cluster_state, entity| match entity {
         Entity::Voter(id) => {
-            let quorum = world.known_quorum()?;
+            let quorum = cluster_state.known_quorum()?;
             let mut all = quorum.voters.iter().chain(&quorum.observers);
             all.position(|replica| replica.id == *id).map(|index| RowId(index as u64))
         }
@@ -31,54 +32,61 @@ pub static QUORUM: Table = Table {
 };
 
 const COLUMNS: &[Column] = &[
-    Column::text("role", "ROLE", 9, |world, row| match replica_of(world, row) {
+    Column::text("role", "ROLE", 9, |cluster_state, row| match replica_of(cluster_state, row) {
         Some((_, QuorumRole::Leader)) => Field::Text("LEADER".into()),
         Some((_, QuorumRole::Voter)) => Field::Text("voter".into()),
         Some((_, QuorumRole::Observer)) => Field::Text("observer".into()),
         None => Field::Missing("-"),
     })
-    .toned(|world, row| match replica_of(world, row) {
+    .toned(|cluster_state, row| match replica_of(cluster_state, row) {
         Some((_, QuorumRole::Leader)) => Tone::Leader,
         Some((_, QuorumRole::Observer)) => Tone::Dim,
         _ => Tone::Plain,
     })
     .about("LEADER is the active controller"),
-    Column::number("id", "ID", 5, |world, row| {
-        Field::maybe(replica_of(world, row).map(|(r, _)| r.id.0.into()), "-")
+    Column::number("id", "ID", 5, |cluster_state, row| {
+        Field::maybe(replica_of(cluster_state, row).map(|(r, _)| r.id.0.into()), "-")
     })
     .about("node.id"),
-    Column::number("end", "LOG-END", 9, |world, row| {
-        Field::maybe(replica_of(world, row).and_then(|(replica, _)| replica.end).map(|end| end.0), "?")
+    Column::number("end", "LOG-END", 9, |cluster_state, row| {
+        Field::maybe(
+            replica_of(cluster_state, row).and_then(|(replica, _)| replica.end).map(|end| end.0),
+            "?",
+        )
     })
     .ranked(1)
     .about("log end offset known to the leader"),
-    Column::number("lag", "LAG", 8, |world, row| {
-        let quorum = world.known_quorum();
-        let lag = replica_of(world, row).zip(quorum).and_then(|((replica, _), quorum)| lag(quorum, replica));
+    Column::number("lag", "LAG", 8, |cluster_state, row| {
+        let quorum = cluster_state.known_quorum();
+        let lag = replica_of(cluster_state, row)
+            .zip(quorum)
+            .and_then(|((replica, _), quorum)| lag(quorum, replica));
         Field::maybe(lag, "?")
     })
-    .toned(|world, row| state(world, row).1)
+    .toned(|cluster_state, row| state(cluster_state, row).1)
     .about("records behind the leader's log end"),
-    Column::number("fetch", "FETCH-AGE", 10, |world, row| age(world, row, |replica| replica.last_fetch))
-        .measured(Measure::Seconds)
-        .about("time since its last fetch"),
-    Column::number("caught-up", "CAUGHT-UP", 10, |world, row| {
-        age(world, row, |replica| replica.last_caught_up)
+    Column::number("fetch", "FETCH-AGE", 10, |cluster_state, row| {
+        age(cluster_state, row, |replica| replica.last_fetch)
+    })
+    .measured(Measure::Seconds)
+    .about("time since its last fetch"),
+    Column::number("caught-up", "CAUGHT-UP", 10, |cluster_state, row| {
+        age(cluster_state, row, |replica| replica.last_caught_up)
     })
     .measured(Measure::Seconds)
     .ranked(2)
     .about("time since it was caught up"),
-    Column::text("state", "STATE", 9, |world, row| Field::Text(state(world, row).0.into()))
-        .toned(|world, row| state(world, row).1)
+    Column::text("state", "STATE", 9, |cluster_state, row| Field::Text(state(cluster_state, row).0.into()))
+        .toned(|cluster_state, row| state(cluster_state, row).1)
         .about("caught up, behind, or silent: no fetch for longer than two seconds"),
-    Column::text("directory", "DIRECTORY", 22, |world, row| {
-        let replica = replica_of(world, row);
+    Column::text("directory", "DIRECTORY", 22, |cluster_state, row| {
+        let replica = replica_of(cluster_state, row);
         Field::maybe_text(replica.and_then(|(replica, _)| replica.directory.as_deref()), "-")
     })
     .ranked(4)
     .about("directory id (KIP-853)"),
-    Column::text("address", "LISTENER", 21, |world, row| {
-        let replica = replica_of(world, row);
+    Column::text("address", "LISTENER", 21, |cluster_state, row| {
+        let replica = replica_of(cluster_state, row);
         Field::maybe_text(replica.and_then(|(replica, _)| replica.address.as_deref()), "-")
     })
     .growing()
@@ -93,8 +101,8 @@ enum QuorumRole {
     Observer,
 }
 
-fn replica_of(world: &ClusterState, row: RowId) -> Option<(&QuorumReplica, QuorumRole)> {
-    let quorum = world.known_quorum()?;
+fn replica_of(cluster_state: &ClusterState, row: RowId) -> Option<(&QuorumReplica, QuorumRole)> {
+    let quorum = cluster_state.known_quorum()?;
     let index = row.0 as usize;
     let voters = quorum.voters.len();
     let replica = quorum.voters.get(index).or_else(|| quorum.observers.get(index.checked_sub(voters)?))?;
@@ -114,37 +122,39 @@ pub fn lag(quorum: &Quorum, replica: &QuorumReplica) -> Option<i64> {
 
 /// Returns the leader's clock at the time of the response. The leader reports its own last fetch as the current time.
 /// The local clock may differ, so it is only used if that is missing.
-fn leader_now(world: &ClusterState, quorum: &Quorum) -> Time {
+fn leader_now(cluster_state: &ClusterState, quorum: &Quorum) -> Time {
     let leader = quorum.voters.iter().find(|voter| Some(voter.id) == quorum.leader);
-    let as_of = world.quorum.as_ref().map_or(world.now, |seen| seen.as_of);
+    let as_of = cluster_state.quorum.as_ref().map_or(cluster_state.now, |seen| seen.as_of);
     leader.and_then(|leader| leader.last_fetch).unwrap_or(as_of)
 }
 
 /// Returns the age of a follower's request.
-fn age(world: &ClusterState, row: RowId, of: fn(&QuorumReplica) -> Option<Time>) -> Field<'static> {
-    let Some((replica, QuorumRole::Voter | QuorumRole::Observer)) = replica_of(world, row) else {
+fn age(cluster_state: &ClusterState, row: RowId, of: fn(&QuorumReplica) -> Option<Time>) -> Field<'static> {
+    let Some((replica, QuorumRole::Voter | QuorumRole::Observer)) = replica_of(cluster_state, row) else {
         return Field::Missing("-");
     };
-    let Some((at, quorum)) = of(replica).zip(world.known_quorum()) else { return Field::Missing("?") };
-    Field::Span(leader_now(world, quorum).since(at))
+    let Some((at, quorum)) = of(replica).zip(cluster_state.known_quorum()) else {
+        return Field::Missing("?");
+    };
+    Field::Span(leader_now(cluster_state, quorum).since(at))
 }
 
 /// Returns the facts that determine the state of a replica.
-fn progress(world: &ClusterState, quorum: &Quorum, replica: &QuorumReplica) -> ReplicaProgress {
-    let now = leader_now(world, quorum);
+fn progress(cluster_state: &ClusterState, quorum: &Quorum, replica: &QuorumReplica) -> ReplicaProgress {
+    let now = leader_now(cluster_state, quorum);
     let age = |at: Option<Time>| at.map(|at| now.since(at));
     ReplicaProgress {
         lag: lag(quorum, replica),
         fetch_age: age(replica.last_fetch),
         caught_up_age: age(replica.last_caught_up),
-        is_leader_new: is_new_leader(world, now),
+        is_leader_new: is_new_leader(cluster_state, now),
     }
 }
 
 /// Returns true if the leader was elected so recently that not all voters can have fetched from it.
-fn is_new_leader(world: &ClusterState, now: Time) -> bool {
-    let as_of = world.quorum.as_ref().map_or(world.now, |seen| seen.as_of);
-    world.terms.front().is_some_and(|term| match term.since {
+fn is_new_leader(cluster_state: &ClusterState, now: Time) -> bool {
+    let as_of = cluster_state.quorum.as_ref().map_or(cluster_state.now, |seen| seen.as_of);
+    cluster_state.terms.front().is_some_and(|term| match term.since {
         // Time by the controller's clock.
         EventTime::At(since) => now.since(since) <= ReplicaProgress::settling(),
         // It was already the leader at the first poll.
@@ -155,26 +165,28 @@ fn is_new_leader(world: &ClusterState, now: Time) -> bool {
 
 /// Returns true if a replica keeps up with the leader. While the quorum does not respond, voters whose brokers do not
 /// respond either count as failed.
-pub fn is_current(world: &ClusterState, quorum: &Quorum, replica: &QuorumReplica) -> bool {
-    if world.is_quorum_lost() && world.is_silent(replica.id) {
+pub fn is_current(cluster_state: &ClusterState, quorum: &Quorum, replica: &QuorumReplica) -> bool {
+    if cluster_state.is_quorum_lost() && cluster_state.is_silent(replica.id) {
         return false;
     }
-    quorum.leader == Some(replica.id) || progress(world, quorum, replica).keeps_up()
+    quorum.leader == Some(replica.id) || progress(cluster_state, quorum, replica).keeps_up()
 }
 
-fn state(world: &ClusterState, row: RowId) -> (&'static str, Tone) {
-    let (Some((replica, part)), Some(quorum)) = (replica_of(world, row), world.known_quorum()) else {
+fn state(cluster_state: &ClusterState, row: RowId) -> (&'static str, Tone) {
+    let (Some((replica, part)), Some(quorum)) =
+        (replica_of(cluster_state, row), cluster_state.known_quorum())
+    else {
         return ("?", Tone::Dim);
     };
     let bad = if part == QuorumRole::Observer { Tone::Warn } else { Tone::Bad };
     // The last response does not describe the current state.
-    if world.is_quorum_lost() {
-        return if world.is_silent(replica.id) { ("SILENT !", bad) } else { ("?", Tone::Dim) };
+    if cluster_state.is_quorum_lost() {
+        return if cluster_state.is_silent(replica.id) { ("SILENT !", bad) } else { ("?", Tone::Dim) };
     }
     if part == QuorumRole::Leader {
         return ("leads", Tone::Leader);
     }
-    match progress(world, quorum, replica).state() {
+    match progress(cluster_state, quorum, replica).state() {
         ReplicaState::Current => ("caught up", Tone::Good),
         ReplicaState::Behind => ("BEHIND !", Tone::Warn),
         ReplicaState::Silent => ("SILENT !", bad),
@@ -192,7 +204,7 @@ mod tests {
     /// Id, log end offset, last fetch and last caught-up time of a voter. The first voter is the leader.
     type Voter = (i32, Option<i64>, Option<i64>, Option<i64>);
 
-    fn world(as_of: i64, voters: &[Voter]) -> ClusterState {
+    fn cluster_state(as_of: i64, voters: &[Voter]) -> ClusterState {
         let replica = |(id, end, fetch, caught_up): &Voter| QuorumReplica {
             id: NodeId(*id),
             directory: None,
@@ -208,14 +220,18 @@ mod tests {
             voters: voters.iter().map(replica).collect(),
             observers: Vec::new(),
         };
-        let mut world = ClusterState { now: Time(as_of), ..ClusterState::default() };
-        world.observe(Observation::Quorum(ObservedValue::new(Ok(quorum), Time(as_of), Source::Quorum)));
-        world
+        let mut cluster_state = ClusterState { now: Time(as_of), ..ClusterState::default() };
+        cluster_state.observe(Observation::Quorum(ObservedValue::new(
+            Ok(quorum),
+            Time(as_of),
+            Source::Quorum,
+        )));
+        cluster_state
     }
 
-    fn current(world: &ClusterState) -> Vec<i32> {
-        let quorum = world.known_quorum().unwrap();
-        let current = quorum.voters.iter().filter(|voter| is_current(world, quorum, voter));
+    fn current(cluster_state: &ClusterState) -> Vec<i32> {
+        let quorum = cluster_state.known_quorum().unwrap();
+        let current = quorum.voters.iter().filter(|voter| is_current(cluster_state, quorum, voter));
         current.map(|voter| voter.id.0).collect()
     }
 
@@ -225,7 +241,7 @@ mod tests {
         let voters =
             |now| [(1, Some(90), Some(now), Some(now)), (2, Some(90), Some(now - 400), Some(now - 400))];
         for now in [1_000, 3_600_000, 7_200_000] {
-            assert_eq!(current(&world(3_600_000, &voters(now))), [1, 2], "{now}");
+            assert_eq!(current(&cluster_state(3_600_000, &voters(now))), [1, 2], "{now}");
         }
     }
 
@@ -233,21 +249,21 @@ mod tests {
     fn recently_caught_up_voter_keeps_up_at_any_lag() {
         let voters =
             |caught_up| [(1, Some(900), Some(9_000), None), (2, Some(300), Some(8_990), Some(caught_up))];
-        assert_eq!(current(&world(9_000, &voters(8_500))), [1, 2]);
-        assert_eq!(current(&world(9_000, &voters(2_000))), [1]);
+        assert_eq!(current(&cluster_state(9_000, &voters(8_500))), [1, 2]);
+        assert_eq!(current(&cluster_state(9_000, &voters(2_000))), [1]);
     }
 
     #[test]
     fn voters_that_have_not_fetched_from_a_new_leader_keep_up() {
         let voters = |now| [(1, Some(900), Some(now), None), (2, None, None, None)];
-        let mut world = world(9_000, &voters(9_000));
-        assert_eq!(current(&world), [1], "it was already the leader at the first poll");
-        world.terms[0].since = EventTime::Between(Time(8_000), Time(9_000));
-        assert_eq!(current(&world), [1, 2]);
-        let mut later = world.quorum.clone().unwrap();
+        let mut cluster_state = cluster_state(9_000, &voters(9_000));
+        assert_eq!(current(&cluster_state), [1], "it was already the leader at the first poll");
+        cluster_state.terms[0].since = EventTime::Between(Time(8_000), Time(9_000));
+        assert_eq!(current(&cluster_state), [1, 2]);
+        let mut later = cluster_state.quorum.clone().unwrap();
         later.as_of = Time(12_000);
         later.value.as_mut().unwrap().voters[0].last_fetch = Some(Time(12_000));
-        world.observe(Observation::Quorum(later));
-        assert_eq!(current(&world), [1]);
+        cluster_state.observe(Observation::Quorum(later));
+        assert_eq!(current(&cluster_state), [1]);
     }
 }

@@ -13,8 +13,8 @@ use std::time::Duration;
 use kr_client::admin::TopicPartition;
 use kr_wire::ids::NodeId;
 
+use super::cluster_state::ClusterState;
 use super::measure::Measure;
-use super::world::ClusterState;
 
 /// Row of a table; valid only for one snapshot.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

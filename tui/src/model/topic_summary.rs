@@ -227,7 +227,7 @@ mod tests {
     use proptest::prelude::*;
 
     use super::*;
-    use crate::model::world::ClusterState;
+    use crate::model::cluster_state::ClusterState;
     use crate::snapshot::{Observation, ObservedValue, Partition, Source, Time, TopicConfig, Topics};
 
     fn topic(name: u8, parts: &[(i32, Vec<i32>)]) -> Arc<TopicColumns> {
@@ -304,26 +304,26 @@ mod tests {
         /// Totals that are updated step by step equal those computed at the end.
         #[test]
         fn updated_totals_equal_recomputed_totals(steps in proptest::collection::vec(step(), 1..12)) {
-            let mut world = ClusterState::default();
+            let mut cluster_state = ClusterState::default();
             for (index, step) in steps.iter().enumerate() {
-                world.observe(observation(step));
+                cluster_state.observe(observation(step));
                 // Several responses may arrive between two frames.
                 if index % 3 != 1 {
-                    world.settle();
+                    cluster_state.settle();
                 }
             }
-            world.settle();
+            cluster_state.settle();
             let mut anew = ClusterState {
-                topics: world.topics.clone(),
-                configs: world.configs.clone(),
-                moving: world.moving.clone(),
+                topics: cluster_state.topics.clone(),
+                configs: cluster_state.configs.clone(),
+                moving: cluster_state.moving.clone(),
                 ..ClusterState::default()
             };
             anew.settle();
-            prop_assert_eq!(&world.counts, &anew.counts);
-            prop_assert_eq!(&world.loads, &anew.loads);
-            prop_assert_eq!(&world.summaries, &anew.summaries);
-            prop_assert_eq!(&world.partition_columns, &anew.partition_columns);
+            prop_assert_eq!(&cluster_state.counts, &anew.counts);
+            prop_assert_eq!(&cluster_state.loads, &anew.loads);
+            prop_assert_eq!(&cluster_state.summaries, &anew.summaries);
+            prop_assert_eq!(&cluster_state.partition_columns, &anew.partition_columns);
         }
     }
 }

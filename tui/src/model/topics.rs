@@ -4,19 +4,21 @@ use super::topic_summary::TopicEntry;
 use crate::theme::Tone;
 use std::borrow::Cow;
 
+use super::cluster_state::ClusterState;
 use super::health::Health;
 use super::measure::Measure;
 use super::table::{Column, Entity, Field, RowId, Table};
 use super::topic_summary::TopicSummary;
-use super::world::ClusterState;
 
 /// Table of topics.
 pub static TOPICS: Table = Table {
     columns: COLUMNS,
-    rows: |world| world.topics_in_order().map(|index| RowId(index as u64)).collect(),
-    entity: |world, row| topic_of(world, row).map(|topic| Entity::Topic(topic.columns.name.clone())),
-    row: |world, entity| match entity {
-        Entity::Topic(name) => world.topic_index(name).map(|index| RowId(index as u64)),
+    rows: |cluster_state| cluster_state.topics_in_order().map(|index| RowId(index as u64)).collect(),
+    entity: |cluster_state, row| {
+        topic_of(cluster_state, row).map(|topic| Entity::Topic(topic.columns.name.clone()))
+    },
+    row: |cluster_state, entity| match entity {
+        Entity::Topic(name) => cluster_state.topic_index(name).map(|index| RowId(index as u64)),
         _ => None,
     },
     fold: None,
@@ -24,80 +26,85 @@ pub static TOPICS: Table = Table {
 };
 
 const COLUMNS: &[Column] = &[
-    Column::text("topic", "TOPIC", 20, |world, row| {
-        Field::maybe_text(topic_of(world, row).map(|topic| &*topic.columns.name), "-")
+    Column::text("topic", "TOPIC", 20, |cluster_state, row| {
+        Field::maybe_text(topic_of(cluster_state, row).map(|topic| &*topic.columns.name), "-")
     })
     .growing()
     .named()
     .ordered(|row| row.0)
-    .searched(|world, word| world.partition_columns.names_containing(word))
+    .searched(|cluster_state, word| cluster_state.partition_columns.names_containing(word))
     .about("topic name"),
-    Column::number("parts", "PARTS", 6, |world, row| {
-        Field::maybe(topic_of(world, row).map(|topic| topic.columns.len() as i64), "-")
+    Column::number("parts", "PARTS", 6, |cluster_state, row| {
+        Field::maybe(topic_of(cluster_state, row).map(|topic| topic.columns.len() as i64), "-")
     })
     .about("partitions"),
-    Column::number("rf", "RF", 3, |world, row| {
-        let replicas = topic_of(world, row).and_then(|topic| topic.columns.partitions().next());
+    Column::number("rf", "RF", 3, |cluster_state, row| {
+        let replicas = topic_of(cluster_state, row).and_then(|topic| topic.columns.partitions().next());
         Field::maybe(replicas.map(|(_, partition)| partition.replicas.len() as i64), "-")
     })
     .ranked(2)
     .about("replication factor of its first partition"),
-    Column::number("min", "MIN", 4, |world, row| {
-        Field::maybe(summary(world, row).and_then(|summary| summary.min_isr()).map(i64::from), "?")
+    Column::number("min", "MIN", 4, |cluster_state, row| {
+        Field::maybe(summary(cluster_state, row).and_then(|summary| summary.min_isr()).map(i64::from), "?")
     })
     .ranked(3)
     .about("min.insync.replicas"),
-    Column::number("urp", "URP", 6, |world, row| {
-        count(world, row, |summary| summary.counts.under_replicated)
+    Column::number("urp", "URP", 6, |cluster_state, row| {
+        count(cluster_state, row, |summary| summary.counts.under_replicated)
     })
-    .toned(|world, row| {
-        tone_if_any(&count(world, row, |summary| summary.counts.under_replicated), Tone::Warn)
+    .toned(|cluster_state, row| {
+        tone_if_any(&count(cluster_state, row, |summary| summary.counts.under_replicated), Tone::Warn)
     })
     .about("under-replicated partitions"),
-    Column::number("under-min", "<MIN", 5, |world, row| count(world, row, under_min))
-        .toned(|world, row| tone_if_any(&count(world, row, under_min), Tone::Bad))
+    Column::number("under-min", "<MIN", 5, |cluster_state, row| count(cluster_state, row, under_min))
+        .toned(|cluster_state, row| tone_if_any(&count(cluster_state, row, under_min), Tone::Bad))
         .about("partitions below min.insync.replicas, or offline"),
-    Column::number("offline", "OFFLINE", 7, |world, row| count(world, row, |summary| summary.counts.offline))
-        .toned(|world, row| tone_if_any(&count(world, row, |summary| summary.counts.offline), Tone::Bad))
-        .about("partitions without a leader"),
-    Column::number("moved", "NOT-PREF", 8, |world, row| {
-        count(world, row, |summary| summary.counts.not_preferred)
+    Column::number("offline", "OFFLINE", 7, |cluster_state, row| {
+        count(cluster_state, row, |summary| summary.counts.offline)
+    })
+    .toned(|cluster_state, row| {
+        tone_if_any(&count(cluster_state, row, |summary| summary.counts.offline), Tone::Bad)
+    })
+    .about("partitions without a leader"),
+    Column::number("moved", "NOT-PREF", 8, |cluster_state, row| {
+        count(cluster_state, row, |summary| summary.counts.not_preferred)
     })
     .ranked(1)
     .about("partitions that are not on their preferred leader"),
-    Column::number("epoch", "MAX-EPOCH", 9, |world, row| {
+    Column::number("epoch", "MAX-EPOCH", 9, |cluster_state, row| {
         let highest = |topic: &TopicEntry| topic.columns.partitions().filter_map(|(_, p)| p.epoch).max();
-        Field::maybe(topic_of(world, row).and_then(highest).map(|epoch| epoch.0.into()), "?")
+        Field::maybe(topic_of(cluster_state, row).and_then(highest).map(|epoch| epoch.0.into()), "?")
     })
     .ranked(4)
     .about("highest leader epoch of its partitions"),
-    Column::number("size", "SIZE", 9, |world, row| {
-        let bytes = topic_of(world, row).and_then(|topic| world.topic_size(&topic.columns.name));
+    Column::number("size", "SIZE", 9, |cluster_state, row| {
+        let bytes =
+            topic_of(cluster_state, row).and_then(|topic| cluster_state.topic_size(&topic.columns.name));
         bytes.map_or(Field::Missing("-"), Field::Bytes)
     })
     .measured(Measure::Bytes)
     .ranked(5)
     .about("bytes of all replicas"),
-    Column::text("state", "STATE", 13, |world, row| {
-        let health = worst_health(world, row);
+    Column::text("state", "STATE", 13, |cluster_state, row| {
+        let health = worst_health(cluster_state, row);
         Field::Ranked(health as u8, health.word())
     })
-    .toned(|world, row| super::partitions::tone(worst_health(world, row)))
+    .toned(|cluster_state, row| super::partitions::tone(worst_health(cluster_state, row)))
     .with_words(&Health::WORDS)
     .formerly(&Health::FORMER_WORDS)
     .about("state of its worst partition"),
 ];
 
-fn topic_of(world: &ClusterState, row: RowId) -> Option<&TopicEntry> {
-    world.topics.get(row.0 as usize)
+fn topic_of(cluster_state: &ClusterState, row: RowId) -> Option<&TopicEntry> {
+    cluster_state.topics.get(row.0 as usize)
 }
 
-fn summary(world: &ClusterState, row: RowId) -> Option<Cow<'_, TopicSummary>> {
-    world.summary(row.0 as usize)
+fn summary(cluster_state: &ClusterState, row: RowId) -> Option<Cow<'_, TopicSummary>> {
+    cluster_state.summary(row.0 as usize)
 }
 
-fn count(world: &ClusterState, row: RowId, of: fn(&TopicSummary) -> usize) -> Field<'static> {
-    summary(world, row).map_or(Field::Missing("-"), |summary| Field::Number(of(&summary) as i64))
+fn count(cluster_state: &ClusterState, row: RowId, of: fn(&TopicSummary) -> usize) -> Field<'static> {
+    summary(cluster_state, row).map_or(Field::Missing("-"), |summary| Field::Number(of(&summary) as i64))
 }
 
 fn under_min(summary: &TopicSummary) -> usize {
@@ -108,6 +115,6 @@ fn tone_if_any(count: &Field<'_>, tone: Tone) -> Tone {
     if count.number().unwrap_or(0.0) > 0.0 { tone } else { Tone::Dim }
 }
 
-fn worst_health(world: &ClusterState, row: RowId) -> Health {
-    summary(world, row).map_or(Health::Well, |summary| summary.worst())
+fn worst_health(cluster_state: &ClusterState, row: RowId) -> Health {
+    summary(cluster_state, row).map_or(Health::Well, |summary| summary.worst())
 }

@@ -150,7 +150,7 @@ impl RecordingBuffer {
             frames: VecDeque::new(),
             dropped: 0,
             bytes: 0,
-            clock: screen_state.world.now,
+            clock: screen_state.cluster_state.now,
             screen_state,
             packer: None,
             open: None,
@@ -204,7 +204,7 @@ impl RecordingBuffer {
 
     /// Records a message unless its type is not recorded. If the clock was set back, the previous time is used.
     pub fn record(&mut self, at: Time, msg: &Msg) {
-        let Some(entry) = RecordedEntry::of(msg, &self.screen_state.world) else { return };
+        let Some(entry) = RecordedEntry::of(msg, &self.screen_state.cluster_state) else { return };
         let at = at.max(self.clock);
         if self.open.as_ref().is_some_and(|open| at.0 - open.first.0 >= FRAME_MS || open.bytes > FRAME_BYTES)
         {
@@ -224,7 +224,7 @@ impl RecordingBuffer {
     fn begin(&mut self, at: Time) {
         let is_worth_it = self.since_base >= self.base_bytes.max(BASE_BYTES);
         let is_old = at.0 - self.base_at.0 >= BASE_MS;
-        let events = self.screen_state.world.events_seen;
+        let events = self.screen_state.cluster_state.events_seen;
         if self.packer.is_some() && !is_worth_it && !is_old {
             self.open = Some(OpenFrame { kind: FrameKind::Entries, first: at, events, bytes: 0 });
             return;
@@ -235,12 +235,13 @@ impl RecordingBuffer {
         self.scratch.clear();
         let base = RecordedEntry::Base(Box::new(self.screen_state.clone()));
         stored::write(&(0_i64, base), &mut self.scratch);
-        if self.screen_state.world.lab != Lab::default() {
-            let lab = RecordedEntry::Lab(Box::new(self.screen_state.world.lab.clone()));
+        if self.screen_state.cluster_state.lab != Lab::default() {
+            let lab = RecordedEntry::Lab(Box::new(self.screen_state.cluster_state.lab.clone()));
             stored::write(&(0_i64, lab), &mut self.scratch);
         }
-        if *self.screen_state.world.diagnosis != Diagnosis::default() {
-            let diagnosis = RecordedEntry::Diagnosis(Box::new((*self.screen_state.world.diagnosis).clone()));
+        if *self.screen_state.cluster_state.diagnosis != Diagnosis::default() {
+            let diagnosis =
+                RecordedEntry::Diagnosis(Box::new((*self.screen_state.cluster_state.diagnosis).clone()));
             stored::write(&(0_i64, diagnosis), &mut self.scratch);
         }
         self.write();
@@ -324,10 +325,10 @@ impl RecordingBuffer {
     pub fn state_at(&mut self, moment: PlaybackPosition) -> Result<PlaybackState, RecordingError> {
         let mut head = self.reader_at(moment)?;
         // An earlier moment shows the beginning. An event is recorded slightly after its time.
-        head.screen_state.world.now =
+        head.screen_state.cluster_state.now =
             if moment.event.is_some() { moment.at } else { moment.at.max(head.clock) };
-        head.screen_state.world.settle();
-        Ok(PlaybackState { world: Arc::new(head.screen_state.world), wanted: Some(moment) })
+        head.screen_state.cluster_state.settle();
+        Ok(PlaybackState { cluster_state: Arc::new(head.screen_state.cluster_state), wanted: Some(moment) })
     }
 
     /// State at the end while the buffer is being recorded.

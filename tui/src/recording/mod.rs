@@ -28,10 +28,10 @@ use std::sync::Arc;
 use crate::act::{ChangeRequest, Fault};
 use crate::event::Event;
 use crate::model::Settings;
+use crate::model::cluster_state::ClusterState;
 use crate::model::diagnosis::Diagnosis;
 use crate::model::lab::{Lab, Node};
 use crate::model::topic_summary::TopicEntry;
-use crate::model::world::ClusterState;
 use crate::msg::{Key, Mouse, Msg, PastState};
 use crate::probe::report::Report;
 use crate::requests::{Failure, TrafficSummary};
@@ -57,30 +57,30 @@ pub struct ScreenState {
     /// Columns and rows of the screen.
     pub size: (u16, u16),
     /// Cluster. Its totals must be computed with [`ClusterState::settle`].
-    pub world: ClusterState,
+    pub cluster_state: ClusterState,
 }
 
 impl ScreenState {
     /// Derives the values that a recording does not store.
     fn restore(&mut self) {
         self.settings.has_lab = self.settings.is_dev;
-        self.world.rebuild_event_groups();
+        self.cluster_state.rebuild_event_groups();
     }
 
     /// Applies a message.
     pub fn fold(&mut self, msg: Msg) {
         match msg {
-            Msg::Tick(now) => self.world.tick(now),
-            Msg::Observed(seen) => self.world.observe(seen),
-            Msg::Events(events) => self.world.apply_events(events),
-            Msg::Failed(failure) => self.world.fail(failure),
+            Msg::Tick(now) => self.cluster_state.tick(now),
+            Msg::Observed(seen) => self.cluster_state.observe(seen),
+            Msg::Events(events) => self.cluster_state.apply_events(events),
+            Msg::Failed(failure) => self.cluster_state.fail(failure),
             Msg::Traffic(traffic) => {
-                self.world.record_traffic(TrafficSummary { calls: Vec::new(), ..traffic })
+                self.cluster_state.record_traffic(TrafficSummary { calls: Vec::new(), ..traffic })
             }
             Msg::Resize { columns, rows } => self.size = (columns, rows),
-            Msg::FaultInjected(at, change) => self.world.inject_fault(at, &change),
-            Msg::Nodes(at, nodes) => self.world.lab.observe(at, nodes),
-            Msg::Probe(report) => self.world.lab.probe = Some(*report),
+            Msg::FaultInjected(at, change) => self.cluster_state.inject_fault(at, &change),
+            Msg::Nodes(at, nodes) => self.cluster_state.lab.observe(at, nodes),
+            Msg::Probe(report) => self.cluster_state.lab.probe = Some(*report),
             _ => {}
         }
     }
@@ -117,10 +117,10 @@ enum RecordedEntry {
 
 impl RecordedEntry {
     /// Converts a message to its recorded form; `None` if it is not recorded.
-    fn of(msg: &Msg, world: &ClusterState) -> Option<Self> {
+    fn of(msg: &Msg, cluster: &ClusterState) -> Option<Self> {
         Some(match msg {
             Msg::Observed(Observation::Topics(seen)) if seen.value.is_complete => {
-                let topics = changed(&world.topics, &seen.value);
+                let topics = changed(&cluster.topics, &seen.value);
                 Self::AllTopics(ObservedValue::new(topics, seen.as_of, seen.source))
             }
             Msg::Observed(seen) => Self::Observed(seen.clone()),
@@ -147,11 +147,11 @@ impl RecordedEntry {
 
     /// Converts the entry back to a message, given the state before it. `None` for a base and its additions, which are
     /// not messages.
-    fn into_msg(self, world: &ClusterState) -> Option<Msg> {
+    fn into_msg(self, cluster: &ClusterState) -> Option<Msg> {
         Some(match self {
             Self::Base(_) | Self::Lab(_) | Self::Diagnosis(_) => return None,
             Self::AllTopics(seen) => {
-                let topics = all_topics(&world.topics, seen.value);
+                let topics = all_topics(&cluster.topics, seen.value);
                 Msg::Observed(Observation::Topics(ObservedValue::new(topics, seen.as_of, seen.source)))
             }
             Self::Observed(seen) => Msg::Observed(seen),

@@ -83,7 +83,7 @@ impl RecordingReader {
         let mut has_moved = false;
         while let Some(at) = self.next_at(buffer)? {
             let is_there = match to.event {
-                Some(event) => self.screen_state.world.events_seen > event,
+                Some(event) => self.screen_state.cluster_state.events_seen > event,
                 None => at > to.at,
             };
             if is_there {
@@ -108,9 +108,9 @@ impl RecordingReader {
                     }
                 }
                 // This equals the state after the previous messages.
-                Some((_, RecordedEntry::Lab(lab))) => self.screen_state.world.lab = *lab,
+                Some((_, RecordedEntry::Lab(lab))) => self.screen_state.cluster_state.lab = *lab,
                 Some((_, RecordedEntry::Diagnosis(found))) => {
-                    self.screen_state.world.diagnosis = (*found).into()
+                    self.screen_state.cluster_state.diagnosis = (*found).into()
                 }
                 Some(entry) => {
                     let at = entry.0;
@@ -132,7 +132,7 @@ impl RecordingReader {
         }
         let Some((at, entry)) = self.ahead.pop_front() else { return Ok(None) };
         self.clock = at;
-        Ok(entry.into_msg(&self.screen_state.world).map(|msg| (at, msg)))
+        Ok(entry.into_msg(&self.screen_state.cluster_state).map(|msg| (at, msg)))
     }
 
     /// Decompresses the next frame. Returns false if there is none.

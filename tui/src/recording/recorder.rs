@@ -230,15 +230,15 @@ impl RecorderThread {
             None => self.buffer.state_at(moment),
         };
         let Ok(shown) = shown else { return self.report_damage() };
-        self.shown = shown.world.now;
+        self.shown = shown.cluster_state.now;
         let _ = self.tell.blocking_send(Msg::Shown(PlaybackState { wanted: Some(moment), ..shown }));
     }
 
     fn send_playback_state(&mut self, head: &mut RecordingReader, wanted: Option<PlaybackPosition>) {
-        head.screen_state.world.settle();
-        let world = Arc::new(head.screen_state.world.clone());
+        head.screen_state.cluster_state.settle();
+        let cluster_state = Arc::new(head.screen_state.cluster_state.clone());
         // Sending fails only if the terminal UI has ended.
-        let _ = self.tell.blocking_send(Msg::Shown(PlaybackState { world, wanted }));
+        let _ = self.tell.blocking_send(Msg::Shown(PlaybackState { cluster_state, wanted }));
     }
 
     /// Continues playback from the displayed moment, or from the beginning if that is the end.

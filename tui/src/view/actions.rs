@@ -60,10 +60,10 @@ pub fn dialog(painter: &mut Painter<'_>, model: &Model, screen: Rect, dialog: &D
         lines.extend(Line::plain(format!("{head:<9}")).and(text, tone).wrapped(inner, 9));
     };
     add("request", dialog.change.request(), Tone::Leader);
-    for warning in dialog.change.warnings(model.world()) {
+    for warning in dialog.change.warnings(model.cluster_state()) {
         add("WARNING", warning, Tone::Bad);
     }
-    for (index, effect) in dialog.change.effects(model.world()).into_iter().enumerate() {
+    for (index, effect) in dialog.change.effects(model.cluster_state()).into_iter().enumerate() {
         add(if index == 0 { "effect" } else { "" }, effect, Tone::Plain);
     }
     let command = dialog.change.command(false, &model.settings.dev_name);

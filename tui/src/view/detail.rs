@@ -5,10 +5,10 @@ use kr_text::count::counted;
 use kr_wire::ids::NodeId;
 
 use crate::event::EventKind;
+use crate::model::cluster_state::ClusterState;
 use crate::model::health::Health;
 use crate::model::scope::Scope;
 use crate::model::table::Entity;
-use crate::model::world::ClusterState;
 use crate::model::{Model, Page, brokers, clock, event_groups, events, partitions};
 use crate::snapshot::{Known, Partition, Reachability};
 use crate::theme::{Part, Tone};
@@ -18,7 +18,7 @@ use super::painter::{Line, TIE};
 
 /// Returns the title and the lines of an object, wrapped to the width.
 pub fn of(model: &Model, entity: &Entity, width: u16) -> (String, Vec<Line>) {
-    let world = model.world();
+    let cluster = model.cluster_state();
     match entity {
         Entity::Partition(topic_partition) => {
             (topic_partition.to_string(), partition(model, topic_partition, width))
@@ -26,7 +26,7 @@ pub fn of(model: &Model, entity: &Entity, width: u16) -> (String, Vec<Line>) {
         Entity::Broker(id) => (format!("broker {id}"), broker(model, *id, width)),
         Entity::Voter(id) => (format!("node {id}"), voter(model, *id, width)),
         Entity::Topic(name) => (name.to_string(), topic(model, name, width)),
-        Entity::Group(id) => (id.to_string(), super::group::lines(world, id, width)),
+        Entity::Group(id) => (id.to_string(), super::group::lines(cluster, id, width)),
         Entity::Records(topic_partition) => super::records::of(model, topic_partition, width),
         Entity::Event(number) => ("event".to_owned(), event(model, *number, width)),
     }
@@ -49,27 +49,27 @@ pub fn add(lines: &mut Vec<Line>, line: Line, width: u16, indent: usize) {
 }
 
 fn partition(model: &Model, topic_partition: &TopicPartition, width: u16) -> Vec<Line> {
-    let world = model.world();
+    let cluster = model.cluster_state();
     let mut lines = Vec::new();
-    let Some(partition) = world.partition(topic_partition) else {
+    let Some(partition) = cluster.partition(topic_partition) else {
         return vec![Line::dim(" does not exist, or has not been loaded yet")];
     };
-    add(&mut lines, facts(world, topic_partition, &partition), width, 1);
-    if let Some(text) = why::next_failure(world, topic_partition) {
+    add(&mut lines, facts(cluster, topic_partition, &partition), width, 1);
+    if let Some(text) = why::next_failure(cluster, topic_partition) {
         add(&mut lines, Line::dim(format!(" {text}")), width, 3);
     }
     lines.push(section(model, "Replicas, each with its own log end", width));
-    lines.extend(super::replicas::lines(world, topic_partition, &partition, width));
+    lines.extend(super::replicas::lines(cluster, topic_partition, &partition, width));
     findings(model, topic_partition, width, &mut lines);
     lines.push(section(model, "Leader epochs", width));
-    lines.extend(super::replicas::epochs(world, topic_partition));
+    lines.extend(super::replicas::epochs(cluster, topic_partition));
     lines.push(section(model, "Events of this partition", width));
     add_newest_events(model, &Scope::Partition(topic_partition.clone()), width, &mut lines);
     lines
 }
 
-fn facts(world: &ClusterState, topic_partition: &TopicPartition, partition: &Partition<'_>) -> Line {
-    let health = world.health(topic_partition).unwrap_or(Health::Well);
+fn facts(cluster: &ClusterState, topic_partition: &TopicPartition, partition: &Partition<'_>) -> Line {
+    let health = cluster.health(topic_partition).unwrap_or(Health::Well);
     let leader = partition.leader.map_or("none".to_owned(), |id| id.to_string());
     let preferred = match (partition.leader, partition.replicas.first()) {
         (Some(leader), Some(first)) if leader == *first => format!("{TIE}(preferred)"),
@@ -77,7 +77,7 @@ fn facts(world: &ClusterState, topic_partition: &TopicPartition, partition: &Par
         _ => String::new(),
     };
     let epoch = partition.epoch.map_or("?".to_owned(), |epoch| epoch.to_string());
-    let min = world.min_isr(topic_partition).map_or("?".to_owned(), |min| min.to_string());
+    let min = cluster.min_isr(topic_partition).map_or("?".to_owned(), |min| min.to_string());
     let mut line = Line::plain(" ")
         .and(health.word(), partitions::tone(health))
         .and(format!("  leader{TIE}"), Tone::Dim)
@@ -91,14 +91,14 @@ fn facts(world: &ClusterState, topic_partition: &TopicPartition, partition: &Par
         .and(crate::model::words::ids(partition.replicas), Tone::Plain)
         .and(format!("  min.isr{TIE}"), Tone::Dim)
         .and(min, Tone::Plain);
-    if let Some(elr) = world.elr.get(topic_partition) {
+    if let Some(elr) = cluster.elr.get(topic_partition) {
         let told = |nodes: &Known<Vec<NodeId>>| match nodes {
             Ok(nodes) => crate::model::words::ids(nodes),
             Err(gap) => format!("? ({gap})"),
         };
         line = line.and(format!("  ELR{TIE}"), Tone::Dim).and(told(&elr.value.eligible), Tone::Plain);
     }
-    if let Some(track) = world.ends.get(topic_partition) {
+    if let Some(track) = cluster.ends.get(topic_partition) {
         let mark = match &track.latest.value.high_watermark {
             Ok(mark) => clock::count(mark.0),
             Err(gap) => format!("? ({gap})"),
@@ -109,15 +109,17 @@ fn facts(world: &ClusterState, topic_partition: &TopicPartition, partition: &Par
 }
 
 fn findings(model: &Model, topic_partition: &TopicPartition, width: u16, lines: &mut Vec<Line>) {
-    let world = model.world();
-    let all = why::explain(world, topic_partition);
-    if all.is_empty() && world.partition(topic_partition).is_some() {
+    let cluster = model.cluster_state();
+    let all = why::explain(cluster, topic_partition);
+    if all.is_empty() && cluster.partition(topic_partition).is_some() {
         lines.push(section(model, "Why?", width));
-        let isr = world.partition(topic_partition).map_or(&[][..], |partition| partition.isr);
-        let silent = isr.iter().find(|id| world.is_silent(**id));
-        let doubt = match (silent, &world.diagnosis.transactions.gap) {
+        let isr = cluster.partition(topic_partition).map_or(&[][..], |partition| partition.isr);
+        let silent = isr.iter().find(|id| cluster.is_silent(**id));
+        let doubt = match (silent, &cluster.diagnosis.transactions.gap) {
             (Some(id), _) => Some(format!("broker {id} does not answer")),
-            _ if world.is_quorum_lost() => Some("no controller answers, so this may be outdated".to_owned()),
+            _ if cluster.is_quorum_lost() => {
+                Some("no controller answers, so this may be outdated".to_owned())
+            }
             (None, gap) => gap.as_ref().map(|gap| format!("hanging transactions are unknown: {gap}")),
         };
         let text = match doubt {
@@ -130,7 +132,7 @@ fn findings(model: &Model, topic_partition: &TopicPartition, width: u16, lines: 
         let title = format!("Why? ({})", finding.confidence.name());
         lines.push(section(model, title, width));
         for (index, evidence) in finding.evidence.iter().enumerate() {
-            let when = evidence.when.map_or(String::new(), |when| format!("{} ", world.zone.when(when)));
+            let when = evidence.when.map_or(String::new(), |when| format!("{} ", cluster.zone.when(when)));
             let line = Line::default()
                 .and(format!(" {} ", index + 1), Tone::Dim)
                 .and(when, Tone::Dim)
@@ -146,47 +148,47 @@ fn findings(model: &Model, topic_partition: &TopicPartition, width: u16, lines: 
 
 /// Adds the newest events of a scope.
 fn add_newest_events(model: &Model, scope: &Scope, width: u16, lines: &mut Vec<Line>) {
-    let world = model.world();
+    let cluster = model.cluster_state();
     let before = lines.len();
-    for event in world.events_about(scope).take(8) {
-        lines.extend(event_line(world, event, matches!(scope, Scope::Broker(_))).wrapped(width, 3));
+    for event in cluster.events_about(scope).take(8) {
+        lines.extend(event_line(cluster, event, matches!(scope, Scope::Broker(_))).wrapped(width, 3));
     }
     if lines.len() == before {
         lines.push(Line::dim(" none since kr started"));
     }
 }
 
-fn event_line(world: &ClusterState, event: &crate::event::Event, with_subject: bool) -> Line {
+fn event_line(cluster: &ClusterState, event: &crate::event::Event, with_subject: bool) -> Line {
     let kind = event.change.kind();
     let subject = if with_subject { format!("{} ", events::subject(&event.change)) } else { String::new() };
     Line::default()
-        .and(format!(" {:<14} ", world.zone.when(event.when)), Tone::Dim)
+        .and(format!(" {:<14} ", cluster.zone.when(event.when)), Tone::Dim)
         .and(format!("{:<8} ", kind.word()), events::tone(kind))
         .and(format!("{subject}{}", events::describe_event(&event.change)), Tone::Plain)
 }
 
 fn broker(model: &Model, id: NodeId, width: u16) -> Vec<Line> {
-    let world = model.world();
+    let cluster = model.cluster_state();
     let mut lines = Vec::new();
-    let Some(broker) = world.broker(id) else {
+    let Some(broker) = cluster.broker(id) else {
         lines.push(Line::dim(" not registered, or not loaded yet"));
         lines.push(section(model, "Events", width));
         add_newest_events(model, &Scope::Broker(id), width, &mut lines);
         return lines;
     };
-    let (state, tone) = brokers::state(world, broker);
+    let (state, tone) = brokers::state(cluster, broker);
     let rack = broker.rack.as_deref().unwrap_or("none");
     let mut head = Line::plain(" ")
         .and(state.text().unwrap_or_default(), tone)
         .and(format!("  {}  rack {rack}", broker.address), Tone::Plain);
-    if world.controller() == Some(id) {
+    if cluster.controller() == Some(id) {
         head = head.and("  active controller", Tone::Leader);
     }
     if let Some(epoch) = broker.epoch {
         head = head.and(format!("  broker epoch {epoch}"), Tone::Dim);
     }
     add(&mut lines, head, width, 1);
-    let load = world.loads.get(&id).copied().unwrap_or_default();
+    let load = cluster.loads.get(&id).copied().unwrap_or_default();
     let text = format!(
         " leads {} (preferred leader of {}), {}, {} of them not in the ISR",
         clock::count(load.leads),
@@ -195,7 +197,7 @@ fn broker(model: &Model, id: NodeId, width: u16) -> Vec<Line> {
         clock::count(load.lagging)
     );
     add(&mut lines, Line::plain(text), width, 1);
-    if let Some(pulse) = world.pulses.get(&id) {
+    if let Some(pulse) = cluster.pulses.get(&id) {
         let applied = match &pulse.value.applied {
             Ok(offset) => format!("{offset}"),
             Err(gap) => format!("? ({gap})"),
@@ -206,13 +208,13 @@ fn broker(model: &Model, id: NodeId, width: u16) -> Vec<Line> {
         };
         add(&mut lines, Line::plain(text), width, 1);
     }
-    if let Some(seen) = world.reach.get(&id) {
+    if let Some(seen) = cluster.reach.get(&id) {
         let text = format!(" connection from here: {}", describe_reachability(&seen.value));
         add(&mut lines, Line::plain(text), width, 1);
     }
     let title = if broker.is_fenced { "Effect of its failure" } else { "If it fails now" };
     lines.push(section(model, title, width));
-    blast(world, id, broker.is_fenced, width, &mut lines);
+    blast(cluster, id, broker.is_fenced, width, &mut lines);
     disks(model, id, width, &mut lines);
     lines.push(section(model, "Events of this broker", width));
     add_newest_events(model, &Scope::Broker(id), width, &mut lines);
@@ -229,19 +231,19 @@ fn describe_reachability(reach: &Reachability) -> String {
     }
 }
 
-fn blast(world: &ClusterState, id: NodeId, is_fenced: bool, width: u16, lines: &mut Vec<Line>) {
+fn blast(cluster: &ClusterState, id: NodeId, is_fenced: bool, width: u16, lines: &mut Vec<Line>) {
     if is_fenced {
-        let load = world.loads.get(&id).copied().unwrap_or_default();
+        let load = cluster.loads.get(&id).copied().unwrap_or_default();
         let text = format!(
             " missing from {} ISRs; in the whole cluster {} partitions below min ISR, {} offline",
             clock::count(load.lagging),
-            world.counts.under_min,
-            world.counts.offline
+            cluster.counts.under_min,
+            cluster.counts.offline
         );
         add(lines, Line::plain(text), width, 1);
         return;
     }
-    let blast = why::blast(world, id);
+    let blast = why::blast(cluster, id);
     let tone = if blast.offline > 0 {
         Tone::Bad
     } else if blast.under_min > 0 {
@@ -263,7 +265,7 @@ fn blast(world: &ClusterState, id: NodeId, is_fenced: bool, width: u16, lines: &
 }
 
 fn disks(model: &Model, id: NodeId, width: u16, lines: &mut Vec<Line>) {
-    let Some(disks) = model.world().disks.get(&id) else { return };
+    let Some(disks) = model.cluster_state().disks.get(&id) else { return };
     lines.push(section(model, "Log directories", width));
     match &disks.value.directories {
         Ok(directories) => {
@@ -288,21 +290,21 @@ fn disks(model: &Model, id: NodeId, width: u16, lines: &mut Vec<Line>) {
 }
 
 fn voter(model: &Model, id: NodeId, width: u16) -> Vec<Line> {
-    let world = model.world();
+    let cluster = model.cluster_state();
     let mut lines = Vec::new();
-    add(&mut lines, super::quorum::margin(world), width, 1);
+    add(&mut lines, super::quorum::margin(cluster), width, 1);
     lines.push(section(model, "Active controllers", width));
     lines.push(Line::default().part(format!(" {:>6}  {:>6}  since", "epoch", "leader"), Part::Head));
-    for term in &world.terms {
+    for term in &cluster.terms {
         let epoch = term.epoch.map_or("?".to_owned(), |epoch| epoch.to_string());
         let leader = term.leader.map_or("none".to_owned(), |id| id.to_string());
         lines.push(
             Line::plain(format!(" {epoch:>6}  "))
                 .and(format!("{leader:>6}"), Tone::Leader)
-                .and(format!("  {}", world.zone.when(term.since)), Tone::Plain),
+                .and(format!("  {}", cluster.zone.when(term.since)), Tone::Plain),
         );
     }
-    if world.broker(id).is_some() {
+    if cluster.broker(id).is_some() {
         lines.push(section(model, format!("Broker {id}"), width));
         lines.extend(broker(model, id, width));
     } else {
@@ -313,9 +315,9 @@ fn voter(model: &Model, id: NodeId, width: u16) -> Vec<Line> {
 }
 
 fn topic(model: &Model, name: &str, width: u16) -> Vec<Line> {
-    let world = model.world();
+    let cluster = model.cluster_state();
     let mut lines = Vec::new();
-    let Some(topic) = world.topic(name) else {
+    let Some(topic) = cluster.topic(name) else {
         return vec![Line::dim(" does not exist, or is not loaded yet")];
     };
     let id = topic.columns.id.map_or("?".to_owned(), |id| id.to_string());
@@ -327,7 +329,7 @@ fn topic(model: &Model, name: &str, width: u16) -> Vec<Line> {
     let replicas = if has_replicas { format!("{:<10} ", "replicas") } else { String::new() };
     let head = format!(" {:>4}  {:>5}  {:>5}  {:<10} {replicas}state", "part", "lead", "epoch", "ISR");
     lines.push(Line::default().part(head, Part::Head));
-    let summary = world.topic_summary(name);
+    let summary = cluster.topic_summary(name);
     for (number, partition) in topic.columns.partitions().take(200) {
         let health = summary.as_ref().map_or(Health::Well, |summary| summary.health(number));
         let leader = partition.leader.map_or("none".to_owned(), |id| id.to_string());
@@ -345,7 +347,7 @@ fn topic(model: &Model, name: &str, width: u16) -> Vec<Line> {
                 .and(health.word(), partitions::tone(health)),
         );
     }
-    if let Some(config) = world.configs.get(name) {
+    if let Some(config) = cluster.configs.get(name) {
         lines.push(section(model, "Configs set on this topic", width));
         for (key, value) in &config.value.overrides {
             let value = value.as_deref().unwrap_or("(hidden)");
@@ -363,10 +365,10 @@ fn topic(model: &Model, name: &str, width: u16) -> Vec<Line> {
 }
 
 fn event(model: &Model, number: u64, width: u16) -> Vec<Line> {
-    let world = model.world();
-    let Some(event) = world.event(number) else { return vec![Line::dim(" no longer kept: too old")] };
+    let cluster = model.cluster_state();
+    let Some(event) = cluster.event(number) else { return vec![Line::dim(" no longer kept: too old")] };
     let mut lines = Vec::new();
-    add(&mut lines, event_line(world, event, true), width, 3);
+    add(&mut lines, event_line(cluster, event, true), width, 3);
     let offset = event.offset.map_or(String::new(), |offset| format!(", offset {offset}"));
     add(&mut lines, Line::dim(format!(" source: {}{offset}", event.source.name())), width, 1);
     let ways = match Page::of_change(&event.change) {
@@ -377,7 +379,7 @@ fn event(model: &Model, number: u64, width: u16) -> Vec<Line> {
         add(&mut lines, Line::dim(ways), width, 1);
     }
     let count = |kind: EventKind| -> i64 {
-        event_groups::of_batch(&world.event_groups, number)
+        event_groups::of_batch(&cluster.event_groups, number)
             .filter(|event_group| event_group.kind == kind)
             .map(|event_group| i64::from(event_group.count))
             .sum()
@@ -385,8 +387,9 @@ fn event(model: &Model, number: u64, width: u16) -> Vec<Line> {
     let all: i64 = EventKind::ALL.into_iter().map(count).sum();
     if all > 1 {
         lines.push(section(model, "Changed together with it", width));
-        let offline: u32 =
-            event_groups::of_batch(&world.event_groups, number).map(|event_group| event_group.offline).sum();
+        let offline: u32 = event_groups::of_batch(&cluster.event_groups, number)
+            .map(|event_group| event_group.offline)
+            .sum();
         let text = format!(
             " {} changes: {} leader changes, {} ISR-, {} ISR+, {} offline",
             clock::count(all),
@@ -396,13 +399,13 @@ fn event(model: &Model, number: u64, width: u16) -> Vec<Line> {
             clock::count(offline.into())
         );
         add(&mut lines, Line::plain(text), width, 1);
-        let first = event_groups::of_batch(&world.event_groups, number)
+        let first = event_groups::of_batch(&cluster.event_groups, number)
             .next()
             .map_or(number, |event_group| event_group.batch);
-        let others = (first.max(world.first_event())..world.events_seen).filter(|other| *other != number);
-        let others = others.map_while(|number| world.event(number));
+        let others = (first.max(cluster.first_event())..cluster.events_seen).filter(|other| *other != number);
+        let others = others.map_while(|number| cluster.event(number));
         for other in others.take_while(|other| other.batch == event.batch).take(12) {
-            add(&mut lines, event_line(world, other, true), width, 3);
+            add(&mut lines, event_line(cluster, other, true), width, 3);
         }
     }
     if let Some(partition) = event.change.topic_partition() {

@@ -12,9 +12,9 @@ use unicode_width::UnicodeWidthStr;
 
 use crate::commands::{COMMANDS, Command, CommandAction, CommandRisk};
 use crate::model::alarms::{self, Alarm};
+use crate::model::cluster_state::ClusterState;
 use crate::model::scope::Scope;
 use crate::model::table::Entity;
-use crate::model::world::ClusterState;
 use crate::model::{Model, Page, Screen, clock};
 use crate::snapshot::{Mode, Time};
 use crate::theme::{Part, Tone};
@@ -38,7 +38,8 @@ pub fn header(painter: &mut Painter<'_>, model: &Model, area: Rect) {
     let mut room = right.width.saturating_sub(columns(&clock) + 2);
     // The alarms are always the current ones, even if an earlier moment is shown. In a replay they are those of the
     // recording.
-    let alarms = alarms::alarms(if model.playback.replay.is_some() { model.world() } else { &model.live });
+    let alarms =
+        alarms::alarms(if model.playback.replay.is_some() { model.cluster_state() } else { &model.live });
     if !alarms.is_empty() {
         let text = alarm_text(&alarms, room >= WITH_ALARM);
         painter.right(Rect { width: room, ..area }, 0, &text, painter.theme.part(Part::Alarm));
@@ -82,12 +83,14 @@ pub fn alarm_text(alarms: &[Alarm], is_named: bool) -> String {
 }
 
 fn clock_text(model: &Model) -> String {
-    let world = model.world();
+    let cluster = model.cluster_state();
     // A recording has its own clock.
     match model.playback.replay {
-        Some(_) if is_event(model) => format!("recorded {}", world.zone.exact(world.now, Time::default())),
-        Some(_) => format!("recorded {}", world.zone.full(world.now)),
-        None => world.zone.clock(model.live.now),
+        Some(_) if is_event(model) => {
+            format!("recorded {}", cluster.zone.exact(cluster.now, Time::default()))
+        }
+        Some(_) => format!("recorded {}", cluster.zone.full(cluster.now)),
+        None => cluster.zone.clock(model.live.now),
     }
 }
 
@@ -123,7 +126,7 @@ fn name(model: &Model) -> String {
     if model.settings.is_dev {
         name.push_str(" [DEV]");
     }
-    let cluster = model.world().cluster.as_ref().map(|seen| &seen.value);
+    let cluster = model.cluster_state().cluster.as_ref().map(|seen| &seen.value);
     if let Some(release) = cluster.and_then(|cluster| cluster.release.as_ref()) {
         name.push(' ');
         name.push_str(release);
@@ -135,26 +138,28 @@ fn name(model: &Model) -> String {
 }
 
 fn state(model: &Model) -> String {
-    let world = model.world();
+    let cluster_state = model.cluster_state();
     if let Some(frozen) = &model.frozen {
         return describe_playback(model, frozen);
     }
-    let lost = |what, since: Time| format!("{what} for {}", clock::span(world.now.since(since)));
-    if let Some(since) = world.lost_since() {
+    let lost = |what, since: Time| format!("{what} for {}", clock::span(cluster_state.now.since(since)));
+    if let Some(since) = cluster_state.lost_since() {
         return lost("NO ANSWER", since);
     }
-    if world.is_quorum_lost() {
-        return world.quorum_lost_since().map_or("NO QUORUM".to_owned(), |since| lost("NO QUORUM", since));
+    if cluster_state.is_quorum_lost() {
+        return cluster_state
+            .quorum_lost_since()
+            .map_or("NO QUORUM".to_owned(), |since| lost("NO QUORUM", since));
     }
     let Some(oldest) = oldest(model) else {
-        return match (world.cluster.is_some(), world.failures.is_empty()) {
+        return match (cluster_state.cluster.is_some(), cluster_state.failures.is_empty()) {
             (true, _) => "loading",
             (false, true) => "connecting",
             (false, false) => "NO CONNECTION",
         }
         .to_owned();
     };
-    let age = world.now.since(oldest);
+    let age = cluster_state.now.since(oldest);
     let word = match age.as_secs() {
         0..STALE_AFTER_S => "LIVE",
         // Data that is as old as the last visit of the page is being requested.
@@ -189,12 +194,12 @@ fn describe_playback(model: &Model, frozen: &ClusterState) -> String {
 
 /// Returns the time of the oldest displayed data.
 pub fn oldest(model: &Model) -> Option<Time> {
-    let world = model.world();
-    let cluster = world.cluster.as_ref().map(|seen| seen.as_of);
-    let quorum = world.quorum.as_ref().map(|seen| seen.as_of);
+    let state = model.cluster_state();
+    let cluster = state.cluster.as_ref().map(|seen| seen.as_of);
+    let quorum = state.quorum.as_ref().map(|seen| seen.as_of);
     // While the metadata log is followed, its data remains valid until the next record.
     let is_exact = model.live.traffic.is_exact;
-    let topics = if is_exact { quorum } else { world.topics_as_of };
+    let topics = if is_exact { quorum } else { state.topics_as_of };
     match (model.page(), model.screen()) {
         (Page::Detail(Entity::Partition(_)) | Page::List { .. }, Screen::Topics | Screen::Partitions)
             if is_exact =>
@@ -202,11 +207,11 @@ pub fn oldest(model: &Model) -> Option<Time> {
             topics
         }
         (Page::Detail(Entity::Partition(partition)), _) => {
-            world.topic(&partition.topic).map(|topic| topic.as_of)
+            state.topic(&partition.topic).map(|topic| topic.as_of)
         }
         // Records are read only once and show their own time.
         (Page::Detail(Entity::Records(_)), _) => quorum.or(cluster),
-        (Page::Detail(Entity::Group(id)), _) => world.group_details.get(id).map(|track| track.latest.as_of),
+        (Page::Detail(Entity::Group(id)), _) => state.group_details.get(id).map(|track| track.latest.as_of),
         (_, Screen::Pulse) => [cluster, quorum, topics].into_iter().flatten().min(),
         (_, Screen::Quorum) => quorum.or(cluster),
         (_, Screen::Brokers) => [cluster, topics].into_iter().flatten().min(),
@@ -214,11 +219,11 @@ pub fn oldest(model: &Model) -> Option<Time> {
             let shown = model.list().rows.iter().skip(model.list().top).take(usize::from(model.size.1));
             // The sort key of the topic column is the index of the topic.
             let partition = model.screen().table().column("topic").and_then(|column| column.order);
-            let ages = shown.filter_map(|row| Some(world.topics.get(partition?(*row) as usize)?.as_of));
+            let ages = shown.filter_map(|row| Some(state.topics.get(partition?(*row) as usize)?.as_of));
             ages.min().or(topics)
         }
-        (_, Screen::Lab) => world.lab.as_of,
-        (_, Screen::Groups) => world.groups.as_ref().map(|seen| seen.as_of),
+        (_, Screen::Lab) => state.lab.as_of,
+        (_, Screen::Groups) => state.groups.as_ref().map(|seen| seen.as_of),
         (_, Screen::Events) => quorum.or(topics).or(cluster),
     }
 }
@@ -286,7 +291,7 @@ fn crumbs(model: &Model, room: usize, mark: &str) -> String {
 
 /// Draws the equivalent command, or the latest failure.
 pub fn cli_equivalent(painter: &mut Painter<'_>, model: &Model, area: Rect) {
-    let failures = &model.world().failures;
+    let failures = &model.cluster_state().failures;
     let failure = failures.values().max_by_key(|failure| (failure.is_total, failure.at));
     if let Some(failure) = failure {
         let more = failures.len() - 1;

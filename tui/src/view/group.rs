@@ -4,8 +4,8 @@ use kr_client::admin::TopicPartition;
 use kr_text::shell::operand;
 
 use crate::model::clock;
+use crate::model::cluster_state::{ClusterState, GroupTrack};
 use crate::model::groups::{CatchUp, catch_up};
-use crate::model::world::{ClusterState, GroupTrack};
 use crate::snapshot::{GroupDetail, GroupMember, GroupOffset};
 use crate::theme::{Part, Tone};
 
@@ -15,16 +15,16 @@ use super::painter::Line;
 const SHOWN_MAX: usize = 500;
 
 /// Returns the lines of a group.
-pub fn lines(world: &ClusterState, id: &str, width: u16) -> Vec<Line> {
-    let Some(track) = world.group_track(id) else {
-        let why = world.diagnosis.undescribed.get(id);
+pub fn lines(cluster: &ClusterState, id: &str, width: u16) -> Vec<Line> {
+    let Some(track) = cluster.group_track(id) else {
+        let why = cluster.diagnosis.undescribed.get(id);
         return Line::dim(why.map_or(" loading".to_owned(), |why| format!(" unknown: {why}")))
             .wrapped(width, 1);
     };
     let detail = &track.latest.value;
     let mut lines = head(track).wrapped(width, 1);
     lines.extend(
-        warnings(world, detail).flat_map(|text| Line::default().and(text, Tone::Warn).wrapped(width, 1)),
+        warnings(cluster, detail).flat_map(|text| Line::default().and(text, Tone::Warn).wrapped(width, 1)),
     );
     lines.push(Line::default());
     lines.push(
@@ -66,11 +66,11 @@ pub fn lines(world: &ClusterState, id: &str, width: u16) -> Vec<Line> {
 }
 
 /// Returns a line if the rebalance of the group is stuck, and one if its lag may be incomplete.
-fn warnings(world: &ClusterState, detail: &GroupDetail) -> impl Iterator<Item = String> {
-    let mut rebalances = world.diagnosis.rebalances.found.iter();
+fn warnings(cluster: &ClusterState, detail: &GroupDetail) -> impl Iterator<Item = String> {
+    let mut rebalances = cluster.diagnosis.rebalances.found.iter();
     let stuck = rebalances.find(|stuck| *stuck.group == *detail.id && *stuck.state == *detail.state);
     let stuck = stuck.map(|stuck| format!(" the rebalance is stuck: {} !", stuck.describe()));
-    let hidden = world.diagnosis.hidden.topics.as_ref();
+    let hidden = cluster.diagnosis.hidden.topics.as_ref();
     stuck.into_iter().chain(hidden.map(|hidden| format!(" the lag covers only visible topics; {hidden}")))
 }
 
@@ -159,9 +159,13 @@ mod tests {
             members: Vec::new(),
             offsets: Ok(Vec::new()),
         };
-        let mut world = ClusterState::default();
-        world.observe(Observation::GroupDetails(ObservedValue::new(vec![detail], Time(1), Source::Metadata)));
-        let head = format!("{:?}", lines(&world, "billing", 80)[0]);
+        let mut cluster = ClusterState::default();
+        cluster.observe(Observation::GroupDetails(ObservedValue::new(
+            vec![detail],
+            Time(1),
+            Source::Metadata,
+        )));
+        let head = format!("{:?}", lines(&cluster, "billing", 80)[0]);
         assert!(head.contains("no committed offsets"), "{head}");
     }
 }

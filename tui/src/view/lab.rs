@@ -30,7 +30,7 @@ pub fn draw(painter: &mut Painter<'_>, model: &Model, area: Rect) {
 fn nodes(painter: &mut Painter<'_>, model: &Model, area: Rect) {
     painter.title(area, "Nodes");
     let body = layout::below(area, 1);
-    let lab = &model.world().lab;
+    let lab = &model.cluster_state().lab;
     match (&lab.gap, lab.as_of) {
         (Some(gap), _) => {
             let lines = Line::default().and(format!(" {gap}"), Tone::Warn).wrapped(body.width, 1);
@@ -46,8 +46,8 @@ fn nodes(painter: &mut Painter<'_>, model: &Model, area: Rect) {
 
 /// Draws the effects of the last fault. If there are too many, draws the first one and the newest.
 fn draw_effects(painter: &mut Painter<'_>, model: &Model, area: Rect) {
-    let world = model.world();
-    let Some(fault) = world.lab.last_fault() else {
+    let cluster = model.cluster_state();
+    let Some(fault) = cluster.lab.last_fault() else {
         painter.title(area, "Effects");
         let lines: &[&str] = match model.frozen {
             Some(_) => &[" no faults up to this moment"],
@@ -62,9 +62,9 @@ fn draw_effects(painter: &mut Painter<'_>, model: &Model, area: Rect) {
         }
         return;
     };
-    painter.title(area, &format!("After: {} at {}", fault.words(), world.zone.clock(fault.at)));
+    painter.title(area, &format!("After: {} at {}", fault.words(), cluster.zone.clock(fault.at)));
     let body = layout::below(area, 1);
-    let all = consequences(world);
+    let all = consequences(cluster);
     let lines: Vec<Line> = all.iter().flat_map(|found| line(found).wrapped(body.width, 17)).collect();
     let room = usize::from(body.height);
     if lines.len() <= room {
@@ -89,7 +89,7 @@ fn line(found: &FaultEffect) -> Line {
 
 fn probe(painter: &mut Painter<'_>, model: &Model, area: Rect) {
     let is_past = model.frozen.is_some();
-    let title = match (model.has_probe && !is_past, &model.world().lab.probe) {
+    let title = match (model.has_probe && !is_past, &model.cluster_state().lab.probe) {
         (_, Some(_)) if is_past => "Probe: 100 records a second, acks=all, read back",
         (true, _) => "Probe: 100 records a second, acks=all, read back",
         (false, Some(_)) => "Probe: stopped (L starts another)",
@@ -97,7 +97,7 @@ fn probe(painter: &mut Painter<'_>, model: &Model, area: Rect) {
     };
     painter.title(area, title);
     let body = layout::below(area, 1);
-    let lines = match &model.world().lab.probe {
+    let lines = match &model.cluster_state().lab.probe {
         Some(report) => probe_report(model, report, body.width),
         None if is_past => vec![Line::dim(" there was none at this moment")],
         None if model.has_probe => vec![Line::dim(" connecting")],

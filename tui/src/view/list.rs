@@ -32,14 +32,14 @@ pub fn draw(painter: &mut Painter<'_>, model: &Model, list: &List, table: &Table
     if area.height == 0 {
         return;
     }
-    let world = model.world();
+    let cluster = model.cluster_state();
     let height = usize::from(area.height - 1);
     let top = list.top.min(list.rows.len().saturating_sub(1));
     let rows: Vec<RowId> = list.rows.iter().skip(top).take(height).copied().collect();
     let room = area.width.saturating_sub(3);
     let chosen = chosen(list, table, room);
     let layouts = column_layouts(list, chosen, room, |column| {
-        rows.iter().map(|row| format_value(&(column.value)(world, *row))).collect()
+        rows.iter().map(|row| format_value(&(column.value)(cluster, *row))).collect()
     });
     let wanted = table.columns.iter().filter(|column| !list.hidden.contains(column.id)).count();
     let left_out = wanted - layouts.len();
@@ -48,7 +48,7 @@ pub fn draw(painter: &mut Painter<'_>, model: &Model, list: &List, table: &Table
         let y = row_index as u16 + 1;
         let is_cursor = top + row_index == list.position;
         let is_marked = !list.marks.is_empty()
-            && (table.entity)(world, *row).is_some_and(|entity| list.marks.contains(&entity));
+            && (table.entity)(cluster, *row).is_some_and(|entity| list.marks.contains(&entity));
         let sign = match (is_cursor, is_marked) {
             (true, true) => ">*",
             (true, false) => "> ",
@@ -58,7 +58,7 @@ pub fn draw(painter: &mut Painter<'_>, model: &Model, list: &List, table: &Table
         painter.text(area, y, sign, painter.theme.part(Part::Key));
         for layout in &layouts {
             let cell = Rect { x: area.x + 3 + layout.x, width: layout.width, ..area };
-            let style = painter.theme.tone((layout.column.tone)(world, *row));
+            let style = painter.theme.tone((layout.column.tone)(cluster, *row));
             let text = &layout.cells[row_index];
             if layout.column.is_right {
                 painter.right(cell, y, text, style);

@@ -66,10 +66,10 @@ pub fn draw(model: &Model, buffer: &mut Buffer) {
 fn too_small(painter: &mut Painter<'_>, model: &Model, screen: Rect) {
     let text = format!("terminal too small: {MIN_COLUMNS}x{MIN_ROWS} needed; ctrl-c quits");
     painter.text(screen, 0, &text, painter.theme.tone(Tone::Plain));
-    let alarms = alarms::alarms(model.world());
+    let alarms = alarms::alarms(model.cluster_state());
     let (text, tone) = match alarms.first() {
         Some(worst) => (frame::alarm_text(&alarms, true), worst.tone),
-        None if model.world().topics_as_of.is_none() => ("loading".to_owned(), Tone::Dim),
+        None if model.cluster_state().topics_as_of.is_none() => ("loading".to_owned(), Tone::Dim),
         None => ("no alarms".to_owned(), Tone::Good),
     };
     painter.text(screen, 1, text.trim(), painter.theme.tone(tone));
@@ -99,23 +99,24 @@ fn main_list(painter: &mut Painter<'_>, model: &Model, area: Rect) {
 
 /// Draws the reason why a list is empty.
 fn empty(painter: &mut Painter<'_>, model: &Model, area: Rect) {
-    let world = model.world();
+    let cluster = model.cluster_state();
     let screen = model.screen();
-    let is_past = model.frozen.is_some() && world.topics_as_of.is_none() && world.groups.is_none();
+    let is_past = model.frozen.is_some() && cluster.topics_as_of.is_none() && cluster.groups.is_none();
     let text = match screen {
         _ if is_past && screen != Screen::Events => "not recorded for this moment".to_owned(),
         _ if !model.list().filter.is_empty() => "no match (esc clears the filter)".to_owned(),
-        Screen::Quorum => match world.quorum.as_ref().map(|seen| &seen.value) {
+        Screen::Quorum => match cluster.quorum.as_ref().map(|seen| &seen.value) {
             Some(Err(gap)) => format!("unknown quorum state: {gap}"),
             _ => "loading the quorum".to_owned(),
         },
         Screen::Events => "no events since kr started".to_owned(),
-        Screen::Groups if world.groups.is_some() => match world.diagnosis.hidden.groups {
+        Screen::Groups if cluster.groups.is_some() => match cluster.diagnosis.hidden.groups {
             Some(_) => "no visible groups".to_owned(),
             None => "no groups".to_owned(),
         },
-        Screen::Topics | Screen::Partitions if world.topics_as_of.is_some() => {
-            if world.diagnosis.hidden.topics.is_some() { "no visible topics" } else { "no topics" }.to_owned()
+        Screen::Topics | Screen::Partitions if cluster.topics_as_of.is_some() => {
+            if cluster.diagnosis.hidden.topics.is_some() { "no visible topics" } else { "no topics" }
+                .to_owned()
         }
         _ => "loading".to_owned(),
     };
@@ -141,13 +142,13 @@ fn list_title(model: &Model) -> String {
         title.push_str(&format!("   {} marked", list.marks.len()));
     }
     if screen == Screen::Groups {
-        let missing = model.world().groups.as_ref().map_or(0, |seen| seen.value.1.len());
+        let missing = model.cluster_state().groups.as_ref().map_or(0, |seen| seen.value.1.len());
         if missing > 0 {
             let brokers = clock::counted(missing as i64, "broker");
             title.push_str(&format!("   {brokers} did not answer; groups may be missing"));
         }
     }
-    let HiddenLists { topics, groups } = &model.world().diagnosis.hidden;
+    let HiddenLists { topics, groups } = &model.cluster_state().diagnosis.hidden;
     match (screen, topics, groups) {
         (Screen::Topics | Screen::Partitions, Some(hidden), _) | (Screen::Groups, None, Some(hidden)) => {
             title.push_str(&format!("   {hidden}"));
@@ -192,13 +193,13 @@ fn newest_events(painter: &mut Painter<'_>, model: &Model, area: Rect, title: &s
         return;
     }
     painter.title(area, title);
-    let world = model.world();
-    let rows = crate::model::events::newest(&world.event_groups, usize::from(area.height) - 1);
+    let cluster = model.cluster_state();
+    let rows = crate::model::events::newest(&cluster.event_groups, usize::from(area.height) - 1);
     let column = |id| events::EVENTS.column(id).expect("the table of events has this column");
     let names = (area.width / 5).clamp(16, 32);
     for (index, row) in rows.iter().enumerate() {
-        let text = |id| list::format_value(&(column(id).value)(world, *row));
-        let tone = (column("kind").tone)(world, *row);
+        let text = |id| list::format_value(&(column(id).value)(cluster, *row));
+        let tone = (column("kind").tone)(cluster, *row);
         let what = text("what").replace(events::EXPANDS, "");
         let subject = text("subject");
         let subject = painter::shortened(&subject, names, painter.theme.cut());

@@ -174,7 +174,7 @@ fn columns(painter: &mut Painter<'_>, model: &Model, screen: Rect, cursor: usize
 }
 
 fn calls(painter: &mut Painter<'_>, model: &Model, screen: Rect, back: usize) {
-    let world = &model.live;
+    let cluster = &model.live;
     let width = screen.width.saturating_sub(4).min(120);
     let area = window(
         painter,
@@ -184,18 +184,22 @@ fn calls(painter: &mut Painter<'_>, model: &Model, screen: Rect, back: usize) {
         "Requests",
         "up down scroll, esc closes",
     );
-    let failures = world.failures.values().map(|failure| {
+    let failures = cluster.failures.values().map(|failure| {
         let node = failure.node.map_or(String::new(), |id| format!(" of node {id}"));
-        let text =
-            format!("{} failed: {}{node}: {}", world.zone.clock(failure.at), failure.purpose, failure.error);
+        let text = format!(
+            "{} failed: {}{node}: {}",
+            cluster.zone.clock(failure.at),
+            failure.purpose,
+            failure.error
+        );
         Line::default().and(text, Tone::Warn)
     });
     let mut lines: Vec<Line> = failures.flat_map(|line| line.wrapped(area.width, 2)).collect();
-    lines.extend(world.calls.iter().map(|call| {
+    lines.extend(cluster.calls.iter().map(|call| {
         let node = call.node.map_or("any".to_owned(), |id| id.to_string());
         let text = format!(
             "{} {:<26} node {node:<4} {:>9} {:>7}",
-            world.zone.clock(call.at),
+            cluster.zone.clock(call.at),
             call.what,
             clock::bytes(call.bytes),
             clock::span(call.took)

@@ -4,7 +4,7 @@ use ratatui::layout::Rect;
 
 use crate::layout;
 use crate::model::alarms::alarms;
-use crate::model::world::{ClusterState, GroupTrack};
+use crate::model::cluster_state::{ClusterState, GroupTrack};
 use crate::model::{Model, Screen, brokers, clock, groups, quorum};
 use crate::snapshot::{Broker, HiddenLists};
 use crate::theme::{Part, Tone};
@@ -15,28 +15,30 @@ use super::{list, newest_events, timeline};
 /// Draws the page.
 pub fn draw(painter: &mut Painter<'_>, model: &Model, area: Rect) {
     let panes = layout::pulse(area);
-    let world = model.world();
+    let cluster = model.cluster_state();
     // If the cluster does not respond, each pane shows the age of its data.
-    let lost = world.lost_since().map(|since| (since, "no broker answers"));
-    let lost = lost.or_else(|| world.quorum_lost_since().map(|since| (since, "the quorum does not answer")));
-    let age = lost
-        .map_or(String::new(), |(since, why)| format!(" {} ago: {why}", clock::span(world.now.since(since))));
-    let extent = if world.diagnosis.gaps().is_empty() { "" } else { " (incomplete)" };
+    let lost = cluster.lost_since().map(|since| (since, "no broker answers"));
+    let lost =
+        lost.or_else(|| cluster.quorum_lost_since().map(|since| (since, "the quorum does not answer")));
+    let age = lost.map_or(String::new(), |(since, why)| {
+        format!(" {} ago: {why}", clock::span(cluster.now.since(since)))
+    });
+    let extent = if cluster.diagnosis.gaps().is_empty() { "" } else { " (incomplete)" };
     painter.title(panes.health, &format!("Health{extent}{age}"));
     let below = layout::below(panes.health, 1);
-    for (row, line) in health(world, below).iter().enumerate() {
+    for (row, line) in health(cluster, below).iter().enumerate() {
         painter.line(below, row as u16, line);
     }
     painter.title(panes.brokers, &format!("Brokers{age}"));
-    broker_lines(painter, world, panes.brokers);
+    broker_lines(painter, cluster, panes.brokers);
     painter.title(panes.quorum, &format!("Quorum{age}"));
-    quorum_lines(painter, world, panes.quorum);
+    quorum_lines(painter, cluster, panes.quorum);
     painter.wall(panes.quorum);
     if let Some(area) = panes.groups {
-        let is_complete = world.diagnosis.hidden == HiddenLists::default()
-            && world.groups.as_ref().is_none_or(|seen| seen.value.1.is_empty());
+        let is_complete = cluster.diagnosis.hidden == HiddenLists::default()
+            && cluster.groups.as_ref().is_none_or(|seen| seen.value.1.is_empty());
         painter.title(area, if is_complete { "Groups" } else { "Groups (incomplete)" });
-        group_lines(painter, world, area);
+        group_lines(painter, cluster, area);
         painter.wall(area);
     }
     draw_worst_partitions(painter, model, panes.worst);
@@ -46,9 +48,9 @@ pub fn draw(painter: &mut Painter<'_>, model: &Model, area: Rect) {
 
 /// Returns the alarms that no other pane shows, and the number of partitions by state. Without enough room, less
 /// important counts are omitted.
-fn health(world: &ClusterState, area: Rect) -> Vec<Line> {
-    if world.topics_as_of.is_none() {
-        let is_away = world.cluster.is_none() && world.failures.values().any(|failure| failure.is_total);
+fn health(state: &ClusterState, area: Rect) -> Vec<Line> {
+    if state.topics_as_of.is_none() {
+        let is_away = state.cluster.is_none() && state.failures.values().any(|failure| failure.is_total);
         return match is_away {
             true => vec![
                 Line::dim(" no broker answers"),
@@ -57,20 +59,20 @@ fn health(world: &ClusterState, area: Rect) -> Vec<Line> {
             false => vec![Line::dim(" loading topics")],
         };
     }
-    let mut lines: Vec<Line> = alarms(world)
+    let mut lines: Vec<Line> = alarms(state)
         .into_iter()
         .filter(|alarm| !alarm.is_on_pulse)
         .flat_map(|alarm| {
             Line::default().and(format!(" {} !", alarm.text), alarm.tone).wrapped(area.width, 3)
         })
         .collect();
-    let stranded = world.led_by_silent();
+    let stranded = state.led_by_silent();
     if stranded > 0 {
         let text = format!(" {} led by silent brokers !!!", clock::counted(stranded, "partition"));
         lines.push(Line::default().and(text, Tone::Bad));
     }
     let room = usize::from(area.height).saturating_sub(lines.len());
-    let mut counts = counts(world);
+    let mut counts = counts(state);
     while !counts.is_empty() {
         let line = counts.iter().fold(Line::plain(" "), |line, (text, tone)| line.and(text, *tone));
         let wrapped = line.wrapped(area.width, 1);
@@ -84,15 +86,15 @@ fn health(world: &ClusterState, area: Rect) -> Vec<Line> {
 }
 
 /// Returns the number of partitions by state, most important first. Each text remains on one line.
-fn counts(world: &ClusterState) -> Vec<(String, Tone)> {
-    let counts = world.counts;
+fn counts(cluster: &ClusterState) -> Vec<(String, Tone)> {
+    let counts = cluster.counts;
     let number = |count: usize| clock::count(count as i64);
     // An unknown number must not be shown as zero.
     let unknown = match counts.unknown_min {
         0 => String::new(),
         unknown => format!(" ({} unknown)", number(unknown)),
     };
-    let moving = world.moving.as_ref().and_then(|seen| seen.value.as_ref().ok()).map(Vec::len);
+    let moving = cluster.moving.as_ref().and_then(|seen| seen.value.as_ref().ok()).map(Vec::len);
     let marked = |count: usize, marks: &str| match count {
         0 => number(count),
         _ => format!("{} {marks}", number(count)),
@@ -121,7 +123,7 @@ fn counts(world: &ClusterState) -> Vec<(String, Tone)> {
     pieces.into_iter().map(|(text, tone)| (text.replace(' ', TIED) + TIED + " ", tone)).collect()
 }
 
-fn broker_lines(painter: &mut Painter<'_>, world: &ClusterState, area: Rect) {
+fn broker_lines(painter: &mut Painter<'_>, cluster: &ClusterState, area: Rect) {
     if area.height < 2 {
         return;
     }
@@ -137,18 +139,18 @@ fn broker_lines(painter: &mut Painter<'_>, world: &ClusterState, area: Rect) {
     };
     painter.text(area, 1, &head, painter.theme.part(Part::Head));
     let room = usize::from(area.height) - 2;
-    let mut all: Vec<_> = world.brokers().iter().collect();
+    let mut all: Vec<_> = cluster.brokers().iter().collect();
     // If not all brokers fit, those with problems come first.
-    let load = |id| world.loads.get(&id).copied().unwrap_or_default();
+    let load = |id| cluster.loads.get(&id).copied().unwrap_or_default();
     if all.len() > room {
-        let is_well = |broker: &Broker| brokers::state(world, broker).1 == Tone::Good;
+        let is_well = |broker: &Broker| brokers::state(cluster, broker).1 == Tone::Good;
         all.sort_by_key(|broker| (is_well(broker), -load(broker.id).lagging, broker.id));
     }
     let shown = if all.len() > room { room.saturating_sub(1) } else { room };
     for (row, broker) in all.iter().take(shown).enumerate() {
-        let (state, tone) = brokers::state(world, broker);
+        let (state, tone) = brokers::state(cluster, broker);
         let load = load(broker.id);
-        let lag = brokers::metadata_lag(world, broker.id).map_or("?".to_owned(), clock::count);
+        let lag = brokers::metadata_lag(cluster, broker.id).map_or("?".to_owned(), clock::count);
         let lagging = if load.lagging > 0 { Tone::Warn } else { Tone::Dim };
         let line = Line::plain(format!(" {:>4} ", broker.id))
             .and(format!("{:<8} ", state.text().unwrap_or_default()), tone)
@@ -169,15 +171,15 @@ fn broker_lines(painter: &mut Painter<'_>, world: &ClusterState, area: Rect) {
     }
 }
 
-fn quorum_lines(painter: &mut Painter<'_>, world: &ClusterState, area: Rect) {
+fn quorum_lines(painter: &mut Painter<'_>, cluster: &ClusterState, area: Rect) {
     let mut lines: Vec<Line> =
-        super::quorum::short(world).into_iter().flat_map(|line| line.wrapped(area.width, 1)).collect();
+        super::quorum::short(cluster).into_iter().flat_map(|line| line.wrapped(area.width, 1)).collect();
     let table = &quorum::QUORUM;
     let field = |id: &str, row| {
         let column = table.column(id).expect("the quorum's table has this column");
-        ((column.tone)(world, row), list::format_value(&(column.value)(world, row)))
+        ((column.tone)(cluster, row), list::format_value(&(column.value)(cluster, row)))
     };
-    for row in (table.rows)(world) {
+    for row in (table.rows)(cluster) {
         let (role, state) = (field("role", row), field("state", row));
         let text = format!(
             " {:>3} lag {:>4} fetch {:>5} ",
@@ -189,7 +191,7 @@ fn quorum_lines(painter: &mut Painter<'_>, world: &ClusterState, area: Rect) {
         lines.push(Line::plain(" ").and(initial, role.0).and(text, Tone::Plain).and(state.1, state.0));
     }
     // This line is the least important one, so it is omitted first.
-    lines.extend(super::quorum::high_watermark(world));
+    lines.extend(super::quorum::high_watermark(cluster));
     let body = layout::below(area, 1);
     let room = usize::from(body.height);
     if lines.len() > room && room > 0 {
@@ -200,8 +202,8 @@ fn quorum_lines(painter: &mut Painter<'_>, world: &ClusterState, area: Rect) {
     painter.lines(body, &lines, 0);
 }
 
-fn group_lines(painter: &mut Painter<'_>, world: &ClusterState, area: Rect) {
-    let Some(seen) = &world.groups else {
+fn group_lines(painter: &mut Painter<'_>, cluster: &ClusterState, area: Rect) {
+    let Some(seen) = &cluster.groups else {
         painter.text(area, 1, " loading", painter.theme.tone(Tone::Dim));
         return;
     };
@@ -209,7 +211,7 @@ fn group_lines(painter: &mut Painter<'_>, world: &ClusterState, area: Rect) {
     let all = &seen.value.0;
     let shown = if all.len() > room { room.saturating_sub(1) } else { room };
     for (row, group) in all.iter().take(shown).enumerate() {
-        let track = world.group_track(&group.id);
+        let track = cluster.group_track(&group.id);
         let total = track.map(GroupTrack::total).unwrap_or_default();
         let lag = total.exact().map_or_else(|| total.to_string(), clock::count);
         let trend = track.and_then(groups::trend).map_or("-", groups::Trend::word);
@@ -240,20 +242,22 @@ fn draw_worst_partitions(painter: &mut Painter<'_>, model: &Model, area: Rect) {
     };
     painter.title(area, &format!("Worst partitions: {count}{hidden} (enter opens, e explains)"));
     if list.rows.is_empty() {
-        let world = model.world();
-        let is_silent = |broker: &Broker| !broker.is_fenced && world.is_silent(broker.id);
-        let (text, tone) = match world.topics_as_of {
+        let cluster = model.cluster_state();
+        let is_silent = |broker: &Broker| !broker.is_fenced && cluster.is_silent(broker.id);
+        let (text, tone) = match cluster.topics_as_of {
             // Without a controller, no replica is removed from an ISR.
-            Some(_) if world.is_quorum_lost() => (" none when the quorum last answered", Tone::Warn),
-            Some(_) if world.brokers().iter().any(is_silent) => {
+            Some(_) if cluster.is_quorum_lost() => (" none when the quorum last answered", Tone::Warn),
+            Some(_) if cluster.brokers().iter().any(is_silent) => {
                 (" none reported, but a broker does not answer", Tone::Warn)
             }
-            Some(_) if world.diagnosis.hidden.topics.is_some() => (" none in the visible topics", Tone::Warn),
+            Some(_) if cluster.diagnosis.hidden.topics.is_some() => {
+                (" none in the visible topics", Tone::Warn)
+            }
             Some(_) => (" none: all partitions are online and in sync", Tone::Good),
             None => (" loading topics", Tone::Dim),
         };
         let mut lines = vec![Line::default().and(text, tone)];
-        let gaps = world.diagnosis.gaps();
+        let gaps = cluster.diagnosis.gaps();
         lines.extend(gaps.iter().flat_map(|gap| Line::dim(format!(" {gap}")).wrapped(body.width, 3)));
         for (row, line) in lines.iter().take(usize::from(body.height)).enumerate() {
             painter.line(body, row as u16, line);

@@ -3,7 +3,7 @@
 use ratatui::layout::Rect;
 
 use crate::event::EventTime;
-use crate::model::world::ClusterState;
+use crate::model::cluster_state::ClusterState;
 use crate::model::{Model, clock};
 use crate::snapshot::{Mode, Quorum};
 use crate::theme::Tone;
@@ -13,28 +13,28 @@ use super::painter::{Line, Painter};
 
 /// Draws the lines above the table of replicas.
 pub fn head(painter: &mut Painter<'_>, model: &Model, area: Rect) {
-    let lines = lines(model.world());
+    let lines = lines(model.cluster_state());
     for (row, line) in lines.iter().take(usize::from(area.height)).enumerate() {
         painter.line(area, row as u16, line);
     }
 }
 
 /// Returns the state of the quorum in three lines.
-pub fn lines(world: &ClusterState) -> Vec<Line> {
-    let Some(quorum) = world.known_quorum() else {
-        return without_quorum_data(world);
+pub fn lines(cluster: &ClusterState) -> Vec<Line> {
+    let Some(quorum) = cluster.known_quorum() else {
+        return without_quorum_data(cluster);
     };
-    let mut first = leader(world, quorum);
-    if let Some(term) = world.terms.front() {
-        first = first.and(format!("  since {}", world.zone.when(term.since)), Tone::Dim);
+    let mut first = leader(cluster, quorum);
+    if let Some(term) = cluster.terms.front() {
+        first = first.and(format!("  since {}", cluster.zone.when(term.since)), Tone::Dim);
     }
-    if let Some(before) = world.terms.get(1) {
+    if let Some(before) = cluster.terms.get(1) {
         let epoch = before.epoch.map_or("?".to_owned(), |epoch| epoch.to_string());
         let node = before.leader.map_or("none".to_owned(), |id| id.to_string());
         first = first.and(format!("  (before: {node}, epoch {epoch})"), Tone::Dim);
     }
     let mark = quorum.high_watermark.map_or("?".to_owned(), |mark| clock::count(mark.0));
-    let rate = world.quorum_marks.rate().map_or("?".to_owned(), |rate| format!("{}/s", clock::rate(rate)));
+    let rate = cluster.quorum_marks.rate().map_or("?".to_owned(), |rate| format!("{}/s", clock::rate(rate)));
     let leader_end =
         quorum.voters.iter().find(|voter| Some(voter.id) == quorum.leader).and_then(|voter| voter.end);
     let open = match (leader_end, quorum.high_watermark) {
@@ -42,32 +42,32 @@ pub fn lines(world: &ClusterState) -> Vec<Line> {
         _ => "?".to_owned(),
     };
     let second = Line::plain(format!(" high watermark {mark}  {rate}  uncommitted {open}"));
-    vec![first, second, margin(world)]
+    vec![first, second, margin(cluster)]
 }
 
 /// Returns shorter lines for a narrow pane.
-pub fn short(world: &ClusterState) -> Vec<Line> {
-    let Some(quorum) = world.known_quorum() else { return without_quorum_data(world) };
-    let since = world.terms.front().map_or(String::new(), |term| match term.since {
+pub fn short(cluster: &ClusterState) -> Vec<Line> {
+    let Some(quorum) = cluster.known_quorum() else { return without_quorum_data(cluster) };
+    let since = cluster.terms.front().map_or(String::new(), |term| match term.since {
         EventTime::Between(from, _) if from.0 <= 0 => String::new(),
-        when => format!("  since {}", world.zone.moment(when.latest(), world.now)),
+        when => format!("  since {}", cluster.zone.moment(when.latest(), cluster.now)),
     });
-    vec![leader(world, quorum).and(since, Tone::Plain), margin(world)]
+    vec![leader(cluster, quorum).and(since, Tone::Plain), margin(cluster)]
 }
 
 /// Returns the high watermark of the metadata log and its growth rate.
-pub fn high_watermark(world: &ClusterState) -> Option<Line> {
-    let mark = world.known_quorum()?.high_watermark?;
-    let rate = world.quorum_marks.rate().map_or("?".to_owned(), clock::rate);
+pub fn high_watermark(cluster: &ClusterState) -> Option<Line> {
+    let mark = cluster.known_quorum()?.high_watermark?;
+    let rate = cluster.quorum_marks.rate().map_or("?".to_owned(), clock::rate);
     Some(Line::plain(format!(" high watermark {}  {rate}/s", clock::count(mark.0))))
 }
 
 /// Returns the active controller and its epoch. If the quorum does not respond, returns the last known one.
-fn leader(world: &ClusterState, quorum: &Quorum) -> Line {
+fn leader(cluster: &ClusterState, quorum: &Quorum) -> Line {
     let leader = quorum.leader.map_or("none !!!".to_owned(), |id| id.to_string());
     let epoch = quorum.epoch.map_or("?".to_owned(), |epoch| epoch.to_string());
     let line = Line::plain(" Active controller ");
-    let line = match world.is_quorum_lost() {
+    let line = match cluster.is_quorum_lost() {
         false => line.and(leader, Tone::Leader),
         true => line.and("? !!!", Tone::Bad).and(format!("  last {leader}"), Tone::Plain),
     };
@@ -75,12 +75,12 @@ fn leader(world: &ClusterState, quorum: &Quorum) -> Line {
 }
 
 /// Returns the number of controller failures that the quorum tolerates.
-pub fn margin(world: &ClusterState) -> Line {
-    let Some(margin) = why::margin(world) else {
+pub fn margin(cluster: &ClusterState) -> Line {
+    let Some(margin) = why::margin(cluster) else {
         return Line::dim(" unknown whether other controllers can take over");
     };
     // Controllers that are not brokers cannot be polled individually.
-    if world.is_quorum_lost() && margin.can_fail().is_some() {
+    if cluster.is_quorum_lost() && margin.can_fail().is_some() {
         return no_answer();
     }
     let line = Line::plain(format!(" {} of {} in sync: ", margin.current(), margin.voters));
@@ -103,9 +103,9 @@ fn no_answer() -> Line {
 }
 
 /// Describes a cluster without quorum data.
-fn without_quorum_data(world: &ClusterState) -> Vec<Line> {
-    let cluster = world.cluster.as_ref().map(|seen| &seen.value);
-    match (world.quorum.as_ref().map(|seen| &seen.value), cluster) {
+fn without_quorum_data(state: &ClusterState) -> Vec<Line> {
+    let cluster = state.cluster.as_ref().map(|seen| &seen.value);
+    match (state.quorum.as_ref().map(|seen| &seen.value), cluster) {
         (_, Some(cluster)) if cluster.mode == Some(Mode::ZooKeeper) => {
             let controller =
                 cluster.zookeeper_controller.map_or("unknown".to_owned(), |id| format!("broker {id}"));
@@ -114,7 +114,7 @@ fn without_quorum_data(world: &ClusterState) -> Vec<Line> {
                 Line::dim(" its epoch is not available"),
             ]
         }
-        _ if world.is_quorum_lost() => vec![no_answer()],
+        _ if state.is_quorum_lost() => vec![no_answer()],
         (Some(Err(gap)), _) => vec![Line::plain(format!(" unknown: {gap}"))],
         _ => vec![Line::dim(" loading")],
     }

@@ -2,8 +2,8 @@
 
 use kr_client::admin::TopicPartition;
 
+use crate::model::cluster_state::ClusterState;
 use crate::model::records::DisplayedRecord;
-use crate::model::world::ClusterState;
 use crate::model::{Model, clock};
 use crate::theme::{Part, Tone};
 
@@ -11,8 +11,8 @@ use super::painter::Line;
 
 /// Returns the title and lines of the page.
 pub fn of(model: &Model, partition: &TopicPartition, width: u16) -> (String, Vec<Line>) {
-    let world = model.world();
-    let Some(page) = world.records.as_ref().filter(|page| page.topic_partition == *partition) else {
+    let cluster = model.cluster_state();
+    let Some(page) = cluster.records.as_ref().filter(|page| page.topic_partition == *partition) else {
         return (format!("{partition}: records"), vec![Line::dim(" reading")]);
     };
     let records = match &page.records {
@@ -32,7 +32,7 @@ pub fn of(model: &Model, partition: &TopicPartition, width: u16) -> (String, Vec
     let mut lines =
         vec![Line::default().part(format!(" {:>12}  {:<12}  key  value", "offset", "time"), Part::Head)];
     for record in records.iter().rev() {
-        let line = line(world, record);
+        let line = line(cluster, record);
         if model.is_zoomed {
             lines.extend(line.wrapped(width, 4));
         } else {
@@ -45,8 +45,8 @@ pub fn of(model: &Model, partition: &TopicPartition, width: u16) -> (String, Vec
     (title, lines)
 }
 
-fn line(world: &ClusterState, record: &DisplayedRecord) -> Line {
-    let at = record.at.map_or("-".to_owned(), |at| world.zone.moment(at, world.now));
+fn line(cluster: &ClusterState, record: &DisplayedRecord) -> Line {
+    let at = record.at.map_or("-".to_owned(), |at| cluster.zone.moment(at, cluster.now));
     let (key, key_tone) = match &record.key {
         Some(key) => (key.to_string(), Tone::Note),
         None => ("-".to_owned(), Tone::Dim),

@@ -6,7 +6,7 @@ use kr_client::admin::TopicPartition;
 use kr_wire::ids::NodeId;
 
 use crate::model::clock;
-use crate::model::world::ClusterState;
+use crate::model::cluster_state::ClusterState;
 use crate::snapshot::Partition;
 use crate::theme::{Part, Tone};
 
@@ -14,7 +14,7 @@ use super::painter::Line;
 
 /// Returns the headings and a line per replica. Without enough room, the columns on the right are omitted.
 pub fn lines(
-    world: &ClusterState,
+    cluster: &ClusterState,
     topic_partition: &TopicPartition,
     partition: &Partition<'_>,
     width: u16,
@@ -30,13 +30,13 @@ pub fn lines(
     }
     let mut lines = vec![Line::default().part(head, Part::Head)];
     for id in partition.replicas {
-        lines.push(line(world, topic_partition, partition, *id, has_rate, has_size));
+        lines.push(line(cluster, topic_partition, partition, *id, has_rate, has_size));
     }
     lines
 }
 
 fn line(
-    world: &ClusterState,
+    cluster: &ClusterState,
     topic_partition: &TopicPartition,
     partition: &Partition<'_>,
     id: NodeId,
@@ -45,16 +45,16 @@ fn line(
 ) -> Line {
     let is_leader = partition.leader == Some(id);
     let in_isr = partition.isr.contains(&id);
-    let ends = world.ends.get(topic_partition).map(|track| &track.latest.value.ends);
+    let ends = cluster.ends.get(topic_partition).map(|track| &track.latest.value.ends);
     let end = ends.and_then(|ends| ends.iter().find(|(node, _)| *node == id)).map(|(_, end)| end);
     let end_text = match end {
         Some(Ok(end)) => clock::count(end.0),
         Some(Err(_)) => "?".to_owned(),
         None => "-".to_owned(),
     };
-    let behind = world.behind(topic_partition, id).filter(|_| !is_leader);
+    let behind = cluster.behind(topic_partition, id).filter(|_| !is_leader);
     let behind_text = behind.map_or("-".to_owned(), clock::count);
-    let rate = |node: NodeId| world.ends.get(topic_partition)?.samples.get(&node)?.rate();
+    let rate = |node: NodeId| cluster.ends.get(topic_partition)?.samples.get(&node)?.rate();
     let role = if is_leader { ("leader", Tone::Leader) } else { ("follower", Tone::Plain) };
     let sync = if in_isr { ("yes", Tone::Good) } else { ("NO !", Tone::Warn) };
     let mut line = Line::plain(format!(" {id:>4}  "))
@@ -67,7 +67,7 @@ fn line(
         line = line.and(format!(" {rate_text:>9} {left:>9}"), Tone::Plain);
     }
     if has_size {
-        let size = world.size(topic_partition, id).map_or("-".to_owned(), clock::bytes);
+        let size = cluster.size(topic_partition, id).map_or("-".to_owned(), clock::bytes);
         line = line.and(format!(" {size:>9}"), Tone::Plain);
     }
     if let Some(Err(gap)) = end {
@@ -92,8 +92,8 @@ fn catch_up(behind: Option<i64>, own: Option<f64>, leader: Option<f64>) -> Strin
 }
 
 /// Leader epochs of a partition, newest first.
-pub fn epochs(world: &ClusterState, partition: &TopicPartition) -> Vec<Line> {
-    let Some(history) = world.epochs.get(partition) else {
+pub fn epochs(cluster: &ClusterState, partition: &TopicPartition) -> Vec<Line> {
+    let Some(history) = cluster.epochs.get(partition) else {
         return vec![Line::dim(" not loaded yet: press h")];
     };
     let epochs = match &history.value.epochs {
@@ -105,7 +105,7 @@ pub fn epochs(world: &ClusterState, partition: &TopicPartition) -> Vec<Line> {
         "epoch", "leader", "start offset", "first batch"
     );
     let mut lines = vec![Line::default().part(head, Part::Head)];
-    let now = world.partition(partition);
+    let now = cluster.partition(partition);
     for start in epochs {
         // The current leader is known even if the source of the epoch does not include it.
         let own = now.as_ref().filter(|now| now.epoch == Some(start.epoch)).and_then(|now| now.leader);
@@ -114,7 +114,7 @@ pub fn epochs(world: &ClusterState, partition: &TopicPartition) -> Vec<Line> {
             Ok(offset) => clock::count(offset.0),
             Err(_) => "?".to_owned(),
         };
-        let at = start.at.map_or("?".to_owned(), |at| world.zone.moment(at, world.now));
+        let at = start.at.map_or("?".to_owned(), |at| cluster.zone.moment(at, cluster.now));
         let epoch = start.epoch;
         lines.push(
             Line::plain(format!(" {epoch:>5}  "))

@@ -9,7 +9,7 @@ use kr_client::health::Confidence;
 use kr_wire::ids::NodeId;
 
 use crate::event::{Change, Event, EventTime};
-use crate::model::world::ClusterState;
+use crate::model::cluster_state::ClusterState;
 use crate::snapshot::Reachability;
 
 pub use partition::{blast, explain, findings, next_failure};
@@ -50,24 +50,24 @@ impl Evidence {
 }
 
 /// Returns the event by which the broker was fenced, if it has not been unfenced since.
-fn fence_of(world: &ClusterState, id: NodeId) -> Option<&Event> {
+fn fence_of(cluster: &ClusterState, id: NodeId) -> Option<&Event> {
     let is_wanted = |event: &&Event| matches!(event.change, Change::Fence(_) | Change::Unfence(_));
-    world.registration_events(id).find(is_wanted).filter(|last| matches!(last.change, Change::Fence(_)))
+    cluster.registration_events(id).find(is_wanted).filter(|last| matches!(last.change, Change::Fence(_)))
 }
 
 /// Returns the controlled shutdown that preceded a fence, in which the broker handed over its leaderships. Only the
 /// metadata log contains it.
-fn shutdown_before<'a>(world: &'a ClusterState, fence: &Event) -> Option<&'a Event> {
+fn shutdown_before<'a>(cluster: &'a ClusterState, fence: &Event) -> Option<&'a Event> {
     let Change::Fence(fenced) = &fence.change else { return None };
-    let before = world.registration_events(fenced.broker).skip_while(|event| *event != fence).nth(1)?;
+    let before = cluster.registration_events(fenced.broker).skip_while(|event| *event != fence).nth(1)?;
     matches!(&before.change, Change::Shutdown(shut) if shut.epoch == fenced.epoch).then_some(before)
 }
 
 /// Result of a connection attempt to a broker, and the conclusion for its process.
-fn reach_of(world: &ClusterState, id: NodeId) -> Option<(Evidence, &'static str)> {
-    let seen = world.reach.get(&id)?;
+fn reach_of(cluster: &ClusterState, id: NodeId) -> Option<(Evidence, &'static str)> {
+    let seen = cluster.reach.get(&id)?;
     let address =
-        world.broker(id).map_or_else(|| format!("broker {id}"), |broker| broker.address.to_string());
+        cluster.broker(id).map_or_else(|| format!("broker {id}"), |broker| broker.address.to_string());
     let span = crate::model::clock::span;
     let (found, follows) = match &seen.value {
         Reachability::Answers(took) => (

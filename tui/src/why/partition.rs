@@ -8,33 +8,34 @@ use kr_wire::ids::NodeId;
 
 use crate::event::{Change, Event, EventKind};
 use crate::model::clock;
+use crate::model::cluster_state::ClusterState;
 use crate::model::health::Health;
 use crate::model::scope::Scope;
 use crate::model::words::ids;
-use crate::model::world::ClusterState;
 use crate::snapshot::{Partition, Reachability, Source};
 
 use super::{Confidence, Evidence, Explanation, fence_of, reach_of, shutdown_before};
 
 /// Returns explanations of a partition's state, most certain first. Empty for a healthy partition.
-pub fn explain(world: &ClusterState, topic_partition: &TopicPartition) -> Vec<Explanation> {
-    let (Some(partition), Some(health)) = (world.partition(topic_partition), world.health(topic_partition))
+pub fn explain(cluster: &ClusterState, topic_partition: &TopicPartition) -> Vec<Explanation> {
+    let (Some(partition), Some(health)) =
+        (cluster.partition(topic_partition), cluster.health(topic_partition))
     else {
         return Vec::new();
     };
     let mut explanations = Vec::new();
-    explanations.extend(reassignment(world, topic_partition, &partition));
-    explanations.extend(impossible_min(world, topic_partition, &partition));
+    explanations.extend(reassignment(cluster, topic_partition, &partition));
+    explanations.extend(impossible_min(cluster, topic_partition, &partition));
     explanations.extend(
-        findings(world, topic_partition)
+        findings(cluster, topic_partition)
             .iter()
-            .map(|finding| cause(world, topic_partition, &partition, finding)),
+            .map(|finding| cause(cluster, topic_partition, &partition, finding)),
     );
     let blocking =
-        world.diagnosis.transactions.found.iter().filter(|found| found.topic_partition == *topic_partition);
+        cluster.diagnosis.transactions.found.iter().filter(|found| found.topic_partition == *topic_partition);
     explanations.extend(blocking.map(transaction));
     if health == Health::NotPreferred {
-        explanations.push(not_preferred(world, topic_partition, &partition));
+        explanations.push(not_preferred(cluster, topic_partition, &partition));
     }
     // The reason for a missing leader comes first.
     explanations.sort_by_key(|explanation| (explanation.rule != "R1", explanation.confidence));
@@ -42,51 +43,53 @@ pub fn explain(world: &ClusterState, topic_partition: &TopicPartition) -> Vec<Ex
 }
 
 /// Returns why a partition has no leader, and why replicas are not in sync. All commands use the same rules.
-pub fn findings(world: &ClusterState, topic_partition: &TopicPartition) -> Vec<Finding> {
-    let Some(partition) = world.partition(topic_partition) else { return Vec::new() };
-    let adding = world.reassignment(topic_partition).map_or(&[][..], |moving| &moving.adding);
+pub fn findings(cluster: &ClusterState, topic_partition: &TopicPartition) -> Vec<Finding> {
+    let Some(partition) = cluster.partition(topic_partition) else { return Vec::new() };
+    let adding = cluster.reassignment(topic_partition).map_or(&[][..], |moving| &moving.adding);
     let (leader, replicas, isr) = (partition.leader, partition.replicas, partition.isr);
     let replication = Replication { leader, replicas, isr, adding };
-    let elr = world.elr.get(topic_partition).and_then(|seen| seen.value.eligible.as_ref().ok());
-    health::diagnose(replication, elr.map(Vec::as_slice), |id| facts(world, topic_partition, &partition, id))
+    let elr = cluster.elr.get(topic_partition).and_then(|seen| seen.value.eligible.as_ref().ok());
+    health::diagnose(replication, elr.map(Vec::as_slice), |id| {
+        facts(cluster, topic_partition, &partition, id)
+    })
 }
 
 /// Returns the facts about the replica on a broker.
 fn facts(
-    world: &ClusterState,
+    cluster: &ClusterState,
     topic_partition: &TopicPartition,
     partition: &Partition<'_>,
     id: NodeId,
 ) -> ReplicaFacts {
-    let rate = |node: NodeId| world.ends.get(topic_partition)?.samples.get(&node)?.rate();
+    let rate = |node: NodeId| cluster.ends.get(topic_partition)?.samples.get(&node)?.rate();
     let of_leader = partition.leader.and_then(rate).unwrap_or(0.0);
     let own = rate(id);
     ReplicaFacts {
-        broker: broker_state(world, id),
+        broker: broker_state(cluster, id),
         is_offline: partition.offline.contains(&id),
-        behind: world.behind(topic_partition, id),
+        behind: cluster.behind(topic_partition, id),
         gain: own.map(|own| own - of_leader),
         is_copying: own.is_some_and(|own| own > 0.01),
         ..ReplicaFacts::default()
     }
 }
 
-fn broker_state(world: &ClusterState, id: NodeId) -> BrokerState {
-    let fence = fence_of(world, id);
-    match world.broker(id) {
-        _ if fence.is_some_and(|fence| shutdown_before(world, fence).is_some()) => BrokerState::ShutDown,
+fn broker_state(state: &ClusterState, id: NodeId) -> BrokerState {
+    let fence = fence_of(state, id);
+    match state.broker(id) {
+        _ if fence.is_some_and(|fence| shutdown_before(state, fence).is_some()) => BrokerState::ShutDown,
         _ if fence.is_some() => BrokerState::Fenced,
-        _ if world.cluster.is_none() => BrokerState::Unknown,
+        _ if state.cluster.is_none() => BrokerState::Unknown,
         None => BrokerState::Missing,
         Some(broker) if broker.is_fenced => BrokerState::Fenced,
-        Some(_) if world.is_silent(id) => BrokerState::Silent(String::new()),
+        Some(_) if state.is_silent(id) => BrokerState::Silent(String::new()),
         Some(_) => BrokerState::Up,
     }
 }
 
 /// Adds the evidence to a finding.
 fn cause(
-    world: &ClusterState,
+    cluster: &ClusterState,
     topic_partition: &TopicPartition,
     partition: &Partition<'_>,
     finding: &Finding,
@@ -94,9 +97,9 @@ fn cause(
     let scope = Scope::Partition(topic_partition.clone());
     let (rule, evidence) = match (&finding.cause, finding.broker) {
         (Cause::NoLeader(candidates), _) => {
-            ("R1", offline(world, partition, candidates.can_lead.as_deref().unwrap_or_default()))
+            ("R1", offline(cluster, partition, candidates.can_lead.as_deref().unwrap_or_default()))
         }
-        (Cause::Broker(_), Some(id)) => ("R2", fenced(world, id, shrink_of(world, &scope, id))),
+        (Cause::Broker(_), Some(id)) => ("R2", fenced(cluster, id, shrink_of(cluster, &scope, id))),
         (Cause::FallingBehind { .. } | Cause::Throttled { .. }, _) => ("R3", Vec::new()),
         (Cause::CatchingUp { .. } | Cause::CaughtUp, _) => ("R4", Vec::new()),
         (Cause::NotFetching { .. } | Cause::Failed(_), _) => ("R5", Vec::new()),
@@ -112,26 +115,26 @@ fn cause(
     match (rule, finding.broker) {
         ("R1", _) => explanation.next.extend(finding.last_resort().map(str::to_owned)),
         ("R2", Some(id)) => {
-            if let Some((_, follows)) = reach_of(world, id) {
+            if let Some((_, follows)) = reach_of(cluster, id) {
                 explanation.conclusion = format!("{}; {follows}", explanation.conclusion);
             }
-            if let Some(next) = next_for_process(world, id) {
+            if let Some(next) = next_for_process(cluster, id) {
                 explanation.next = vec![next];
             }
             // Only a leader can copy the replica to another broker.
-            if is_down(world, id) && partition.leader.is_some() {
+            if is_down(cluster, id) && partition.leader.is_some() {
                 explanation.next.push(format!("or move its replicas: kr reassign plan drain {id}"));
             }
         }
-        (_, Some(id)) => explanation.evidence = lagging(world, topic_partition, partition, id),
+        (_, Some(id)) => explanation.evidence = lagging(cluster, topic_partition, partition, id),
         _ => {}
     }
     explanation
 }
 
 /// Returns the next step for a broker that is out of service, if a connection attempt has shown the state of its process.
-fn next_for_process(world: &ClusterState, id: NodeId) -> Option<String> {
-    match world.reach.get(&id).filter(|_| is_down(world, id))?.value {
+fn next_for_process(cluster: &ClusterState, id: NodeId) -> Option<String> {
+    match cluster.reach.get(&id).filter(|_| is_down(cluster, id))?.value {
         Reachability::Refused => Some(format!("start broker {id}")),
         Reachability::Answers(_) => Some(format!("check the link from broker {id} to the controller")),
         Reachability::Stuck(_) => Some(format!("check the process and the disks of broker {id}")),
@@ -151,7 +154,7 @@ fn transaction(found: &BlockingTransaction) -> Explanation {
 }
 
 /// Returns the evidence for R1: the partition has no leader.
-fn offline(world: &ClusterState, partition: &Partition<'_>, can_lead: &[NodeId]) -> Vec<Evidence> {
+fn offline(cluster: &ClusterState, partition: &Partition<'_>, can_lead: &[NodeId]) -> Vec<Evidence> {
     let mut evidence = vec![Evidence::now(format!(
         "no leader; ISR {}, replicas {}",
         ids(partition.isr),
@@ -163,18 +166,18 @@ fn offline(world: &ClusterState, partition: &Partition<'_>, can_lead: &[NodeId])
             ids(can_lead)
         )));
     }
-    for id in can_lead.iter().filter(|id| is_down(world, **id)) {
-        if let Some(event) = fence_of(world, *id) {
+    for id in can_lead.iter().filter(|id| is_down(cluster, **id)) {
+        if let Some(event) = fence_of(cluster, *id) {
             evidence.push(Evidence::at(event.when, format!("broker {id} was fenced")));
         }
-        evidence.extend(reach_of(world, *id).map(|(evidence, _)| evidence));
+        evidence.extend(reach_of(cluster, *id).map(|(evidence, _)| evidence));
     }
     evidence
 }
 
 /// Returns the event by which a replica left the ISR.
-fn shrink_of<'a>(world: &'a ClusterState, scope: &'a Scope, id: NodeId) -> Option<&'a Event> {
-    world.events_about(scope).find(|event| match &event.change {
+fn shrink_of<'a>(cluster: &'a ClusterState, scope: &'a Scope, id: NodeId) -> Option<&'a Event> {
+    cluster.events_about(scope).find(|event| match &event.change {
         Change::IsrShrink(isr) => isr.from.contains(&id) && !isr.to.contains(&id),
         _ => false,
     })
@@ -183,18 +186,18 @@ fn shrink_of<'a>(world: &'a ClusterState, scope: &'a Scope, id: NodeId) -> Optio
 /// Returns the evidence for a lagging replica on a live broker: R3 too slow, R4 catching up, R5 not fetching, R0
 /// unknown.
 fn lagging(
-    world: &ClusterState,
+    cluster: &ClusterState,
     topic_partition: &TopicPartition,
     partition: &Partition<'_>,
     id: NodeId,
 ) -> Vec<Evidence> {
     let scope = Scope::Partition(topic_partition.clone());
-    let shrink = shrink_of(world, &scope, id);
+    let shrink = shrink_of(cluster, &scope, id);
     let left =
         |event: &Event| Evidence::at(event.when, format!("broker {id} left the ISR without being fenced"));
     let mut evidence: Vec<Evidence> = shrink.map(left).into_iter().collect();
-    let rate = |node: NodeId| world.ends.get(topic_partition)?.samples.get(&node)?.rate();
-    evidence.push(Evidence::now(match (world.behind(topic_partition, id), rate(id)) {
+    let rate = |node: NodeId| cluster.ends.get(topic_partition)?.samples.get(&node)?.rate();
+    evidence.push(Evidence::now(match (cluster.behind(topic_partition, id), rate(id)) {
         (None, _) => "its log end offset is not known yet".to_owned(),
         (Some(behind), None) => {
             format!("it is {} behind; its rate is not known yet", clock::counted(behind, "record"))
@@ -210,14 +213,14 @@ fn lagging(
 }
 
 /// Returns the evidence for R2: the replica's broker is fenced.
-fn fenced(world: &ClusterState, id: NodeId, shrink: Option<&Event>) -> Vec<Evidence> {
+fn fenced(cluster: &ClusterState, id: NodeId, shrink: Option<&Event>) -> Vec<Evidence> {
     let mut evidence = Vec::new();
-    let fence = fence_of(world, id);
-    let shutdown = fence.and_then(|fence| shutdown_before(world, fence));
+    let fence = fence_of(cluster, id);
+    let shutdown = fence.and_then(|fence| shutdown_before(cluster, fence));
     match fence {
         Some(fence) => {
             let came_with = |kind| {
-                world.event_groups.iter().rev().any(|event_group| event_group.has_batch_of(fence, kind))
+                cluster.event_groups.iter().rev().any(|event_group| event_group.has_batch_of(fence, kind))
             };
             let is_exact = fence.source == Source::MetadataLog;
             let cause = if shutdown.is_some() {
@@ -240,7 +243,7 @@ fn fenced(world: &ClusterState, id: NodeId, shrink: Option<&Event>) -> Vec<Evide
             if let Some(shrink) = shrink
                 && let Some(cause) = causes.find(|cause| cause.batch == shrink.batch)
             {
-                let alike = world
+                let alike = cluster
                     .event_groups
                     .iter()
                     .rev()
@@ -251,22 +254,22 @@ fn fenced(world: &ClusterState, id: NodeId, shrink: Option<&Event>) -> Vec<Evide
                 evidence.push(Evidence::at(shrink.when, text));
             }
         }
-        None => evidence.push(Evidence::now(match world.broker(id) {
+        None => evidence.push(Evidence::now(match cluster.broker(id) {
             Some(broker) if broker.is_fenced => format!("broker {id} was fenced before kr started"),
             Some(_) => format!("broker {id} is not fenced, but does not answer this machine"),
             None => format!("the cluster does not list broker {id}"),
         })),
     }
-    evidence.extend(reach_of(world, id).map(|(evidence, _)| evidence));
-    evidence.extend(common_cause(world, id));
+    evidence.extend(reach_of(cluster, id).map(|(evidence, _)| evidence));
+    evidence.extend(common_cause(cluster, id));
     evidence
 }
 
 /// Returns evidence if all under-replicated partitions lack the same broker.
-fn common_cause(world: &ClusterState, id: NodeId) -> Option<Evidence> {
-    let total = world.counts.under_replicated;
-    let mine = world.loads.get(&id).map_or(0, |load| load.lagging);
-    let missed = world.loads.values().filter(|load| load.lagging > 0).count();
+fn common_cause(cluster: &ClusterState, id: NodeId) -> Option<Evidence> {
+    let total = cluster.counts.under_replicated;
+    let mine = cluster.loads.get(&id).map_or(0, |load| load.lagging);
+    let missed = cluster.loads.values().filter(|load| load.lagging > 0).count();
     let is_alone = missed == 1;
     let count = clock::count(total as i64);
     Some(Evidence::now(if is_alone {
@@ -282,11 +285,11 @@ fn common_cause(world: &ClusterState, id: NodeId) -> Option<Evidence> {
 
 /// Explains R6: replicas are being reassigned.
 fn reassignment(
-    world: &ClusterState,
+    cluster: &ClusterState,
     topic_partition: &TopicPartition,
     partition: &Partition<'_>,
 ) -> Option<Explanation> {
-    let moving = world.reassignment(topic_partition)?;
+    let moving = cluster.reassignment(topic_partition)?;
     let mut evidence = vec![Evidence::now(format!(
         "a reassignment is in progress: adding {}, removing {}",
         ids(&moving.adding),
@@ -295,12 +298,12 @@ fn reassignment(
     let copying: Vec<NodeId> =
         moving.adding.iter().filter(|id| !partition.isr.contains(id)).copied().collect();
     for id in &copying {
-        if let Some(behind) = world.behind(topic_partition, *id) {
+        if let Some(behind) = cluster.behind(topic_partition, *id) {
             let text = format!("broker {id} still has {} to copy", clock::counted(behind, "record"));
             evidence.push(Evidence::now(text));
         }
     }
-    let down: Vec<NodeId> = copying.into_iter().filter(|id| is_down(world, *id)).collect();
+    let down: Vec<NodeId> = copying.into_iter().filter(|id| is_down(cluster, *id)).collect();
     let conclusion = match &down[..] {
         [] => "new replicas join the ISR when they have caught up; until then they do not count as missing"
             .to_owned(),
@@ -316,11 +319,11 @@ fn reassignment(
 
 /// Explains R7: `min.insync.replicas` can never be reached.
 fn impossible_min(
-    world: &ClusterState,
+    cluster: &ClusterState,
     topic_partition: &TopicPartition,
     partition: &Partition<'_>,
 ) -> Option<Explanation> {
-    let min = world.min_isr(topic_partition)?;
+    let min = cluster.min_isr(topic_partition)?;
     let replicas = partition.replicas.len();
     (min as usize > replicas).then(|| Explanation {
         rule: "R7",
@@ -339,20 +342,20 @@ fn impossible_min(
 
 /// Explains R8: the preferred replica is not the leader.
 fn not_preferred(
-    world: &ClusterState,
+    cluster: &ClusterState,
     topic_partition: &TopicPartition,
     partition: &Partition<'_>,
 ) -> Explanation {
     let preferred = partition.replicas.first().copied();
     let mut evidence = Vec::new();
     let scope = Scope::Partition(topic_partition.clone());
-    let moved = world
+    let moved = cluster
         .events_about(&scope)
         .find(|event| matches!(&event.change, Change::Leader { from, .. } if *from == preferred));
     if let (Some(event), Some(id)) = (moved, preferred) {
         evidence.push(Evidence::at(event.when, format!("broker {id} lost the leadership")));
         if let Some(fence) =
-            world.registration_events(id).find(|event| matches!(event.change, Change::Fence(_)))
+            cluster.registration_events(id).find(|event| matches!(event.change, Change::Fence(_)))
         {
             evidence.push(Evidence::at(fence.when, format!("broker {id} was fenced")));
         }
@@ -371,8 +374,8 @@ fn not_preferred(
 }
 
 /// Returns true if a broker is fenced or not registered as alive.
-fn is_down(world: &ClusterState, id: NodeId) -> bool {
-    world.cluster.is_some() && world.broker(id).is_none_or(|broker| broker.is_fenced)
+fn is_down(state: &ClusterState, id: NodeId) -> bool {
+    state.cluster.is_some() && state.broker(id).is_none_or(|broker| broker.is_fenced)
 }
 
 /// Number of partitions that the loss of a broker would affect.
@@ -389,21 +392,21 @@ pub struct BrokerLossImpact {
 }
 
 /// Returns the effect of losing a broker now, with the current ISRs and without unclean elections.
-pub fn blast(world: &ClusterState, id: NodeId) -> BrokerLossImpact {
-    let load = world.loads.get(&id).copied().unwrap_or_default();
+pub fn blast(cluster: &ClusterState, id: NodeId) -> BrokerLossImpact {
+    let load = cluster.loads.get(&id).copied().unwrap_or_default();
     let leaders = load.leads - load.alone;
     BrokerLossImpact { leaders, under_min: load.at_min, offline: load.alone, unknown: load.unknown_min }
 }
 
 /// Describes the effect of one more failure on a partition, or of those that have already happened.
-pub fn next_failure(world: &ClusterState, topic_partition: &TopicPartition) -> Option<String> {
-    let partition = world.partition(topic_partition)?;
+pub fn next_failure(cluster: &ClusterState, topic_partition: &TopicPartition) -> Option<String> {
+    let partition = cluster.partition(topic_partition)?;
     if partition.leader.is_none() {
         return Some("offline: it can be neither read nor written".to_owned());
     }
     let in_sync = partition.isr.len() as i64;
     let isr = ids(partition.isr);
-    let Some(min) = world.min_isr(topic_partition).map(i64::from) else {
+    let Some(min) = cluster.min_isr(topic_partition).map(i64::from) else {
         return Some(match in_sync {
             1 => format!("if broker {isr} fails, it goes offline"),
             _ => format!("{in_sync} in sync; min.insync.replicas is not known yet"),

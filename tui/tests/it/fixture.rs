@@ -10,8 +10,8 @@ use kr_client::admin::TopicPartition;
 use kr_tui::act::{ChangeRequest, Fault};
 use kr_tui::commands::parse_key;
 use kr_tui::event::{BrokerChange, Change, Event, EventTime, IsrChange};
+use kr_tui::model::cluster_state::ClusterState;
 use kr_tui::model::lab::Node;
-use kr_tui::model::world::ClusterState;
 use kr_tui::model::{Model, Settings};
 use kr_tui::msg::{Cmd, Msg, PlaybackRequest};
 use kr_tui::probe::ledger::Counts;
@@ -59,8 +59,11 @@ impl Robot {
             ..Settings::default()
         };
         let model = Model::new(settings, theme(palette), ClusterState::default());
-        let screen_state =
-            ScreenState { settings: model.settings.clone(), size: model.size, world: (*model.live).clone() };
+        let screen_state = ScreenState {
+            settings: model.settings.clone(),
+            size: model.size,
+            cluster_state: (*model.live).clone(),
+        };
         let buffer = RecordingBuffer::new(usize::MAX, screen_state);
         let mut robot = Self { model, wanted: Vec::new(), buffer, clock: NOW };
         robot.tell(Msg::Resize { columns, rows });

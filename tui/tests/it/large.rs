@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use kr_client::admin::TopicPartition;
 use kr_tui::event::{BrokerChange, Change, Event, EventTime, IsrChange};
-use kr_tui::model::world::ClusterState;
+use kr_tui::model::cluster_state::ClusterState;
 use kr_tui::model::{Model, Settings};
 use kr_tui::msg::Msg;
 use kr_tui::snapshot::{

@@ -22,7 +22,7 @@ const METADATA: i16 = 3;
 async fn ten_thousand_topics_are_polled_within_the_budget() {
     let cluster = FakeCluster::start(3);
     for number in 0..10_000 {
-        cluster.world().add_topic(&format!("events.stream-{number:05}"), 10);
+        cluster.state().add_topic(&format!("events.stream-{number:05}"), 10);
     }
     let mut client = Options::default();
     client.set_bootstrap(&cluster.bootstrap()).unwrap();

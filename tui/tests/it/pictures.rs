@@ -34,7 +34,7 @@ fn record() {
     let settings = robot.model.settings.clone();
     let mut buffer = RecordingBuffer::new(
         usize::MAX,
-        ScreenState { settings, size: SIZE, world: (*robot.model.live).clone() },
+        ScreenState { settings, size: SIZE, cluster_state: (*robot.model.live).clone() },
     );
     buffer.keep_fresh(true);
     for (at, msg) in (NOW.0..).map(Time).zip(script()) {

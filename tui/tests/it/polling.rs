@@ -85,7 +85,7 @@ pub fn respond(seen: &Seen<'_>, response: ResponseKind) -> Reply {
 #[tokio::test]
 async fn leader_change_is_an_event_with_an_interval() {
     let cluster = FakeCluster::start(2);
-    cluster.world().add_topic("t", 2);
+    cluster.state().add_topic("t", 2);
     let mut polled = poll(&cluster.bootstrap());
     let topics = polled
         .observed("all topics", |seen| match seen {
@@ -96,8 +96,8 @@ async fn leader_change_is_an_event_with_an_interval() {
     assert!(topics.is_complete);
     assert_eq!(topics.topics[0].len(), 2);
     {
-        let mut world = cluster.world();
-        let partition = world.partition("t", 1);
+        let mut state = cluster.state();
+        let partition = state.partition("t", 1);
         (partition.leader, partition.epoch) = (1, 4);
         partition.isr = vec![1];
     }
@@ -130,7 +130,7 @@ async fn unreachable_cluster_is_reported_and_found_when_it_returns() {
 #[tokio::test]
 async fn denied_access_to_the_quorum_does_not_affect_other_polls() {
     let cluster = FakeCluster::start(1);
-    cluster.world().add_topic("t", 1);
+    cluster.state().add_topic("t", 1);
     cluster.script(|seen, _| {
         let refused =
             DescribeQuorumResponse::default().with_error_code(ErrorCode::CLUSTER_AUTHORIZATION_FAILED.0);
@@ -154,7 +154,7 @@ async fn denied_access_to_the_quorum_does_not_affect_other_polls() {
 #[tokio::test]
 async fn zookeeper_cluster_has_no_quorum_with_a_reason() {
     let cluster = FakeCluster::start(1);
-    cluster.world().apis.remove(&55);
+    cluster.state().apis.remove(&55);
     let mut polled = poll(&cluster.bootstrap());
     let (mut gap, mut known) = (None, None);
     polled
@@ -176,7 +176,7 @@ async fn zookeeper_cluster_has_no_quorum_with_a_reason() {
 #[tokio::test]
 async fn new_zookeeper_controller_is_found_with_the_next_poll_of_topics() {
     let cluster = FakeCluster::start(2);
-    cluster.world().apis.remove(&55);
+    cluster.state().apis.remove(&55);
     let mut polled = poll(&cluster.bootstrap());
     let mut looks = 0;
     polled
@@ -187,7 +187,7 @@ async fn new_zookeeper_controller_is_found_with_the_next_poll_of_topics() {
                     return Some(());
                 }
                 Observation::Cluster(_) => {
-                    cluster.world().controller = 2;
+                    cluster.state().controller = 2;
                     looks = 0;
                 }
                 _ => {}
@@ -203,10 +203,10 @@ async fn new_zookeeper_controller_is_found_with_the_next_poll_of_topics() {
 #[tokio::test]
 async fn each_replica_is_asked_for_its_log_end_offset() {
     let cluster = FakeCluster::start(2);
-    cluster.world().add_topic("t", 1);
+    cluster.state().add_topic("t", 1);
     {
-        let mut world = cluster.world();
-        let partition = world.partition("t", 0);
+        let mut state = cluster.state();
+        let partition = state.partition("t", 0);
         partition.append(&batch(&["a", "b", "c"], Codec::None)).unwrap();
         partition.ends.insert(2, 1);
     }
@@ -228,7 +228,7 @@ async fn each_replica_is_asked_for_its_log_end_offset() {
 #[tokio::test]
 async fn unresponsive_broker_is_reported_and_others_are_still_polled() {
     let cluster = FakeCluster::start(3);
-    cluster.world().add_topic("t", 1);
+    cluster.state().add_topic("t", 1);
     let mut polled = poll(&cluster.bootstrap());
     polled.observed("a pulse", |seen| matches!(seen, Observation::Pulses(_)).then_some(())).await;
     cluster.script(|seen, _| (seen.node == 1).then_some(Reply::Silence));
@@ -242,7 +242,7 @@ async fn unresponsive_broker_is_reported_and_others_are_still_polled() {
             _ => None,
         })
         .await;
-    cluster.world().add_topic("new", 1);
+    cluster.state().add_topic("new", 1);
     let created = |change: &Change| matches!(change, Change::TopicCreated { topic, .. } if **topic == *"new");
     polled.event("the new topic", created).await;
 }
@@ -250,7 +250,7 @@ async fn unresponsive_broker_is_reported_and_others_are_still_polled() {
 #[tokio::test]
 async fn single_request_is_answered_and_requests_are_counted() {
     let cluster = FakeCluster::start(1);
-    cluster.world().add_topic("t", 1);
+    cluster.state().add_topic("t", 1);
     let mut polled = poll(&cluster.bootstrap());
     polled.wants.send(PollerCommand::Ask(DataRequest::Config(Arc::from("t")))).unwrap();
     polled.wants.send(PollerCommand::Ask(DataRequest::Reach(NodeId(1)))).unwrap();
@@ -274,10 +274,10 @@ async fn single_request_is_answered_and_requests_are_counted() {
 #[tokio::test]
 async fn epochs_start_with_their_first_batch_if_there_is_one() {
     let cluster = FakeCluster::start(1);
-    cluster.world().add_topic("t", 1);
-    cluster.world().partition("t", 0).append(&batch(&["a", "b", "c"], Codec::None)).unwrap();
+    cluster.state().add_topic("t", 1);
+    cluster.state().partition("t", 0).append(&batch(&["a", "b", "c"], Codec::None)).unwrap();
     let row = kr_wire::api::row(OFFSET_FOR_LEADER_EPOCH).unwrap();
-    cluster.world().apis.insert(OFFSET_FOR_LEADER_EPOCH, (row.min, row.max));
+    cluster.state().apis.insert(OFFSET_FOR_LEADER_EPOCH, (row.min, row.max));
     // All records belong to epoch 2. Epoch 7 starts at the log end offset.
     cluster.script(|seen, _| {
         if seen.header.api_key != OFFSET_FOR_LEADER_EPOCH {
@@ -312,15 +312,15 @@ async fn epochs_start_with_their_first_batch_if_there_is_one() {
 #[tokio::test]
 async fn poll_without_changes_keeps_the_known_topics() {
     let cluster = FakeCluster::start(1);
-    cluster.world().add_topic("quiet", 3);
-    cluster.world().add_topic("busy", 3);
+    cluster.state().add_topic("quiet", 3);
+    cluster.state().add_topic("busy", 3);
     let mut polled = poll(&cluster.bootstrap());
     let all = |seen: Observation| match seen {
         Observation::Topics(seen) if seen.value.is_complete => Some(seen.value.topics),
         _ => None,
     };
     let first = polled.observed("all topics", all).await;
-    cluster.world().partition("busy", 1).epoch = 9;
+    cluster.state().partition("busy", 1).epoch = 9;
     let second = polled
         .observed("the change", |seen| all(seen).filter(|topics| !Arc::ptr_eq(&topics[0], &first[0])))
         .await;

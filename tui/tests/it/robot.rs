@@ -118,7 +118,7 @@ fn hanging_transaction_and_stuck_rebalance_are_alarms_with_explanations() {
     };
     let found = Search { found: vec![transaction], gap: None };
     robot.tell(Msg::Observed(Observation::Transactions(ObservedValue::new(found, NOW, Source::ListOffsets))));
-    let state = robot.model.world().group_details["billing"].latest.value.state.to_string();
+    let state = robot.model.cluster_state().group_details["billing"].latest.value.state.to_string();
     let stuck =
         StuckRebalance { group: "billing".to_owned(), state, waits_for: vec!["frozen-pod".to_owned()] };
     let found = Search { found: vec![stuck], gap: None };

@@ -13,7 +13,7 @@ const DESCRIBE: i32 = 1 << 8;
 /// Returns a cluster with records in `orders` and offsets of the group `billing`.
 fn in_use() -> Fixture {
     let desk = Fixture::with("");
-    desk.cluster.world().partition("orders", 0).append(&batch(&["a", "b"], Codec::None)).unwrap();
+    desk.cluster.state().partition("orders", 0).append(&batch(&["a", "b"], Codec::None)).unwrap();
     desk.commit("billing", "orders", 0, 1);
     desk
 }
@@ -79,7 +79,7 @@ fn all_rights_on_the_cluster_allow_to_delete_any_topic() {
 fn dry_run_fails_if_the_cluster_lacks_the_request() {
     let desk = in_use();
     // AlterPartitionReassignments.
-    desk.cluster.world().apis.remove(&45);
+    desk.cluster.state().apis.remove(&45);
     let ran = desk.line("topic set-rf orders 2 --dry-run");
     assert_eq!(ran.code, 1, "{}", ran.page());
     assert!(ran.stderr.contains("does not support AlterPartitionReassignments"), "{}", ran.page());
@@ -97,7 +97,7 @@ fn compacted_topic_is_not_trimmed() {
     let desk = in_use();
     for (policy, code) in [("compact", 1), ("compact,delete", 0)] {
         let configs = [("cleanup.policy".to_owned(), policy.to_owned())];
-        desk.cluster.world().topics.get_mut("orders").unwrap().configs = configs.into();
+        desk.cluster.state().topics.get_mut("orders").unwrap().configs = configs.into();
         let ran = desk.line("topic trim orders --to end --dry-run");
         assert_eq!((ran.code, ran.stderr.contains("compacted")), (code, code == 1), "{}", ran.page());
     }
@@ -115,7 +115,7 @@ fn dry_run_of_an_undo_fails_like_the_undo() {
     let desk = in_use();
     assert_eq!(desk.line("group reset billing -t orders:0 --to earliest --yes").code, 0);
     assert_eq!(desk.line("undo apply last --dry-run").code, 0);
-    desk.cluster.world().groups.get_mut("billing").unwrap().member = Some("member-1".to_owned());
+    desk.cluster.state().groups.get_mut("billing").unwrap().member = Some("member-1".to_owned());
     let ran = desk.line("undo apply last --dry-run");
     assert!(ran.code == 6 && ran.stderr.contains("1 member is active"), "{}", ran.page());
     desk.commit("billing", "orders", 0, 2);

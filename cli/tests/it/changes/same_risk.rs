@@ -9,7 +9,7 @@ const TOO_FEW_REPLICAS: &str = "fewer than min.insync.replicas=";
 
 fn with_min_isr(value: &str) -> Fixture {
     let desk = Fixture::with("");
-    desk.cluster.world().config_defaults.insert("min.insync.replicas".to_owned(), value.to_owned());
+    desk.cluster.state().config_defaults.insert("min.insync.replicas".to_owned(), value.to_owned());
     desk
 }
 
@@ -28,9 +28,9 @@ fn max_blast_counts_the_partitions_that_a_command_changes() {
             let desk = Fixture::with(&format!("max_blast = {most}"));
             for index in 0..3 {
                 desk.commit("billing", "orders", index, 0);
-                let mut world = desk.cluster.world();
-                world.partition("orders", index).append(&batch(&["a"], Codec::None)).unwrap();
-                world.partition("orders", index).leader = 2;
+                let mut state = desk.cluster.state();
+                state.partition("orders", index).append(&batch(&["a"], Codec::None)).unwrap();
+                state.partition("orders", index).leader = 2;
             }
             let ran = desk.line(&format!("{line} --yes").replace("PLAN", &desk.plan(0..3, "[1,2]")));
             assert_eq!(ran.code, code, "{line}: {}", ran.page());
@@ -90,7 +90,7 @@ fn every_way_to_raise_min_isr_above_the_replicas_warns() {
 #[test]
 fn min_isr_above_the_current_isr_warns_of_rejected_writes() {
     let desk = with_min_isr("1");
-    desk.cluster.world().partition("orders", 1).isr = vec![2];
+    desk.cluster.state().partition("orders", 1).isr = vec![2];
     let ran = desk.line("topic config set orders min.insync.replicas=2 --dry-run");
     assert!(ran.stderr.contains("orders-1 keeps 1 replica in sync and needs 2"), "{}", ran.page());
 }
@@ -98,7 +98,7 @@ fn min_isr_above_the_current_isr_warns_of_rejected_writes() {
 #[test]
 fn dry_run_of_a_shorter_retention_names_the_loss() {
     let desk = Fixture::with("");
-    desk.cluster.world().config_defaults.insert("retention.ms".to_owned(), "100".to_owned());
+    desk.cluster.state().config_defaults.insert("retention.ms".to_owned(), "100".to_owned());
     assert_eq!(desk.line("topic config set orders retention.ms=900").stderr, "");
     for line in [
         "topic config set orders retention.ms=5",
@@ -113,7 +113,7 @@ fn dry_run_of_a_shorter_retention_names_the_loss() {
 #[test]
 fn trim_names_the_groups_that_lose_unread_records() {
     let desk = Fixture::with("");
-    desk.cluster.world().partition("orders", 0).append(&batch(&["a", "b", "c"], Codec::None)).unwrap();
+    desk.cluster.state().partition("orders", 0).append(&batch(&["a", "b", "c"], Codec::None)).unwrap();
     desk.commit("billing", "orders", 0, 1);
     desk.commit("audit", "orders", 0, 3);
     let ran = desk.line("topic trim orders --to end --dry-run");
@@ -123,7 +123,7 @@ fn trim_names_the_groups_that_lose_unread_records() {
 #[test]
 fn undo_of_a_reset_asks_like_a_reset() {
     let desk = Fixture::with("");
-    desk.cluster.world().partition("orders", 0).append(&batch(&["a"], Codec::None)).unwrap();
+    desk.cluster.state().partition("orders", 0).append(&batch(&["a"], Codec::None)).unwrap();
     desk.commit("billing", "orders", 0, 1);
     assert_eq!(desk.line("group reset billing -t orders:0 --to earliest --yes").code, 0);
     assert_eq!(desk.line("undo apply last").code, 6);

@@ -6,7 +6,7 @@ use super::Fixture;
 fn requests(count: usize, lines: &[&str]) -> usize {
     let desk = Fixture::with("");
     for number in 0..count {
-        desk.cluster.world().add_topic(&format!("t{number}"), 3);
+        desk.cluster.state().add_topic(&format!("t{number}"), 3);
         desk.commit(&format!("g{number}"), &format!("t{number}"), 0, 0);
     }
     let more: String = (1..count).map(|number| format!(" -t t{number}")).collect();

@@ -71,11 +71,11 @@ fn open_transaction_is_reported_if_the_end_is_reached() {
 #[test]
 fn damaged_batch_ends_only_the_rest_of_its_partition() {
     let cluster = cluster();
-    let mut world = cluster.world();
-    world.partition("t", 1).append(&batch(&["other"], Codec::None)).unwrap();
-    let damaged = &mut world.partition("t", 0).batches[1];
+    let mut state = cluster.state();
+    state.partition("t", 1).append(&batch(&["other"], Codec::None)).unwrap();
+    let damaged = &mut state.partition("t", 0).batches[1];
     *damaged = [&damaged[..damaged.len() - 2], b"??"].concat().into();
-    drop(world);
+    drop(state);
     for more in [&[][..], &["--tail", "9"], &["-g", "g", "--commit"]] {
         let ran = kr_on(&cluster, &[&["consume", "t"], more].concat());
         let mut lines: Vec<&str> = ran.stdout.lines().collect();
@@ -83,13 +83,13 @@ fn damaged_batch_ends_only_the_rest_of_its_partition() {
         assert_eq!((ran.code, lines), (1, vec!["one", "other", "two"]), "{more:?}: {}", ran.stderr);
         assert!(ran.stderr.contains("error: cannot read t-0 at offset 2: "), "{}", ran.stderr);
     }
-    assert_eq!(cluster.world().groups["g"].committed[&("t".to_owned(), 0)], 2);
+    assert_eq!(cluster.state().groups["g"].committed[&("t".to_owned(), 0)], 2);
 }
 
 #[test]
 fn committed_offset_after_the_end_is_reset_with_a_warning() {
     let cluster = cluster();
-    cluster.world().groups.entry("g".to_owned()).or_default().committed.insert(("t".to_owned(), 0), 50);
+    cluster.state().groups.entry("g".to_owned()).or_default().committed.insert(("t".to_owned(), 0), 50);
     let peeked = kr_on(&cluster, &["group", "peek", "g"]).stderr;
     assert!(peeked.contains("the committed offset 50 of t-0 is outside its log"), "{peeked}");
     insta::assert_snapshot!(kr_on(&cluster, &["consume", "t", "-g", "g", "-F", "-n", "3"]).page(), @"
@@ -106,7 +106,7 @@ fn committed_offset_after_the_end_is_reset_with_a_warning() {
 #[test]
 fn requested_offsets_outside_the_log_are_reported() {
     let cluster = cluster();
-    cluster.world().partition("t", 0).start = 2;
+    cluster.state().partition("t", 0).start = 2;
     let read = |offset| kr_on(&cluster, &["consume", "t", "-p", "0", "-o", offset]).page();
     assert_eq!(
         read("0"),
@@ -121,10 +121,10 @@ fn follower_reads_added_partitions_from_their_start_and_repeats_nothing() {
         for more in [&[][..], &["-g", "g"]] {
             scope.spawn(move || {
                 let cluster = cluster();
-                cluster.script(move |seen, world| {
-                    if seen.header.api_key == 1 && world.topics["t"].partitions.len() == 2 {
-                        world.grow_topic("t", 3);
-                        world.partition("t", 2).append(&batch(&["added"], Codec::None)).unwrap();
+                cluster.script(move |seen, state| {
+                    if seen.header.api_key == 1 && state.topics["t"].partitions.len() == 2 {
+                        state.grow_topic("t", 3);
+                        state.partition("t", 2).append(&batch(&["added"], Codec::None)).unwrap();
                     }
                     None
                 });
@@ -181,7 +181,7 @@ fn throttled_command_names_the_quota() {
 fn line_far_above_the_record_limit_is_skipped() {
     let cluster = cluster();
     let limit = ("max.message.bytes".to_owned(), "200000".to_owned());
-    cluster.world().topics.get_mut("u").unwrap().configs.extend([limit]);
+    cluster.state().topics.get_mut("u").unwrap().configs.extend([limit]);
     let setting = Setting { stdin: [&vec![b'x'; 3_000_000][..], b"\nlast\n"].concat(), ..Setting::clean() };
     insta::assert_snapshot!(kr_with(&cluster, setting, &["produce", "u"]).page(), @"
     [exit 1]

@@ -12,7 +12,7 @@ use kr_wire::message::{RequestKind, ResponseKind, StrBytes};
 use kr_wire::messages::*;
 
 use crate::acls::{request, respond};
-use crate::fake::{FakeCluster, World, batch};
+use crate::fake::{FakeCluster, FakeState, batch};
 
 /// APIs that the shared fake cluster does not support.
 const EXTRA_APIS: [i16; 21] =
@@ -31,13 +31,13 @@ pub enum ChangePolicy {
 pub fn start(policy: ChangePolicy) -> FakeCluster {
     let cluster = FakeCluster::start(3);
     let port = cluster.bootstrap()[0].rsplit_once(':').unwrap().1.parse().unwrap();
-    let mut world = cluster.world();
+    let mut state = cluster.state();
     for key in EXTRA_APIS {
         let row = kr_wire::api::row(key).unwrap();
-        world.apis.insert(key, (row.min, row.max));
+        state.apis.insert(key, (row.min, row.max));
     }
-    populate(&mut world);
-    drop(world);
+    populate(&mut state);
+    drop(state);
     // Results of earlier changes, such as an elected leader or a removed voter, because commands wait for them.
     let done = Arc::new(Mutex::new(Vec::<i16>::new()));
     cluster.script(move |seen, _| {
@@ -60,28 +60,28 @@ pub fn start(policy: ChangePolicy) -> FakeCluster {
     cluster
 }
 
-fn populate(world: &mut World) {
-    world.add_topic("orders", 3);
-    world.add_topic("payments", 1);
-    world.add_topic("__consumer_offsets", 1);
-    world.add_topic("small", 1);
-    world.partition("small", 0).replicas = vec![1];
-    world.partition("small", 0).isr = vec![1];
-    world.features.push(("transaction.version", 1, 0, 2));
-    world.features.push(("kraft.version", 1, 0, 1));
-    world.log_dirs.push("/data2".to_owned());
+fn populate(state: &mut FakeState) {
+    state.add_topic("orders", 3);
+    state.add_topic("payments", 1);
+    state.add_topic("__consumer_offsets", 1);
+    state.add_topic("small", 1);
+    state.partition("small", 0).replicas = vec![1];
+    state.partition("small", 0).isr = vec![1];
+    state.features.push(("transaction.version", 1, 0, 2));
+    state.features.push(("kraft.version", 1, 0, 1));
+    state.log_dirs.push("/data2".to_owned());
     for partition in 0..3 {
-        world.partition("orders", partition).append(&batch(&["a", "b"], Codec::None)).unwrap();
+        state.partition("orders", partition).append(&batch(&["a", "b"], Codec::None)).unwrap();
     }
-    world.partition("orders", 1).leader = 3;
+    state.partition("orders", 1).leader = 3;
     let set =
         |pairs: &[(&str, &str)]| pairs.iter().map(|(k, v)| ((*k).to_owned(), (*v).to_owned())).collect();
-    world.config_defaults = set(&[("retention.ms", "604800000"), ("cleanup.policy", "delete")]);
-    world.topics.get_mut("orders").unwrap().configs =
+    state.config_defaults = set(&[("retention.ms", "604800000"), ("cleanup.policy", "delete")]);
+    state.topics.get_mut("orders").unwrap().configs =
         set(&[("cleanup.policy", "compact,delete"), ("leader.replication.throttled.replicas", "*")]);
-    let billing = world.groups.entry("billing".to_owned()).or_default();
+    let billing = state.groups.entry("billing".to_owned()).or_default();
     billing.committed.insert(("orders".to_owned(), 0), 2);
-    world.groups.entry("shop".to_owned()).or_default().member = Some("member-1".to_owned());
+    state.groups.entry("shop".to_owned()).or_default().member = Some("member-1".to_owned());
 }
 
 fn text(text: &str) -> StrBytes {

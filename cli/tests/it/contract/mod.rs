@@ -401,7 +401,7 @@ fn unmet_condition_exits_with_3() {
 fn subscriptions_can_be_described_and_deleted_without_list_support() {
     for (verb, args) in [("describe", "latency"), ("delete", "latency --yes")] {
         let test = TestRun::new();
-        test.cluster.world().apis.remove(&74);
+        test.cluster.state().apis.remove(&74);
         let ran = test.run(&format!("client-metrics {verb}"), args, &[]);
         assert_eq!(ran.code, 0, "{}", ran.page());
     }

@@ -18,21 +18,21 @@ const NAMES: [(&str, &str); 7] = [
 /// Starts a cluster whose responses contain the replacements, which it also accepts in place of its groups and topics.
 fn cluster_with_dangerous_names() -> TestRun {
     let test = TestRun::new();
-    let mut world = test.cluster.world();
+    let mut state = test.cluster.state();
     for (name, dangerous) in NAMES {
-        if let Some(group) = world.groups.remove(name) {
-            world.groups.insert(dangerous.to_owned(), group);
+        if let Some(group) = state.groups.remove(name) {
+            state.groups.insert(dangerous.to_owned(), group);
         }
-        if let Some(topic) = world.topics.remove(name) {
-            world.topics.insert(dangerous.to_owned(), topic);
+        if let Some(topic) = state.topics.remove(name) {
+            state.topics.insert(dangerous.to_owned(), topic);
         }
     }
-    for group in world.groups.values_mut() {
+    for group in state.groups.values_mut() {
         let committed = std::mem::take(&mut group.committed).into_iter();
         group.committed =
             committed.map(|((topic, index), offset)| ((replaced(&topic), index), offset)).collect();
     }
-    drop(world);
+    drop(state);
     test.cluster.twist(|_, mut answer| {
         for (name, dangerous) in NAMES {
             while let Some(at) = answer.windows(name.len()).position(|part| part == name.as_bytes()) {

@@ -14,68 +14,68 @@ use kr_wire::produce::{
 };
 use kr_wire::topic_ref::TopicRef;
 
-use super::world::{FakeTopic, TxnStep, World};
+use super::state::{FakeState, FakeTopic, TxnStep};
 use super::{Seen, changes, share};
 
 /// Answers a request. `None` closes the connection, as brokers do for an unsupported version.
-pub fn answer(world: &mut World, seen: &Seen<'_>) -> Option<Vec<u8>> {
+pub fn answer(state: &mut FakeState, seen: &Seen<'_>) -> Option<Vec<u8>> {
     let (key, version) = (seen.header.api_key, seen.header.api_version);
     let (id, body) = (seen.header.correlation_id, seen.body.clone());
-    let (min, max) = *world.apis.get(&key)?;
+    let (min, max) = *state.apis.get(&key)?;
     if !(min..=max).contains(&version) {
         let refused = ApiVersionsResponse::default().with_error_code(ErrorCode::UNSUPPORTED_VERSION.0);
         return (key == 18).then(|| flat(message::encode_response(id, 18, 0, &refused.into()).unwrap()));
     }
     match key {
-        0 => return Some(flat(produce(world, seen.node, version, &body)?.encode(id, version).unwrap())),
-        1 => return Some(flat(fetch(world, seen.node, version, &body)?.encode(id, version).unwrap())),
+        0 => return Some(flat(produce(state, seen.node, version, &body)?.encode(id, version).unwrap())),
+        1 => return Some(flat(fetch(state, seen.node, version, &body)?.encode(id, version).unwrap())),
         _ => {}
     }
     let response: ResponseKind = match message::decode_request(key, version, body).ok()? {
-        RequestKind::ApiVersions(_) => api_versions(world).into(),
-        RequestKind::Metadata(request) => metadata(world, &request).into(),
-        RequestKind::ListOffsets(request) => list_offsets(world, seen.node, &request).into(),
+        RequestKind::ApiVersions(_) => api_versions(state).into(),
+        RequestKind::Metadata(request) => metadata(state, &request).into(),
+        RequestKind::ListOffsets(request) => list_offsets(state, seen.node, &request).into(),
         RequestKind::InitProducerId(_) => {
-            InitProducerIdResponse::default().with_producer_id(ProducerId(world.producer_id())).into()
+            InitProducerIdResponse::default().with_producer_id(ProducerId(state.producer_id())).into()
         }
-        RequestKind::AddPartitionsToTxn(request) => add_partitions(world, &request).into(),
+        RequestKind::AddPartitionsToTxn(request) => add_partitions(state, &request).into(),
         RequestKind::EndTxn(request) => {
-            world.transactions.push(TxnStep::Ended { is_commit: request.committed });
+            state.transactions.push(TxnStep::Ended { is_commit: request.committed });
             EndTxnResponse::default().into()
         }
-        RequestKind::FindCoordinator(request) => find_coordinator(world, &request, version).into(),
-        RequestKind::CreateTopics(request) => create_topics(world, &request).into(),
-        RequestKind::DeleteTopics(request) => delete_topics(world, &request).into(),
-        RequestKind::DeleteRecords(request) => changes::delete_records(world, seen.node, &request).into(),
+        RequestKind::FindCoordinator(request) => find_coordinator(state, &request, version).into(),
+        RequestKind::CreateTopics(request) => create_topics(state, &request).into(),
+        RequestKind::DeleteTopics(request) => delete_topics(state, &request).into(),
+        RequestKind::DeleteRecords(request) => changes::delete_records(state, seen.node, &request).into(),
         RequestKind::DescribeLogDirs(request) => {
-            changes::describe_log_dirs(world, seen.node, &request).into()
+            changes::describe_log_dirs(state, seen.node, &request).into()
         }
-        RequestKind::CreatePartitions(request) => changes::create_partitions(world, &request).into(),
-        RequestKind::ElectLeaders(request) => changes::elect_leaders(world, &request).into(),
+        RequestKind::CreatePartitions(request) => changes::create_partitions(state, &request).into(),
+        RequestKind::ElectLeaders(request) => changes::elect_leaders(state, &request).into(),
         RequestKind::IncrementalAlterConfigs(request) => {
-            changes::incremental_alter_configs(world, &request).into()
+            changes::incremental_alter_configs(state, &request).into()
         }
         RequestKind::AlterPartitionReassignments(request) => {
-            changes::alter_reassignments(world, &request).into()
+            changes::alter_reassignments(state, &request).into()
         }
-        RequestKind::DescribeProducers(request) => changes::describe_producers(world, &request).into(),
-        RequestKind::DescribeConfigs(request) => describe_configs(world, &request).into(),
-        RequestKind::DescribeCluster(_) => describe_cluster(world).into(),
-        RequestKind::DescribeQuorum(_) => describe_quorum(world).into(),
-        RequestKind::ListGroups(_) => list_groups(world, seen.node).into(),
-        RequestKind::DescribeGroups(request) => describe_groups(world, &request).into(),
-        RequestKind::JoinGroup(request) => join_group(world, &request).into(),
-        RequestKind::SyncGroup(request) => sync_group(world, &request).into(),
-        RequestKind::Heartbeat(request) => heartbeat(world, &request).into(),
-        RequestKind::LeaveGroup(request) => leave_group(world, &request).into(),
-        RequestKind::OffsetCommit(request) => offset_commit(world, &request).into(),
-        RequestKind::OffsetDelete(request) => offset_delete(world, &request).into(),
-        RequestKind::DeleteGroups(request) => delete_groups(world, &request).into(),
-        RequestKind::OffsetFetch(request) => offset_fetch(world, &request, version).into(),
-        RequestKind::ListPartitionReassignments(_) => list_reassignments(world).into(),
-        RequestKind::ShareGroupHeartbeat(request) => share::heartbeat(world, &request).into(),
-        RequestKind::ShareFetch(request) => share::fetch(world, seen.node, &request).into(),
-        RequestKind::ShareAcknowledge(request) => share::acknowledge(world, seen.node, &request).into(),
+        RequestKind::DescribeProducers(request) => changes::describe_producers(state, &request).into(),
+        RequestKind::DescribeConfigs(request) => describe_configs(state, &request).into(),
+        RequestKind::DescribeCluster(_) => describe_cluster(state).into(),
+        RequestKind::DescribeQuorum(_) => describe_quorum(state).into(),
+        RequestKind::ListGroups(_) => list_groups(state, seen.node).into(),
+        RequestKind::DescribeGroups(request) => describe_groups(state, &request).into(),
+        RequestKind::JoinGroup(request) => join_group(state, &request).into(),
+        RequestKind::SyncGroup(request) => sync_group(state, &request).into(),
+        RequestKind::Heartbeat(request) => heartbeat(state, &request).into(),
+        RequestKind::LeaveGroup(request) => leave_group(state, &request).into(),
+        RequestKind::OffsetCommit(request) => offset_commit(state, &request).into(),
+        RequestKind::OffsetDelete(request) => offset_delete(state, &request).into(),
+        RequestKind::DeleteGroups(request) => delete_groups(state, &request).into(),
+        RequestKind::OffsetFetch(request) => offset_fetch(state, &request, version).into(),
+        RequestKind::ListPartitionReassignments(_) => list_reassignments(state).into(),
+        RequestKind::ShareGroupHeartbeat(request) => share::heartbeat(state, &request).into(),
+        RequestKind::ShareFetch(request) => share::fetch(state, seen.node, &request).into(),
+        RequestKind::ShareAcknowledge(request) => share::acknowledge(state, seen.node, &request).into(),
         RequestKind::DescribeAcls(_) => DescribeAclsResponse::default().with_error_message(None).into(),
         _ => return None,
     };
@@ -90,7 +90,7 @@ fn text(text: &str) -> StrBytes {
     StrBytes::from_string(text.to_owned())
 }
 
-fn api_versions(world: &World) -> ApiVersionsResponse {
+fn api_versions(state: &FakeState) -> ApiVersionsResponse {
     let api = |(key, (min, max)): (&i16, &(i16, i16))| {
         api_versions_response::ApiVersion::default()
             .with_api_key(*key)
@@ -110,13 +110,13 @@ fn api_versions(world: &World) -> ApiVersionsResponse {
             .with_max_version(*max)
     };
     ApiVersionsResponse::default()
-        .with_api_keys(world.apis.iter().map(api).collect())
-        .with_finalized_features(world.features.iter().map(finalized).collect())
-        .with_finalized_features_epoch(world.applied)
-        .with_supported_features(world.features.iter().map(supported).collect())
+        .with_api_keys(state.apis.iter().map(api).collect())
+        .with_finalized_features(state.features.iter().map(finalized).collect())
+        .with_finalized_features_epoch(state.applied)
+        .with_supported_features(state.features.iter().map(supported).collect())
 }
 
-fn metadata(world: &World, request: &MetadataRequest) -> MetadataResponse {
+fn metadata(state: &FakeState, request: &MetadataRequest) -> MetadataResponse {
     use metadata_response::*;
     let broker = |(id, address): (&i32, &std::net::SocketAddr)| {
         MetadataResponseBroker::default()
@@ -126,7 +126,7 @@ fn metadata(world: &World, request: &MetadataRequest) -> MetadataResponse {
     };
     let ids = |nodes: &[i32]| nodes.iter().map(|id| BrokerId(*id)).collect::<Vec<_>>();
     let known = |name: &str, topic: &FakeTopic| {
-        let partition = |(index, p): (i32, &super::world::FakePartition)| {
+        let partition = |(index, p): (i32, &super::state::FakePartition)| {
             MetadataResponsePartition::default()
                 .with_partition_index(index)
                 .with_error_code(if p.leader < 0 { ErrorCode::LEADER_NOT_AVAILABLE.0 } else { 0 })
@@ -142,7 +142,7 @@ fn metadata(world: &World, request: &MetadataRequest) -> MetadataResponse {
             .with_partitions((0..).zip(&topic.partitions).map(partition).collect())
     };
     let topics = match &request.topics {
-        None => world.topics.iter().map(|(name, topic)| known(name, topic)).collect(),
+        None => state.topics.iter().map(|(name, topic)| known(name, topic)).collect(),
         Some(wanted) => {
             let one = |wanted: &metadata_request::MetadataRequestTopic| {
                 let name = wanted.name.as_ref().unwrap().as_str();
@@ -151,33 +151,33 @@ fn metadata(world: &World, request: &MetadataRequest) -> MetadataResponse {
                     let name = Some(TopicName(text(name)));
                     MetadataResponseTopic::default().with_name(name).with_error_code(unknown)
                 };
-                world.topics.get(name).map_or_else(missing, |topic| known(name, topic))
+                state.topics.get(name).map_or_else(missing, |topic| known(name, topic))
             };
             wanted.iter().map(one).collect()
         }
     };
     MetadataResponse::default()
         .with_cluster_id(Some(text("fake-cluster")))
-        .with_controller_id(BrokerId(world.controller))
-        .with_brokers(world.brokers.iter().map(broker).collect())
+        .with_controller_id(BrokerId(state.controller))
+        .with_brokers(state.brokers.iter().map(broker).collect())
         .with_topics(topics)
 }
 
 /// Finds the topic that a Produce or Fetch request refers to.
-fn named<'a>(world: &'a mut World, topic: &TopicRef) -> Option<&'a mut FakeTopic> {
+fn named<'a>(state: &'a mut FakeState, topic: &TopicRef) -> Option<&'a mut FakeTopic> {
     match topic {
-        TopicRef::Name(name) => world.topics.get_mut(name.as_str()),
-        TopicRef::Id(id) => world.topics.values_mut().find(|topic| topic.id == id.0),
+        TopicRef::Name(name) => state.topics.get_mut(name.as_str()),
+        TopicRef::Id(id) => state.topics.values_mut().find(|topic| topic.id == id.0),
     }
 }
 
-fn produce(world: &mut World, node: i32, version: i16, body: &Bytes) -> Option<ProduceResponse> {
+fn produce(state: &mut FakeState, node: i32, version: i16, body: &Bytes) -> Option<ProduceResponse> {
     let request = ProduceRequest::decode(version, body).ok()?;
     let mut topics = Vec::new();
     for topic in &request.topics {
         let mut partitions = Vec::new();
         for sent in &topic.partitions {
-            let known = named(world, &topic.topic);
+            let known = named(state, &topic.topic);
             let policy = known.as_ref().and_then(|topic| topic.configs.get("cleanup.policy"));
             let is_compacted = policy.is_some_and(|policy| policy == "compact");
             let known = known.and_then(|topic| topic.partitions.get_mut(sent.index.0 as usize));
@@ -227,7 +227,7 @@ fn without_key(batch: &Bytes) -> impl Iterator<Item = RecordError> {
     (0..).zip(keys).filter(|(_, has_key)| !has_key).map(move |(at, _)| error(at))
 }
 
-fn fetch(world: &mut World, node: i32, version: i16, body: &Bytes) -> Option<FetchResponse> {
+fn fetch(state: &mut FakeState, node: i32, version: i16, body: &Bytes) -> Option<FetchResponse> {
     let request = FetchRequest::decode(version, body).ok()?;
     // Before version 15, the replica id is the first field. The decoder treats all negative ids as consumers.
     let is_debugger = version < 15 && body.first_chunk() == Some(&(-2i32).to_be_bytes());
@@ -236,7 +236,7 @@ fn fetch(world: &mut World, node: i32, version: i16, body: &Bytes) -> Option<Fet
         let mut partitions = Vec::new();
         for wanted in &topic.partitions {
             let known =
-                named(world, &topic.topic).and_then(|t| t.partitions.get_mut(wanted.index.0 as usize));
+                named(state, &topic.topic).and_then(|t| t.partitions.get_mut(wanted.index.0 as usize));
             let (error, records, start, end) = match known {
                 None => (ErrorCode::UNKNOWN_TOPIC_OR_PARTITION, None, 0, 0),
                 // Every replica responds to the debugging replica id (-2).
@@ -281,10 +281,10 @@ fn fetch(world: &mut World, node: i32, version: i16, body: &Bytes) -> Option<Fet
     })
 }
 
-fn list_offsets(world: &mut World, node: i32, request: &ListOffsetsRequest) -> ListOffsetsResponse {
+fn list_offsets(state: &mut FakeState, node: i32, request: &ListOffsetsRequest) -> ListOffsetsResponse {
     use list_offsets_response::*;
     let topic = |topic: &list_offsets_request::ListOffsetsTopic| {
-        let known = world.topics.get(topic.name.as_str());
+        let known = state.topics.get(topic.name.as_str());
         let partition = |wanted: &list_offsets_request::ListOffsetsPartition| {
             let answer = ListOffsetsPartitionResponse::default().with_partition_index(wanted.partition_index);
             let known = known.and_then(|topic| topic.partitions.get(wanted.partition_index as usize));
@@ -314,13 +314,13 @@ fn list_offsets(world: &mut World, node: i32, request: &ListOffsetsRequest) -> L
     ListOffsetsResponse::default().with_topics(request.topics.iter().map(topic).collect())
 }
 
-fn add_partitions(world: &mut World, request: &AddPartitionsToTxnRequest) -> AddPartitionsToTxnResponse {
+fn add_partitions(state: &mut FakeState, request: &AddPartitionsToTxnRequest) -> AddPartitionsToTxnResponse {
     use add_partitions_to_txn_response::*;
     let mut results = Vec::new();
     for topic in &request.v3_and_below_topics {
         let name = topic.name.as_str().to_owned();
         let added = topic.partitions.iter().map(|partition| TxnStep::Added(name.clone(), *partition));
-        world.transactions.extend(added);
+        state.transactions.extend(added);
         let result =
             |partition: &i32| AddPartitionsToTxnPartitionResult::default().with_partition_index(*partition);
         let partitions = topic.partitions.iter().map(result).collect();
@@ -334,11 +334,11 @@ fn add_partitions(world: &mut World, request: &AddPartitionsToTxnRequest) -> Add
 }
 
 fn find_coordinator(
-    world: &World,
+    state: &FakeState,
     request: &FindCoordinatorRequest,
     version: i16,
 ) -> FindCoordinatorResponse {
-    let (id, address) = world.brokers.iter().next().unwrap();
+    let (id, address) = state.brokers.iter().next().unwrap();
     let (host, port) = (text(&address.ip().to_string()), i32::from(address.port()));
     if version < 4 {
         return FindCoordinatorResponse::default()
@@ -357,42 +357,42 @@ fn find_coordinator(
         .with_coordinators(request.coordinator_keys.iter().map(coordinator).collect())
 }
 
-fn create_topics(world: &mut World, request: &CreateTopicsRequest) -> CreateTopicsResponse {
+fn create_topics(state: &mut FakeState, request: &CreateTopicsRequest) -> CreateTopicsResponse {
     use create_topics_response::CreatableTopicResult;
     let mut results = Vec::new();
     for topic in &request.topics {
         let name = topic.name.as_str().to_owned();
         let result = CreatableTopicResult::default().with_name(topic.name.clone());
-        let exists = world.topics.contains_key(&name).then_some(ErrorCode::TOPIC_ALREADY_EXISTS.0);
-        if let Some(code) = world.refuse.get(&name).copied().or(exists) {
+        let exists = state.topics.contains_key(&name).then_some(ErrorCode::TOPIC_ALREADY_EXISTS.0);
+        if let Some(code) = state.refuse.get(&name).copied().or(exists) {
             results.push(result.with_error_code(code));
             continue;
         }
         let partitions = if topic.num_partitions < 0 { 1 } else { topic.num_partitions };
         if !request.validate_only {
-            world.add_topic(&name, partitions);
+            state.add_topic(&name, partitions);
             let configs = topic.configs.iter();
             let pair = |c: &create_topics_request::CreatableTopicConfig| {
                 (c.name.as_str().to_owned(), c.value.as_ref().unwrap().as_str().to_owned())
             };
-            world.topics.get_mut(&name).unwrap().configs = configs.map(pair).collect();
+            state.topics.get_mut(&name).unwrap().configs = configs.map(pair).collect();
         }
-        let id = world.topics.get(&name).map(|topic| topic.id).unwrap_or_default();
-        let replicas = world.brokers.len() as i16;
+        let id = state.topics.get(&name).map(|topic| topic.id).unwrap_or_default();
+        let replicas = state.brokers.len() as i16;
         results
             .push(result.with_topic_id(id).with_num_partitions(partitions).with_replication_factor(replicas));
     }
     CreateTopicsResponse::default().with_topics(results)
 }
 
-fn delete_topics(world: &mut World, request: &DeleteTopicsRequest) -> DeleteTopicsResponse {
+fn delete_topics(state: &mut FakeState, request: &DeleteTopicsRequest) -> DeleteTopicsResponse {
     use delete_topics_response::DeletableTopicResult;
     let mut names = request.topic_names.clone();
     names.extend(request.topics.iter().filter_map(|topic| topic.name.clone()));
     let result = |name: TopicName| {
-        let code = match world.refuse.get(name.as_str()) {
+        let code = match state.refuse.get(name.as_str()) {
             Some(code) => *code,
-            None if world.topics.remove(name.as_str()).is_some() => 0,
+            None if state.topics.remove(name.as_str()).is_some() => 0,
             None => ErrorCode::UNKNOWN_TOPIC_OR_PARTITION.0,
         };
         DeletableTopicResult::default().with_name(Some(name)).with_error_code(code)
@@ -401,25 +401,25 @@ fn delete_topics(world: &mut World, request: &DeleteTopicsRequest) -> DeleteTopi
 }
 
 /// Returns all reassignments, regardless of the requested partitions.
-fn list_reassignments(world: &World) -> ListPartitionReassignmentsResponse {
+fn list_reassignments(state: &FakeState) -> ListPartitionReassignmentsResponse {
     use list_partition_reassignments_response::{OngoingPartitionReassignment, OngoingTopicReassignment};
     let ids = |ids: &[i32]| ids.iter().copied().map(BrokerId).collect();
     let topic = |((name, index), adding): (&(String, i32), &Vec<i32>)| {
         let partition = OngoingPartitionReassignment::default()
             .with_partition_index(*index)
-            .with_replicas(ids(&world.topics[name].partitions[*index as usize].replicas))
+            .with_replicas(ids(&state.topics[name].partitions[*index as usize].replicas))
             .with_adding_replicas(ids(adding));
         OngoingTopicReassignment::default().with_name(TopicName(text(name))).with_partitions(vec![partition])
     };
     ListPartitionReassignmentsResponse::default()
         .with_error_message(None)
-        .with_topics(world.adding.iter().map(topic).collect())
+        .with_topics(state.adding.iter().map(topic).collect())
 }
 
-fn describe_configs(world: &World, request: &DescribeConfigsRequest) -> DescribeConfigsResponse {
+fn describe_configs(state: &FakeState, request: &DescribeConfigsRequest) -> DescribeConfigsResponse {
     use describe_configs_response::*;
     let entries = |own: &BTreeMap<String, String>| -> Vec<DescribeConfigsResourceResult> {
-        let names: BTreeSet<&String> = own.keys().chain(world.config_defaults.keys()).collect();
+        let names: BTreeSet<&String> = own.keys().chain(state.config_defaults.keys()).collect();
         let synonym = |name: &str, value: Option<&String>, source| {
             let value = value.map(|value| text(value));
             value.map(|value| {
@@ -430,7 +430,7 @@ fn describe_configs(world: &World, request: &DescribeConfigsRequest) -> Describe
             })
         };
         let entry = |name: &String| {
-            let (own, default) = (own.get(name), world.config_defaults.get(name));
+            let (own, default) = (own.get(name), state.config_defaults.get(name));
             let synonyms = [synonym(name, own, 1), synonym(name, default, 5)].into_iter().flatten();
             DescribeConfigsResourceResult::default()
                 .with_name(text(name))
@@ -442,7 +442,7 @@ fn describe_configs(world: &World, request: &DescribeConfigsRequest) -> Describe
         names.into_iter().map(entry).collect()
     };
     let of_broker = |name: &str| {
-        let set = |name: &str| world.broker_configs.get(name).cloned().unwrap_or_default();
+        let set = |name: &str| state.broker_configs.get(name).cloned().unwrap_or_default();
         let entry = |source| {
             move |(name, value): (String, String)| {
                 DescribeConfigsResourceResult::default()
@@ -465,7 +465,7 @@ fn describe_configs(world: &World, request: &DescribeConfigsRequest) -> Describe
                 .with_resource_name(resource.resource_name.clone())
                 .with_configs(of_broker(resource.resource_name.as_str()));
         }
-        let topic = world.topics.get(resource.resource_name.as_str());
+        let topic = state.topics.get(resource.resource_name.as_str());
         let is_unknown = resource.resource_type == 2 && topic.is_none();
         let code = if is_unknown { ErrorCode::UNKNOWN_TOPIC_OR_PARTITION } else { ErrorCode::NONE };
         DescribeConfigsResult::default()
@@ -477,7 +477,7 @@ fn describe_configs(world: &World, request: &DescribeConfigsRequest) -> Describe
     DescribeConfigsResponse::default().with_results(request.resources.iter().map(result).collect())
 }
 
-fn describe_cluster(world: &World) -> DescribeClusterResponse {
+fn describe_cluster(state: &FakeState) -> DescribeClusterResponse {
     let broker = |(id, address): (&i32, &std::net::SocketAddr)| {
         describe_cluster_response::DescribeClusterBroker::default()
             .with_broker_id(BrokerId(*id))
@@ -487,14 +487,14 @@ fn describe_cluster(world: &World) -> DescribeClusterResponse {
     };
     DescribeClusterResponse::default()
         .with_cluster_id(text("fake-cluster"))
-        .with_controller_id(BrokerId(world.controller))
-        .with_brokers(world.brokers.iter().map(broker).collect())
+        .with_controller_id(BrokerId(state.controller))
+        .with_brokers(state.brokers.iter().map(broker).collect())
 }
 
 /// High watermark of the metadata log.
 pub const HIGH_WATERMARK: i64 = 98;
 
-fn describe_quorum(world: &World) -> DescribeQuorumResponse {
+fn describe_quorum(state: &FakeState) -> DescribeQuorumResponse {
     use describe_quorum_response::*;
     let voter = |id: &i32| {
         ReplicaState::default()
@@ -507,30 +507,30 @@ fn describe_quorum(world: &World) -> DescribeQuorumResponse {
         .with_leader_id(BrokerId(1))
         .with_leader_epoch(4)
         .with_high_watermark(HIGH_WATERMARK)
-        .with_current_voters(world.brokers.keys().map(voter).collect());
+        .with_current_voters(state.brokers.keys().map(voter).collect());
     let topic = TopicData::default()
         .with_topic_name(TopicName(text("__cluster_metadata")))
         .with_partitions(vec![partition]);
     DescribeQuorumResponse::default().with_topics(vec![topic])
 }
 
-fn list_groups(world: &World, node: i32) -> ListGroupsResponse {
-    let group = |(id, group): (&String, &super::world::FakeGroup)| {
+fn list_groups(state: &FakeState, node: i32) -> ListGroupsResponse {
+    let group = |(id, group): (&String, &super::state::FakeGroup)| {
         list_groups_response::ListedGroup::default()
             .with_group_id(GroupId(text(id)))
             .with_protocol_type(text("consumer"))
             .with_group_state(text(if group.member.is_some() { "Stable" } else { "Empty" }))
             .with_group_type(text("Classic"))
     };
-    let groups = if node == 1 { world.groups.iter().map(group).collect() } else { Vec::new() };
+    let groups = if node == 1 { state.groups.iter().map(group).collect() } else { Vec::new() };
     ListGroupsResponse::default().with_groups(groups)
 }
 
-fn describe_groups(world: &World, request: &DescribeGroupsRequest) -> DescribeGroupsResponse {
+fn describe_groups(state: &FakeState, request: &DescribeGroupsRequest) -> DescribeGroupsResponse {
     use describe_groups_response::*;
     let describe = |id: &GroupId| {
         let described = DescribedGroup::default().with_group_id(id.clone());
-        let Some(group) = world.groups.get(id.as_str()) else {
+        let Some(group) = state.groups.get(id.as_str()) else {
             return described.with_error_code(ErrorCode::GROUP_ID_NOT_FOUND.0);
         };
         let member = |member: &String| {
@@ -549,8 +549,8 @@ fn describe_groups(world: &World, request: &DescribeGroupsRequest) -> DescribeGr
     DescribeGroupsResponse::default().with_groups(request.groups.iter().map(describe).collect())
 }
 
-fn join_group(world: &mut World, request: &JoinGroupRequest) -> JoinGroupResponse {
-    let group = world.groups.entry(request.group_id.as_str().to_owned()).or_default();
+fn join_group(state: &mut FakeState, request: &JoinGroupRequest) -> JoinGroupResponse {
+    let group = state.groups.entry(request.group_id.as_str().to_owned()).or_default();
     if request.member_id.is_empty() {
         return JoinGroupResponse::default()
             .with_error_code(ErrorCode::MEMBER_ID_REQUIRED.0)
@@ -572,8 +572,8 @@ fn join_group(world: &mut World, request: &JoinGroupRequest) -> JoinGroupRespons
         .with_members(vec![member])
 }
 
-fn sync_group(world: &mut World, request: &SyncGroupRequest) -> SyncGroupResponse {
-    let group = world.groups.get_mut(request.group_id.as_str()).unwrap();
+fn sync_group(state: &mut FakeState, request: &SyncGroupRequest) -> SyncGroupResponse {
+    let group = state.groups.get_mut(request.group_id.as_str()).unwrap();
     group.assignment = request.assignments[0].assignment.clone();
     SyncGroupResponse::default()
         .with_protocol_type(Some(text("consumer")))
@@ -581,14 +581,14 @@ fn sync_group(world: &mut World, request: &SyncGroupRequest) -> SyncGroupRespons
         .with_assignment(group.assignment.clone())
 }
 
-fn heartbeat(world: &World, request: &HeartbeatRequest) -> HeartbeatResponse {
-    let group = &world.groups[request.group_id.as_str()];
+fn heartbeat(state: &FakeState, request: &HeartbeatRequest) -> HeartbeatResponse {
+    let group = &state.groups[request.group_id.as_str()];
     let code = if group.rebalance { ErrorCode::REBALANCE_IN_PROGRESS } else { ErrorCode::NONE };
     HeartbeatResponse::default().with_error_code(code.0)
 }
 
-fn leave_group(world: &mut World, request: &LeaveGroupRequest) -> LeaveGroupResponse {
-    let group = world.groups.get_mut(request.group_id.as_str()).unwrap();
+fn leave_group(state: &mut FakeState, request: &LeaveGroupRequest) -> LeaveGroupResponse {
+    let group = state.groups.get_mut(request.group_id.as_str()).unwrap();
     let left = |member: &leave_group_request::MemberIdentity| {
         let is_member = group.member.as_deref() == Some(member.member_id.as_str());
         let code = if is_member { ErrorCode::NONE } else { ErrorCode::UNKNOWN_MEMBER_ID };
@@ -604,10 +604,10 @@ fn leave_group(world: &mut World, request: &LeaveGroupRequest) -> LeaveGroupResp
     LeaveGroupResponse::default().with_members(members)
 }
 
-fn offset_commit(world: &mut World, request: &OffsetCommitRequest) -> OffsetCommitResponse {
+fn offset_commit(state: &mut FakeState, request: &OffsetCommitRequest) -> OffsetCommitResponse {
     use offset_commit_response::*;
-    let refused = world.refuse_offset.clone();
-    let group = world.groups.entry(request.group_id.as_str().to_owned()).or_default();
+    let refused = state.refuse_offset.clone();
+    let group = state.groups.entry(request.group_id.as_str().to_owned()).or_default();
     // Only members may commit while the group is not empty.
     let is_outsider = request.generation_id_or_member_epoch < 0 && group.member.is_some();
     let outsider = is_outsider.then_some(ErrorCode::UNKNOWN_MEMBER_ID.0);
@@ -629,9 +629,9 @@ fn offset_commit(world: &mut World, request: &OffsetCommitRequest) -> OffsetComm
     OffsetCommitResponse::default().with_topics(topics)
 }
 
-fn offset_delete(world: &mut World, request: &OffsetDeleteRequest) -> OffsetDeleteResponse {
+fn offset_delete(state: &mut FakeState, request: &OffsetDeleteRequest) -> OffsetDeleteResponse {
     use offset_delete_response::*;
-    let Some(group) = world.groups.get_mut(request.group_id.as_str()) else {
+    let Some(group) = state.groups.get_mut(request.group_id.as_str()) else {
         return OffsetDeleteResponse::default().with_error_code(ErrorCode::GROUP_ID_NOT_FOUND.0);
     };
     let mut topics = Vec::new();
@@ -639,7 +639,7 @@ fn offset_delete(world: &mut World, request: &OffsetDeleteRequest) -> OffsetDele
         let mut partitions = Vec::new();
         for partition in &topic.partitions {
             let topic_partition = (topic.name.as_str().to_owned(), partition.partition_index);
-            let code = world.refuse_offset.get(&topic_partition).copied().unwrap_or(0);
+            let code = state.refuse_offset.get(&topic_partition).copied().unwrap_or(0);
             if code == 0 {
                 group.committed.remove(&topic_partition);
             }
@@ -652,28 +652,28 @@ fn offset_delete(world: &mut World, request: &OffsetDeleteRequest) -> OffsetDele
     OffsetDeleteResponse::default().with_topics(topics)
 }
 
-fn delete_groups(world: &mut World, request: &DeleteGroupsRequest) -> DeleteGroupsResponse {
+fn delete_groups(state: &mut FakeState, request: &DeleteGroupsRequest) -> DeleteGroupsResponse {
     use delete_groups_response::DeletableGroupResult;
     let result = |id: &GroupId| {
-        let refused = world.refuse.get(id.as_str()).copied();
-        let code = match world.groups.get(id.as_str()) {
+        let refused = state.refuse.get(id.as_str()).copied();
+        let code = match state.groups.get(id.as_str()) {
             None => ErrorCode::GROUP_ID_NOT_FOUND.0,
             Some(group) if group.member.is_some() => ErrorCode::NON_EMPTY_GROUP.0,
             Some(_) => refused.unwrap_or(0),
         };
         if code == 0 {
-            world.groups.remove(id.as_str());
+            state.groups.remove(id.as_str());
         }
         DeletableGroupResult::default().with_group_id(id.clone()).with_error_code(code)
     };
     DeleteGroupsResponse::default().with_results(request.groups_names.iter().map(result).collect())
 }
 
-fn offset_fetch(world: &World, request: &OffsetFetchRequest, version: i16) -> OffsetFetchResponse {
+fn offset_fetch(state: &FakeState, request: &OffsetFetchRequest, version: i16) -> OffsetFetchResponse {
     use offset_fetch_response::*;
     let ids = request.groups.iter().map(|group| group.group_id.clone());
     let group = |id: GroupId| {
-        let committed = world.groups.get(id.as_str()).map(|group| &group.committed);
+        let committed = state.groups.get(id.as_str()).map(|group| &group.committed);
         let topic = |((topic, index), offset): (&(String, i32), &i64)| {
             let partition = OffsetFetchResponsePartitions::default()
                 .with_partition_index(*index)

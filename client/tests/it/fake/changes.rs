@@ -4,20 +4,24 @@ use kr_wire::error_code::ErrorCode;
 use kr_wire::message::StrBytes;
 use kr_wire::messages::*;
 
-use super::world::World;
+use super::state::FakeState;
 
 fn text(text: &str) -> StrBytes {
     StrBytes::from_string(text.to_owned())
 }
 
-pub fn delete_records(world: &mut World, node: i32, request: &DeleteRecordsRequest) -> DeleteRecordsResponse {
+pub fn delete_records(
+    state: &mut FakeState,
+    node: i32,
+    request: &DeleteRecordsRequest,
+) -> DeleteRecordsResponse {
     use delete_records_response::*;
     let mut topics = Vec::new();
     for topic in &request.topics {
         let mut partitions = Vec::new();
         for wanted in &topic.partitions {
             let result = DeleteRecordsPartitionResult::default().with_partition_index(wanted.partition_index);
-            let known = world.topics.get_mut(topic.name.as_str());
+            let known = state.topics.get_mut(topic.name.as_str());
             let known = known.and_then(|topic| topic.partitions.get_mut(wanted.partition_index as usize));
             partitions.push(match known {
                 None => result.with_error_code(ErrorCode::UNKNOWN_TOPIC_OR_PARTITION.0),
@@ -39,10 +43,13 @@ pub fn delete_records(world: &mut World, node: i32, request: &DeleteRecordsReque
     DeleteRecordsResponse::default().with_topics(topics)
 }
 
-pub fn describe_producers(world: &World, request: &DescribeProducersRequest) -> DescribeProducersResponse {
+pub fn describe_producers(
+    state: &FakeState,
+    request: &DescribeProducersRequest,
+) -> DescribeProducersResponse {
     use describe_producers_response::*;
     let topic = |topic: &describe_producers_request::TopicRequest| {
-        let known = &world.topics[topic.name.as_str()];
+        let known = &state.topics[topic.name.as_str()];
         let partition = |index: &i32| {
             let producer = |(id, sequence): (i64, i32)| {
                 ProducerState::default()
@@ -64,7 +71,7 @@ pub fn describe_producers(world: &World, request: &DescribeProducersRequest) -> 
 
 /// Every broker has the same directories, with all replicas in the first. Each replica has the size of the log.
 pub fn describe_log_dirs(
-    world: &World,
+    state: &FakeState,
     node: i32,
     request: &DescribeLogDirsRequest,
 ) -> DescribeLogDirsResponse {
@@ -73,9 +80,9 @@ pub fn describe_log_dirs(
         None => true,
         Some(topics) => topics.iter().any(|topic| topic.topic.as_str() == name),
     };
-    let topic = |(name, topic): (&String, &super::world::FakeTopic)| {
+    let topic = |(name, topic): (&String, &super::state::FakeTopic)| {
         let here = (0..).zip(&topic.partitions).filter(|(_, p)| p.replicas.contains(&node));
-        let partition = |(index, p): (i32, &super::world::FakePartition)| {
+        let partition = |(index, p): (i32, &super::state::FakePartition)| {
             DescribeLogDirsPartition::default()
                 .with_partition_index(index)
                 .with_partition_size(p.batches.iter().map(bytes::Bytes::len).sum::<usize>() as i64)
@@ -84,33 +91,36 @@ pub fn describe_log_dirs(
             .with_name(TopicName(text(name)))
             .with_partitions(here.map(partition).collect())
     };
-    let topics: Vec<_> = world.topics.iter().filter(|(name, _)| is_wanted(name)).map(topic).collect();
+    let topics: Vec<_> = state.topics.iter().filter(|(name, _)| is_wanted(name)).map(topic).collect();
     let dir = |name: &String| {
         DescribeLogDirsResult::default()
             .with_log_dir(text(name))
             .with_total_bytes(1 << 40)
             .with_usable_bytes(1 << 39)
     };
-    let mut dirs: Vec<DescribeLogDirsResult> = world.log_dirs.iter().map(dir).collect();
+    let mut dirs: Vec<DescribeLogDirsResult> = state.log_dirs.iter().map(dir).collect();
     dirs[0].topics = topics;
     DescribeLogDirsResponse::default().with_results(dirs)
 }
 
-pub fn create_partitions(world: &mut World, request: &CreatePartitionsRequest) -> CreatePartitionsResponse {
+pub fn create_partitions(
+    state: &mut FakeState,
+    request: &CreatePartitionsRequest,
+) -> CreatePartitionsResponse {
     use create_partitions_response::CreatePartitionsTopicResult;
     let mut results = Vec::new();
     for wanted in &request.topics {
         let name = wanted.name.as_str().to_owned();
         let result = CreatePartitionsTopicResult::default().with_name(wanted.name.clone());
-        let known = world.topics.get(&name).map(|topic| topic.partitions.len() as i32);
-        let code = match (world.refuse.get(&name), known) {
+        let known = state.topics.get(&name).map(|topic| topic.partitions.len() as i32);
+        let code = match (state.refuse.get(&name), known) {
             (Some(code), _) => *code,
             (None, None) => ErrorCode::UNKNOWN_TOPIC_OR_PARTITION.0,
             (None, Some(count)) if wanted.count <= count => ErrorCode::INVALID_PARTITIONS.0,
             (None, Some(_)) => 0,
         };
         if code == 0 && !request.validate_only {
-            world.grow_topic(&name, wanted.count);
+            state.grow_topic(&name, wanted.count);
         }
         results.push(result.with_error_code(code));
     }
@@ -118,7 +128,7 @@ pub fn create_partitions(world: &mut World, request: &CreatePartitionsRequest) -
 }
 
 pub fn incremental_alter_configs(
-    world: &mut World,
+    state: &mut FakeState,
     request: &IncrementalAlterConfigsRequest,
 ) -> IncrementalAlterConfigsResponse {
     use incremental_alter_configs_response::AlterConfigsResourceResponse;
@@ -129,7 +139,7 @@ pub fn incremental_alter_configs(
             .with_resource_type(resource.resource_type)
             .with_resource_name(resource.resource_name.clone());
         if resource.resource_type == BROKER {
-            let configs = world.broker_configs.entry(name).or_default();
+            let configs = state.broker_configs.entry(name).or_default();
             for config in resource.configs.iter().filter(|_| !request.validate_only) {
                 let key = config.name.to_string();
                 match &config.value {
@@ -142,9 +152,9 @@ pub fn incremental_alter_configs(
             results.push(result);
             continue;
         }
-        let defaults = world.config_defaults.clone();
-        let refused = world.refuse.get(&name).copied();
-        let Some(topic) = world.topics.get_mut(&name).filter(|_| refused.is_none()) else {
+        let defaults = state.config_defaults.clone();
+        let refused = state.refuse.get(&name).copied();
+        let Some(topic) = state.topics.get_mut(&name).filter(|_| refused.is_none()) else {
             results.push(result.with_error_code(refused.unwrap_or(ErrorCode::UNKNOWN_TOPIC_OR_PARTITION.0)));
             continue;
         };
@@ -174,14 +184,14 @@ pub fn incremental_alter_configs(
 /// `ConfigResource.Type.BROKER`.
 pub const BROKER: i8 = 4;
 
-pub fn elect_leaders(world: &mut World, request: &ElectLeadersRequest) -> ElectLeadersResponse {
+pub fn elect_leaders(state: &mut FakeState, request: &ElectLeadersRequest) -> ElectLeadersResponse {
     use elect_leaders_response::*;
     let is_unclean = request.election_type == 1;
     let mut results = Vec::new();
     for topic in request.topic_partitions.iter().flatten() {
         let mut partitions = Vec::new();
         for index in &topic.partitions {
-            let partition = world.partition(topic.topic.as_str(), *index);
+            let partition = state.partition(topic.topic.as_str(), *index);
             let first = partition.replicas[0];
             let code = match is_unclean {
                 true if partition.leader >= 0 => ErrorCode::ELECTION_NOT_NEEDED.0,
@@ -206,7 +216,7 @@ pub fn elect_leaders(world: &mut World, request: &ElectLeadersRequest) -> ElectL
 
 /// New replicas are in sync at once.
 pub fn alter_reassignments(
-    world: &mut World,
+    state: &mut FakeState,
     request: &AlterPartitionReassignmentsRequest,
 ) -> AlterPartitionReassignmentsResponse {
     use alter_partition_reassignments_response::*;
@@ -214,7 +224,7 @@ pub fn alter_reassignments(
     for topic in &request.topics {
         let mut partitions = Vec::new();
         for wanted in &topic.partitions {
-            let partition = world.partition(topic.name.as_str(), wanted.partition_index);
+            let partition = state.partition(topic.name.as_str(), wanted.partition_index);
             if let Some(replicas) = &wanted.replicas {
                 partition.replicas = replicas.iter().map(|id| id.0).collect();
                 partition.isr = partition.replicas.clone();

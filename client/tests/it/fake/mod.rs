@@ -5,7 +5,7 @@
 mod answers;
 mod changes;
 mod share;
-pub mod world;
+pub mod state;
 
 use std::net::SocketAddr;
 use std::sync::{Arc, Mutex, MutexGuard};
@@ -19,7 +19,7 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::watch;
 
-pub use world::{World, batch};
+pub use state::{FakeState, batch};
 
 /// Request that a broker received.
 pub struct Seen<'a> {
@@ -43,13 +43,13 @@ pub enum Reply {
 }
 
 /// Overrides responses. `None` selects the default response.
-pub type Script = Box<dyn FnMut(&Seen<'_>, &mut World) -> Option<Reply> + Send>;
+pub type Script = Box<dyn FnMut(&Seen<'_>, &mut FakeState) -> Option<Reply> + Send>;
 
 /// Changes a response before it is sent.
 pub type Twist = Box<dyn FnMut(&Seen<'_>, Vec<u8>) -> Reply + Send>;
 
 struct SharedState {
-    world: World,
+    state: FakeState,
     script: Option<Script>,
     twist: Option<Twist>,
     requests: Vec<(i32, i16, i16)>,
@@ -71,7 +71,7 @@ impl FakeCluster {
             (0..count).map(|_| std::net::TcpListener::bind("127.0.0.1:0").unwrap()).collect();
         let addresses: Vec<SocketAddr> = listeners.iter().map(|l| l.local_addr().unwrap()).collect();
         let shared = SharedState {
-            world: World::new(&addresses),
+            state: FakeState::new(&addresses),
             script: None,
             twist: None,
             requests: Vec::new(),
@@ -102,24 +102,24 @@ impl FakeCluster {
     }
 
     /// Locks the state of the cluster, so that a test can read or change it.
-    pub fn world(&self) -> impl std::ops::DerefMut<Target = World> + '_ {
+    pub fn state(&self) -> impl std::ops::DerefMut<Target = FakeState> + '_ {
         struct Guard<'a>(MutexGuard<'a, SharedState>);
         impl std::ops::Deref for Guard<'_> {
-            type Target = World;
-            fn deref(&self) -> &World {
-                &self.0.world
+            type Target = FakeState;
+            fn deref(&self) -> &FakeState {
+                &self.0.state
             }
         }
         impl std::ops::DerefMut for Guard<'_> {
-            fn deref_mut(&mut self) -> &mut World {
-                &mut self.0.world
+            fn deref_mut(&mut self) -> &mut FakeState {
+                &mut self.0.state
             }
         }
         Guard(self.shared.lock().unwrap())
     }
 
     /// Installs a script that overrides responses.
-    pub fn script(&self, script: impl FnMut(&Seen<'_>, &mut World) -> Option<Reply> + Send + 'static) {
+    pub fn script(&self, script: impl FnMut(&Seen<'_>, &mut FakeState) -> Option<Reply> + Send + 'static) {
         self.shared.lock().unwrap().script = Some(Box::new(script));
     }
 
@@ -169,13 +169,13 @@ async fn serve(node: i32, mut stream: TcpStream, shared: Arc<Mutex<SharedState>>
                 let mut shared = shared.lock().unwrap();
                 shared.requests.push((node, header.api_key, header.api_version));
                 shared.writes.extend(operations_of(header.api_key, header.api_version, &body));
-                let SharedState { world, script, twist, .. } = &mut *shared;
+                let SharedState { state, script, twist, .. } = &mut *shared;
                 let seen = Seen { node, header: &header, body: &body };
-                let scripted = script.as_mut().and_then(|script| script(&seen, world));
+                let scripted = script.as_mut().and_then(|script| script(&seen, state));
                 let reply = match scripted {
-                    None => answers::answer(world, &seen).map_or(Reply::Close, Reply::Raw),
+                    None => answers::answer(state, &seen).map_or(Reply::Close, Reply::Raw),
                     Some(Reply::ActAndClose) => {
-                        answers::answer(world, &seen);
+                        answers::answer(state, &seen);
                         Reply::Close
                     }
                     Some(reply) => reply,

@@ -7,7 +7,7 @@ use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::Uuid;
 use kr_wire::messages::*;
 
-use super::world::World;
+use super::state::FakeState;
 
 /// State of a share group.
 #[derive(Default)]
@@ -27,9 +27,9 @@ pub struct FakeShare {
 /// Heartbeat interval, short enough for a test to see several heartbeats.
 const HEARTBEAT_MS: i32 = 300;
 
-pub fn heartbeat(world: &mut World, request: &ShareGroupHeartbeatRequest) -> ShareGroupHeartbeatResponse {
+pub fn heartbeat(state: &mut FakeState, request: &ShareGroupHeartbeatRequest) -> ShareGroupHeartbeatResponse {
     use share_group_heartbeat_response::{Assignment, TopicPartitions};
-    let share = world.shares.entry(request.group_id.as_str().to_owned()).or_default();
+    let share = state.shares.entry(request.group_id.as_str().to_owned()).or_default();
     let answer = ShareGroupHeartbeatResponse::default().with_error_message(None).with_member_id(None);
     let member = request.member_id.as_str().to_owned();
     if request.member_epoch == 0 {
@@ -44,7 +44,7 @@ pub fn heartbeat(world: &mut World, request: &ShareGroupHeartbeatRequest) -> Sha
         return answer.with_member_epoch(-1);
     }
     let part = |name: &String| {
-        let topic = world.topics.get(name)?;
+        let topic = state.topics.get(name)?;
         let partitions = (0..topic.partitions.len() as i32).collect();
         Some(TopicPartitions::default().with_topic_id(topic.id).with_partitions(partitions))
     };
@@ -55,11 +55,11 @@ pub fn heartbeat(world: &mut World, request: &ShareGroupHeartbeatRequest) -> Sha
         .with_assignment(Some(Assignment::default().with_topic_partitions(parts)))
 }
 
-pub fn fetch(world: &mut World, node: i32, request: &ShareFetchRequest) -> ShareFetchResponse {
+pub fn fetch(state: &mut FakeState, node: i32, request: &ShareFetchRequest) -> ShareFetchResponse {
     use share_fetch_response::{AcquiredRecords, PartitionData, ShareFetchableTopicResponse};
     let names: BTreeMap<Uuid, String> =
-        world.topics.iter().map(|(name, topic)| (topic.id, name.clone())).collect();
-    let share = world.shares.entry(request.group_id.as_ref().unwrap().as_str().to_owned()).or_default();
+        state.topics.iter().map(|(name, topic)| (topic.id, name.clone())).collect();
+    let share = state.shares.entry(request.group_id.as_ref().unwrap().as_str().to_owned()).or_default();
     let answer = ShareFetchResponse::default().with_error_message(None);
     if request.share_session_epoch == 0 {
         share.sessions.insert(node, (0, BTreeSet::new()));
@@ -85,7 +85,7 @@ pub fn fetch(world: &mut World, node: i32, request: &ShareFetchRequest) -> Share
     }
     let mut responses = Vec::new();
     for (id, index) in known.iter() {
-        let partition = &world.topics[&names[id]].partitions[*index as usize];
+        let partition = &state.topics[&names[id]].partitions[*index as usize];
         let from = share.given.entry((names[id].clone(), *index)).or_insert(partition.start);
         let end = partition.end();
         if partition.leader != node || *from >= end {
@@ -109,13 +109,13 @@ pub fn fetch(world: &mut World, node: i32, request: &ShareFetchRequest) -> Share
 }
 
 pub fn acknowledge(
-    world: &mut World,
+    state: &mut FakeState,
     node: i32,
     request: &ShareAcknowledgeRequest,
 ) -> ShareAcknowledgeResponse {
     let names: BTreeMap<Uuid, String> =
-        world.topics.iter().map(|(name, topic)| (topic.id, name.clone())).collect();
-    let share = world.shares.entry(request.group_id.as_ref().unwrap().as_str().to_owned()).or_default();
+        state.topics.iter().map(|(name, topic)| (topic.id, name.clone())).collect();
+    let share = state.shares.entry(request.group_id.as_ref().unwrap().as_str().to_owned()).or_default();
     for topic in &request.topics {
         for partition in &topic.partitions {
             for batch in &partition.acknowledgement_batches {

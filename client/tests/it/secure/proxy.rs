@@ -52,10 +52,10 @@ impl Proxy {
         let address = listener.local_addr().unwrap();
         let broker: SocketAddr = cluster.bootstrap()[0].parse().unwrap();
         {
-            let mut world = cluster.world();
-            world.brokers.insert(1, address);
-            world.apis.insert(17, (0, 1));
-            world.apis.insert(36, (0, 2));
+            let mut state = cluster.state();
+            state.brokers.insert(1, address);
+            state.apis.insert(17, (0, 1));
+            state.apis.insert(36, (0, 2));
         }
         let connections = Arc::new(AtomicUsize::new(0));
         let messages = Arc::default();

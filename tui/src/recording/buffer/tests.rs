@@ -130,7 +130,7 @@ fn diagnosis_is_restored_from_a_later_base() {
     let mut buffer = RecordingBuffer::new(usize::MAX, screen_state);
     buffer.record(Time(5), &Msg::Tick(Time(5)));
     let shown = buffer.state_at(PlaybackPosition::at(Time(5))).unwrap();
-    assert_eq!(shown.world.diagnosis.hidden.topics.as_deref(), Some("7"));
+    assert_eq!(shown.cluster_state.diagnosis.hidden.topics.as_deref(), Some("7"));
 }
 
 #[test]
@@ -150,8 +150,8 @@ fn event_can_be_shown_without_later_ones_of_the_same_time() {
     buffer.record(Time(1000), &event(1000, 2));
     buffer.record(Time(1000), &cluster(1000, true));
     let shown = buffer.state_at(PlaybackPosition { at: Time(1000), event: Some(0) }).unwrap();
-    assert_eq!((shown.world.events_seen, shown.world.cluster.is_some()), (1, false));
-    assert!(buffer.state_at(PlaybackPosition::at(Time(1000))).unwrap().world.cluster.is_some());
+    assert_eq!((shown.cluster_state.events_seen, shown.cluster_state.cluster.is_some()), (1, false));
+    assert!(buffer.state_at(PlaybackPosition::at(Time(1000))).unwrap().cluster_state.cluster.is_some());
 }
 
 /// Records an hour of an idle cluster with three nodes, while a list is displayed.
@@ -196,8 +196,8 @@ fn full_buffer_drops_its_beginning() {
     let (first, last) = buffer.span().unwrap();
     assert!(first > Time(0) && last == Time(39_999_000));
     // An earlier time shows the beginning, and both ends can be shown.
-    assert!(buffer.state_at(PlaybackPosition::at(Time(5))).unwrap().world.ends.len() == 1);
-    assert!(buffer.state_at(PlaybackPosition::at(last)).unwrap().world.ends.len() == 1);
+    assert!(buffer.state_at(PlaybackPosition::at(Time(5))).unwrap().cluster_state.ends.len() == 1);
+    assert!(buffer.state_at(PlaybackPosition::at(last)).unwrap().cluster_state.ends.len() == 1);
 }
 
 #[test]
@@ -267,8 +267,8 @@ proptest! {
         for (_, msg) in all.into_iter().filter(|(time, _)| *time <= moment) {
             screen_state.fold(msg);
         }
-        screen_state.world.now = moment;
-        screen_state.world.settle();
-        prop_assert!(*shown.world == screen_state.world || moment < first && shown.world.cluster.is_none());
+        screen_state.cluster_state.now = moment;
+        screen_state.cluster_state.settle();
+        prop_assert!(*shown.cluster_state == screen_state.cluster_state || moment < first && shown.cluster_state.cluster.is_none());
     }
 }

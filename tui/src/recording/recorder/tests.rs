@@ -81,7 +81,7 @@ fn moments_are_available_if_the_file_cannot_be_written() {
     recorder.record_message(Time(1000), &Msg::Tick(Time(1000)));
     recorder.record_message(Time(9000), &Msg::Tick(Time(9000)));
     recorder.request(PlaybackRequest::Show(PlaybackPosition::at(Time(5000))));
-    assert_eq!(shown(&mut told).world.now, Time(5000));
+    assert_eq!(shown(&mut told).cluster_state.now, Time(5000));
 }
 
 #[test]
@@ -93,7 +93,7 @@ fn moments_before_the_start_come_from_the_metadata_log() {
     recorder.record_message(Time(100_001), &Msg::Past(vec![past(20_000), past(50_000)]));
     for (wanted, now) in [(30_000, 30_000), (60_000, 60_000), (100_001, 100_001), (10, 20_000)] {
         recorder.request(PlaybackRequest::Show(PlaybackPosition::at(Time(wanted))));
-        assert_eq!(shown(&mut told).world.now, Time(now), "{wanted}");
+        assert_eq!(shown(&mut told).cluster_state.now, Time(now), "{wanted}");
     }
 }
 
@@ -110,7 +110,7 @@ fn playback_after_the_end_restarts_at_the_beginning() {
         let mut clock = Vec::new();
         loop {
             let shown = shown(&mut told);
-            clock.push(shown.world.now);
+            clock.push(shown.cluster_state.now);
             if shown.wanted.is_some() {
                 break;
             }

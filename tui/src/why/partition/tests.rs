@@ -22,11 +22,11 @@ fn shut_down_broker_did_not_miss_heartbeats() {
         change,
     };
     let told = |events: Vec<Event>| {
-        let mut world = ClusterState::default();
-        world.apply_events(events);
-        let facts = ReplicaFacts { broker: broker_state(&world, NodeId(2)), ..ReplicaFacts::default() };
+        let mut cluster = ClusterState::default();
+        cluster.apply_events(events);
+        let facts = ReplicaFacts { broker: broker_state(&cluster, NodeId(2)), ..ReplicaFacts::default() };
         let finding = Finding { broker: Some(NodeId(2)), cause: Cause::of(&facts) };
-        (fenced(&world, NodeId(2), None).last().unwrap().text.clone(), finding.describe())
+        (fenced(&cluster, NodeId(2), None).last().unwrap().text.clone(), finding.describe())
     };
     let (evidence, conclusion) =
         told(vec![event(1, Change::Shutdown(change(7))), event(2, Change::Fence(change(7)))]);
@@ -62,10 +62,10 @@ fn offline_partitions_do_not_count_as_moved_leaders() {
         topic.push(partition);
     }
     let topics = Topics { is_complete: true, topics: vec![Arc::new(topic)], gone: Vec::new() };
-    let mut world = ClusterState::default();
-    world.observe(Observation::Topics(ObservedValue::new(topics, Time(1), Source::Metadata)));
-    world.settle();
-    let blast = blast(&world, NodeId(1));
+    let mut cluster = ClusterState::default();
+    cluster.observe(Observation::Topics(ObservedValue::new(topics, Time(1), Source::Metadata)));
+    cluster.settle();
+    let blast = blast(&cluster, NodeId(1));
     assert_eq!((blast.leaders, blast.offline), (2, 1));
 }
 
@@ -76,10 +76,10 @@ fn with_an_empty_isr_eligible_replicas_should_be_started() {
     let replicas = [1, 2, 3].map(NodeId);
     topic.push(Partition { leader: None, epoch: None, replicas: &replicas, isr: &[], offline: &[] });
     let topics = Topics { is_complete: true, topics: vec![Arc::new(topic)], gone: Vec::new() };
-    let mut world = ClusterState::default();
-    world.observe(Observation::Topics(ObservedValue::new(topics, Time(1), Source::Metadata)));
+    let mut state = ClusterState::default();
+    state.observe(Observation::Topics(ObservedValue::new(topics, Time(1), Source::Metadata)));
     let topic_partition = TopicPartition::new("orders", PartitionId(0));
-    let next = |world: &ClusterState| explain(world, &topic_partition).remove(0).next.remove(0);
+    let next = |state: &ClusterState| explain(state, &topic_partition).remove(0).next.remove(0);
     let broker = |id| Broker { id, address: "h:1".into(), rack: None, is_fenced: true, epoch: None };
     let cluster = Cluster {
         id: None,
@@ -89,15 +89,15 @@ fn with_an_empty_isr_eligible_replicas_should_be_started() {
         zookeeper_controller: None,
         brokers: replicas.map(broker).into(),
     };
-    world.observe(Observation::Cluster(ObservedValue::new(cluster, Time(1), Source::Cluster)));
-    assert_eq!(next(&world), "bring brokers 1,2,3 back, first the one that stopped last");
+    state.observe(Observation::Cluster(ObservedValue::new(cluster, Time(1), Source::Cluster)));
+    assert_eq!(next(&state), "bring brokers 1,2,3 back, first the one that stopped last");
     let eligible = Ok(vec![NodeId(2), NodeId(3)]);
     let elr = PartitionElr { topic_partition: topic_partition.clone(), eligible, last_known: Ok(Vec::new()) };
-    world.observe(Observation::Elr(ObservedValue::new(vec![elr], Time(1), Source::MetadataLog)));
-    assert_eq!(next(&world), "bring one of brokers 2,3 back");
+    state.observe(Observation::Elr(ObservedValue::new(vec![elr], Time(1), Source::MetadataLog)));
+    assert_eq!(next(&state), "bring one of brokers 2,3 back");
     let mut next_for_1 = |reach| {
-        world.observe(Observation::Reach(ObservedValue::new((NodeId(1), reach), Time(1), Source::Probe)));
-        explain(&world, &topic_partition).remove(1).next
+        state.observe(Observation::Reach(ObservedValue::new((NodeId(1), reach), Time(1), Source::Probe)));
+        explain(&state, &topic_partition).remove(1).next
     };
     assert_eq!(next_for_1(Reachability::Refused), ["start broker 1"]);
     let answers = Reachability::Answers(std::time::Duration::ZERO);
@@ -113,26 +113,26 @@ fn topic_partition() -> TopicPartition {
 }
 
 /// Creates a cluster with one partition.
-fn world_of(leader: Option<i32>, isr: &[i32], replicas: &[i32]) -> ClusterState {
+fn cluster_with(leader: Option<i32>, isr: &[i32], replicas: &[i32]) -> ClusterState {
     let mut topic = TopicColumns::new("orders", None, false);
     let (replicas, isr) = (nodes(replicas), nodes(isr));
     let leader = leader.map(NodeId);
     topic.push(Partition { leader, epoch: None, replicas: &replicas, isr: &isr, offline: &[] });
     let topics = Topics { is_complete: true, topics: vec![Arc::new(topic)], gone: Vec::new() };
-    let mut world = ClusterState::default();
-    world.observe(Observation::Topics(ObservedValue::new(topics, Time(1), Source::Metadata)));
-    world
+    let mut cluster = ClusterState::default();
+    cluster.observe(Observation::Topics(ObservedValue::new(topics, Time(1), Source::Metadata)));
+    cluster
 }
 
 #[test]
 fn next_failure_includes_requests_that_are_already_rejected() {
     let said = |leader, isr: &[i32], min: Option<i32>| {
-        let mut world = world_of(leader, isr, &[1, 2, 3]);
+        let mut cluster = cluster_with(leader, isr, &[1, 2, 3]);
         if let Some(min) = min {
             let config = TopicConfig { topic: "orders".into(), min_isr: Ok(min), overrides: Vec::new() };
-            world.observe(Observation::Configs(ObservedValue::new(vec![config], Time(1), Source::Configs)));
+            cluster.observe(Observation::Configs(ObservedValue::new(vec![config], Time(1), Source::Configs)));
         }
-        next_failure(&world, &topic_partition()).unwrap()
+        next_failure(&cluster, &topic_partition()).unwrap()
     };
     let one = Some(1);
     assert_eq!(
@@ -163,13 +163,13 @@ fn next_failure_includes_requests_that_are_already_rejected() {
 
 #[test]
 fn replica_being_added_is_not_missing() {
-    let mut world = world_of(Some(1), &[1, 2], &[4, 1, 2]);
+    let mut cluster = cluster_with(Some(1), &[1, 2], &[4, 1, 2]);
     let moving = OngoingReassignment {
         topic_partition: topic_partition(),
         adding: nodes(&[4]),
         removing: nodes(&[2]),
     };
-    world.observe(Observation::OngoingReassignment(ObservedValue::new(
+    cluster.observe(Observation::OngoingReassignment(ObservedValue::new(
         Ok(vec![moving]),
         Time(1),
         Source::Reassignments,
@@ -181,8 +181,8 @@ fn replica_being_added_is_not_missing() {
         start: end(0),
         ends: vec![(NodeId(1), end(900)), (NodeId(4), end(300))],
     };
-    world.observe(Observation::Ends(ObservedValue::new(vec![ends], Time(1), Source::ListOffsets)));
-    let findings = explain(&world, &topic_partition());
+    cluster.observe(Observation::Ends(ObservedValue::new(vec![ends], Time(1), Source::ListOffsets)));
+    let findings = explain(&cluster, &topic_partition());
     assert_eq!(findings.iter().map(|finding| finding.rule).collect::<Vec<_>>(), ["R6"]);
     assert_eq!(findings[0].evidence[1].text, "broker 4 still has 600 records to copy");
 }

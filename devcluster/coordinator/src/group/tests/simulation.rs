@@ -46,7 +46,7 @@ enum Asked {
     Commit(u8, i64),
 }
 
-struct World {
+struct Simulation {
     rig: Rig,
     rng: ChaCha8Rng,
     clients: Vec<Client>,
@@ -60,7 +60,7 @@ struct World {
     lost_in: Option<i32>,
 }
 
-impl World {
+impl Simulation {
     fn new(seed: u64) -> Self {
         let mut rng = ChaCha8Rng::seed_from_u64(seed);
         let delay = Duration::from_millis(u64::from(rng.next_u32() % 3_000));
@@ -415,25 +415,25 @@ fn recorded_offsets(rig: &Rig) -> Vec<(i32, i64)> {
     rig.log.iter().filter_map(offset).collect()
 }
 
-fn run(seed: u64) -> World {
-    let mut world = World::new(seed);
+fn run(seed: u64) -> Simulation {
+    let mut simulation = Simulation::new(seed);
     for step in 0..STEPS {
-        world.step();
+        simulation.step();
         if step % 4 == 0 {
-            world.check_replay();
+            simulation.check_replay();
         }
-        let Some(Group::Classic(group)) = world.rig.shard.groups.get("g") else { continue };
+        let Some(Group::Classic(group)) = simulation.rig.shard.groups.get("g") else { continue };
         let generation = group.recorded().generation;
-        assert!(generation >= world.generation, "generation went back to {generation}");
-        world.generation = generation;
+        assert!(generation >= simulation.generation, "generation went back to {generation}");
+        simulation.generation = generation;
     }
-    world.heal();
+    simulation.heal();
     let mut last = BTreeMap::new();
-    for (partition, offset) in recorded_offsets(&world.rig) {
+    for (partition, offset) in recorded_offsets(&simulation.rig) {
         let before = last.insert(partition, offset);
         assert!(before <= Some(offset), "partition {partition}: {offset} after {before:?}");
     }
-    world
+    simulation
 }
 
 #[test]
@@ -441,10 +441,10 @@ fn invariants_hold_under_random_faults() {
     let (mut generations, mut commits) = (0, 0);
     for seed in 0..SEEDS {
         let outcome = std::panic::catch_unwind(|| run(seed));
-        let Ok(world) = outcome else { panic!("seed {seed} failed") };
-        let assigned: BTreeSet<i32> = world.owners.keys().map(|(generation, _)| *generation).collect();
+        let Ok(simulation) = outcome else { panic!("seed {seed} failed") };
+        let assigned: BTreeSet<i32> = simulation.owners.keys().map(|(generation, _)| *generation).collect();
         generations += assigned.len();
-        commits += recorded_offsets(&world.rig).len();
+        commits += recorded_offsets(&simulation.rig).len();
     }
     // Without enough events, the simulation would prove nothing.
     let runs = usize::try_from(SEEDS).expect("small");

@@ -40,7 +40,7 @@ struct Client {
     is_paused: bool,
 }
 
-struct World {
+struct Simulation {
     rig: Rig,
     rng: ChaCha8Rng,
     clients: Vec<Client>,
@@ -50,7 +50,7 @@ struct World {
     moves: usize,
 }
 
-impl World {
+impl Simulation {
     fn new(seed: u64, config: GroupConfig) -> Self {
         let kinds = [(false, None), (false, None), (false, Some("a")), (true, None), (true, Some("b"))];
         let client = |(speaks_classic, instance)| Client {
@@ -62,7 +62,7 @@ impl World {
             asked: Asked::Nothing,
             is_paused: false,
         };
-        let mut world = Self {
+        let mut simulation = Self {
             rig: Rig::with(config),
             rng: ChaCha8Rng::seed_from_u64(seed),
             clients: kinds.map(client).into(),
@@ -70,8 +70,8 @@ impl World {
             partitions: 4,
             moves: 0,
         };
-        world.rig.set_topics(4, &[("t", 4)]);
-        world
+        simulation.rig.set_topics(4, &[("t", 4)]);
+        simulation
     }
 
     fn below(&mut self, end: u64) -> u64 {
@@ -343,16 +343,16 @@ impl World {
     }
 }
 
-fn run(seed: u64, config: GroupConfig) -> World {
-    let mut world = World::new(seed, config);
+fn run(seed: u64, config: GroupConfig) -> Simulation {
+    let mut simulation = Simulation::new(seed, config);
     for step in 0..STEPS {
-        world.step();
+        simulation.step();
         if step % 8 == 0 {
-            world.check_replay();
+            simulation.check_replay();
         }
     }
-    world.heal();
-    world
+    simulation.heal();
+    simulation
 }
 
 #[test]
@@ -360,8 +360,8 @@ fn no_partition_has_two_owners_under_random_faults() {
     let mut moves = 0;
     for seed in 0..SEEDS {
         let outcome = std::panic::catch_unwind(|| run(seed, GroupConfig::default()));
-        let Ok(world) = outcome else { panic!("seed {seed} failed") };
-        moves += world.moves;
+        let Ok(simulation) = outcome else { panic!("seed {seed} failed") };
+        moves += simulation.moves;
     }
     // Without enough moves, the simulation would prove nothing.
     assert!(moves > 20 * SEEDS as usize, "{moves} moves in {SEEDS} runs");

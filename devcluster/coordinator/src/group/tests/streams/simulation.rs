@@ -33,7 +33,7 @@ struct Client {
     is_paused: bool,
 }
 
-struct World {
+struct Simulation {
     rig: Rig,
     rng: ChaCha8Rng,
     clients: Vec<Client>,
@@ -45,7 +45,7 @@ struct World {
     moves: usize,
 }
 
-impl World {
+impl Simulation {
     fn new(seed: u64, config: GroupConfig) -> Self {
         let threads = [("one", None), ("one", None), ("two", None), ("two", Some("i")), ("three", None)];
         let client = |(process, instance)| Client {
@@ -59,7 +59,7 @@ impl World {
             asked: None,
             is_paused: false,
         };
-        let mut world = Self {
+        let mut simulation = Self {
             rig: Rig::with(config),
             rng: ChaCha8Rng::seed_from_u64(seed),
             clients: threads.map(client).into(),
@@ -68,8 +68,8 @@ impl World {
             version: 0,
             moves: 0,
         };
-        world.publish_topics();
-        world
+        simulation.publish_topics();
+        simulation
     }
 
     fn publish_topics(&mut self) {
@@ -277,16 +277,16 @@ impl World {
     }
 }
 
-fn run(seed: u64, config: GroupConfig) -> World {
-    let mut world = World::new(seed, config);
+fn run(seed: u64, config: GroupConfig) -> Simulation {
+    let mut simulation = Simulation::new(seed, config);
     for step in 0..STEPS {
-        world.step();
+        simulation.step();
         if step % 8 == 0 {
-            world.check_replay();
+            simulation.check_replay();
         }
     }
-    world.heal();
-    world
+    simulation.heal();
+    simulation
 }
 
 #[test]
@@ -294,8 +294,8 @@ fn no_task_has_two_owners_under_random_faults() {
     let mut moves = 0;
     for seed in 0..SEEDS {
         let outcome = std::panic::catch_unwind(|| run(seed, GroupConfig::default()));
-        let Ok(world) = outcome else { panic!("seed {seed} failed") };
-        moves += world.moves;
+        let Ok(simulation) = outcome else { panic!("seed {seed} failed") };
+        moves += simulation.moves;
     }
     // Without enough moves, the simulation would prove nothing.
     assert!(moves > 20 * SEEDS as usize, "{moves} moves in {SEEDS} runs");

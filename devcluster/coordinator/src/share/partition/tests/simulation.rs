@@ -47,7 +47,7 @@ impl Coordinator {
     }
 }
 
-struct World {
+struct Simulation {
     rig: Rig,
     rng: ChaCha8Rng,
     coordinator: Coordinator,
@@ -64,7 +64,7 @@ struct World {
     copied: BTreeSet<i64>,
 }
 
-impl World {
+impl Simulation {
     fn new(seed: u64) -> Self {
         let mut rng = ChaCha8Rng::seed_from_u64(seed);
         let (mut log, mut at) = (Vec::new(), 0);
@@ -213,20 +213,20 @@ impl World {
 fn records_are_never_locked_twice_lost_or_delivered_after_they_were_accepted() {
     for seed in 0..SEEDS {
         let outcome = std::panic::catch_unwind(|| {
-            let mut world = World::new(seed);
-            (0..STEPS).for_each(|_| world.step());
-            world.finish();
-            world
+            let mut simulation = Simulation::new(seed);
+            (0..STEPS).for_each(|_| simulation.step());
+            simulation.finish();
+            simulation
         });
-        let Ok(world) = outcome else { panic!("seed {seed} failed") };
-        let readable = world.rig.log.iter().filter(|batch| !batch.is_aborted);
+        let Ok(simulation) = outcome else { panic!("seed {seed} failed") };
+        let readable = simulation.rig.log.iter().filter(|batch| !batch.is_aborted);
         for offset in readable.flat_map(|batch| batch.first.0..batch.end.0) {
-            let deliveries = world.delivered.get(&offset).copied().unwrap_or_default();
-            let is_given_up = match world.rig.config.has_dead_letter_topic {
-                true => world.copied.contains(&offset),
-                false => deliveries >= world.rig.config.delivery_limit,
+            let deliveries = simulation.delivered.get(&offset).copied().unwrap_or_default();
+            let is_given_up = match simulation.rig.config.has_dead_letter_topic {
+                true => simulation.copied.contains(&offset),
+                false => deliveries >= simulation.rig.config.delivery_limit,
             };
-            let is_done = world.processed.contains(&offset) || is_given_up;
+            let is_done = simulation.processed.contains(&offset) || is_given_up;
             assert!(is_done, "seed {seed}: {offset} was lost");
         }
     }

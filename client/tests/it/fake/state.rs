@@ -11,7 +11,7 @@ use kr_wire::ids::{Offset, Uuid};
 use super::share::FakeShare;
 
 /// State that all fake brokers share.
-pub struct World {
+pub struct FakeState {
     /// Address by broker id, from 1.
     pub brokers: BTreeMap<i32, SocketAddr>,
     /// Broker that responses report as the controller.
@@ -94,7 +94,7 @@ pub struct FakeGroup {
     pub rebalance: bool,
 }
 
-impl World {
+impl FakeState {
     /// Creates an empty cluster with the API versions of Kafka 4.4.
     pub fn new(addresses: &[SocketAddr]) -> Self {
         let served = [

@@ -20,7 +20,7 @@ use super::processes::Death;
 use super::trace::Trace;
 
 /// Complete state of a run.
-pub struct World {
+pub struct Simulation {
     pub(super) plan: Plan,
     pub(super) chance: Chance,
     pub(super) agenda: Agenda,
@@ -63,7 +63,7 @@ const SECOND_GENERATION: u16 = 100;
 /// Interval between health checks.
 const HEALTH_CHECK_PERIOD: u64 = 50 * MS;
 
-impl World {
+impl Simulation {
     /// Creates the initial state for a plan.
     pub fn new(plan: Plan, with_log: bool) -> Self {
         let mut chance = Chance::new(plan.seed);
