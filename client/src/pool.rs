@@ -46,10 +46,10 @@ impl Pool {
     pub async fn connection(
         &self,
         address: &Address,
-        lane: ConnectionUse,
+        purpose: ConnectionUse,
         options: &Options,
     ) -> Result<Arc<Connection>, Error> {
-        let slot = self.slot(address, lane);
+        let slot = self.slot(address, purpose);
         let made = slot.get_or_try_init(|| async {
             let connection = Connection::open(address, options).await?;
             connection.handshake(options.request_timeout).await?;
@@ -65,8 +65,8 @@ impl Pool {
     }
 
     /// Adds a connection that was opened elsewhere.
-    pub fn adopt(&self, connection: Arc<Connection>, lane: ConnectionUse) {
-        let key = (connection.address().clone(), lane);
+    pub fn adopt(&self, connection: Arc<Connection>, purpose: ConnectionUse) {
+        let key = (connection.address().clone(), purpose);
         locked(&self.slots).insert(key, Arc::new(OnceCell::new_with(Some(connection))));
     }
 
@@ -80,13 +80,13 @@ impl Pool {
     pub fn by_likelihood(
         &self,
         mut addresses: Vec<Address>,
-        lane: ConnectionUse,
+        purpose: ConnectionUse,
         last: Option<&Address>,
     ) -> Vec<Address> {
         let failed = locked(&self.failed);
         let slots = locked(&self.slots);
         let is_open = |address: &Address| {
-            let slot = slots.get(&(address.clone(), lane));
+            let slot = slots.get(&(address.clone(), purpose));
             slot.and_then(|slot| slot.get()).is_some_and(|connection| connection.is_open())
         };
         let failed =
@@ -97,9 +97,9 @@ impl Pool {
 
     /// Returns the slot of an address. A failed connection is removed from it, unless it was too slow: then it stays,
     /// so that it is not opened again.
-    fn slot(&self, address: &Address, lane: ConnectionUse) -> Slot {
+    fn slot(&self, address: &Address, purpose: ConnectionUse) -> Slot {
         let mut slots = locked(&self.slots);
-        let slot = slots.entry((address.clone(), lane)).or_default();
+        let slot = slots.entry((address.clone(), purpose)).or_default();
         if slot.get().is_some_and(|connection| !connection.is_open() && !connection.was_too_slow()) {
             *slot = Slot::default();
         }

@@ -227,11 +227,11 @@ impl Client {
         self.request(route, what, build, |_| Ok(())).await
     }
 
-    /// Like [`Client::request`], but on a connection for another purpose. [`Lane::Forwarded`] is for requests that only
+    /// Like [`Client::request`], but on a connection for another purpose. [`ConnectionUse::Forwarded`] is for requests that only
     /// the controller answers, so that other requests do not wait behind them.
     pub(crate) async fn request_on<R: Call>(
         &self,
-        lane: ConnectionUse,
+        purpose: ConnectionUse,
         route: Route<'_>,
         what: &str,
         build: impl Fn(i16) -> R + Sync,
@@ -240,7 +240,7 @@ impl Client {
         let mut tries = RetryLoop::new(self, what);
         loop {
             let wait = tries.wait();
-            let answered = match self.once(route, lane, wait, &build).await {
+            let answered = match self.once(route, purpose, wait, &build).await {
                 Ok(answer) => check_error::<R>(what, &answer.response)
                     .and_then(|()| check(&answer.response))
                     .map(|()| answer),
@@ -257,24 +257,24 @@ impl Client {
     pub(crate) async fn once<R: Call>(
         &self,
         route: Route<'_>,
-        lane: ConnectionUse,
+        purpose: ConnectionUse,
         wait: Duration,
         build: impl Fn(i16) -> R + Sync,
     ) -> Result<ResponseWithOrigin<R::Response>, Error> {
         let build = |version| build(version).encode_body(version);
-        let answer = self.ask_route(route, lane, wait, AnyRequest::of::<R>(&build)).await?;
+        let answer = self.ask_route(route, purpose, wait, AnyRequest::of::<R>(&build)).await?;
         self.read::<R>(answer)
     }
 
     fn ask_route<'a>(
         &'a self,
         route: Route<'a>,
-        lane: ConnectionUse,
+        purpose: ConnectionUse,
         wait: Duration,
         question: AnyRequest<'a>,
     ) -> BoxFuture<'a, Result<RawResponse, Error>> {
         Box::pin(async move {
-            let connection = self.reach(route, lane).await?;
+            let connection = self.reach(route, purpose).await?;
             self.while_listed(connection.address(), self.ask_on(&connection, wait, question)).await
         })
     }
@@ -312,17 +312,17 @@ impl Client {
     pub(crate) async fn reach(
         &self,
         route: Route<'_>,
-        lane: ConnectionUse,
+        purpose: ConnectionUse,
     ) -> Result<Arc<Connection>, Error> {
         let id = match route {
-            Route::Any => return self.reach_any(lane).await,
-            Route::At(address) => return self.inner.pool.connection(address, lane, self.options()).await,
+            Route::Any => return self.reach_any(purpose).await,
+            Route::At(address) => return self.inner.pool.connection(address, purpose, self.options()).await,
             Route::Broker(id) => id,
             Route::Controller => {
                 let controller = self.view().controller;
                 match controller {
                     Some(id) => id,
-                    None => return self.reach_any(lane).await,
+                    None => return self.reach_any(purpose).await,
                 }
             }
             Route::Leader(topic, partition) => self.leader_of(topic, partition).await?,
@@ -335,16 +335,16 @@ impl Client {
             let what = format!("reach broker {id}");
             return Err(Error::broker(what, ErrorCode::BROKER_NOT_AVAILABLE, None));
         };
-        let connection = self.inner.pool.connection(&broker.address, lane, self.options());
+        let connection = self.inner.pool.connection(&broker.address, purpose, self.options());
         self.while_listed(&broker.address, connection).await
     }
 
-    async fn reach_any(&self, lane: ConnectionUse) -> Result<Arc<Connection>, Error> {
+    async fn reach_any(&self, purpose: ConnectionUse) -> Result<Arc<Connection>, Error> {
         let reach = |address: Address| async move {
-            self.inner.pool.connection(&address, lane, self.options()).await
+            self.inner.pool.connection(&address, purpose, self.options()).await
         };
         // Boxed, because this future is part of every call.
-        Box::pin(self.any(lane, None, reach)).await
+        Box::pin(self.any(purpose, None, reach)).await
     }
 
     /// Sends a request that any broker can answer. The broker at `last` is asked only after the other healthy ones.
@@ -377,7 +377,7 @@ impl Client {
     /// tried as well.
     async fn any<T, F: Future<Output = Result<T, Error>>>(
         &self,
-        lane: ConnectionUse,
+        purpose: ConnectionUse,
         last: Option<&Address>,
         ask: impl Fn(Address) -> F,
     ) -> Result<T, Error> {
@@ -386,7 +386,7 @@ impl Client {
         let others = self.options().bootstrap.iter().filter(|address| !addresses.contains(address));
         let others: Vec<Address> = others.cloned().collect();
         addresses.extend(others);
-        let addresses = self.inner.pool.by_likelihood(addresses, lane, last);
+        let addresses = self.inner.pool.by_likelihood(addresses, purpose, last);
         let mut asked: Option<&Address> = None;
         let asks = addresses.iter().map(|address| {
             // The next broker is asked only if this one has failed or does not respond.

@@ -79,18 +79,18 @@ where
 {
     let title = format!("kr {}", options.settings.cluster);
     let gap = if options.is_remote { GAP_REMOTE } else { GAP };
-    let (tell, messages) = mpsc::channel(MESSAGES);
+    let (sender, messages) = mpsc::channel(MESSAGES);
     let cluster = ClusterState { zone: options.zone, now: system_time(), ..ClusterState::default() };
     let mut model = Model::new(options.settings, options.theme, cluster);
     model.size = crossterm::terminal::size().unwrap_or((80, 24));
-    let recorder = start_recorder(&mut model, options.show, tell.clone())?;
+    let recorder = start_recorder(&mut model, options.show, sender.clone())?;
     terminal::install_panic_hook();
     terminal::enter(&title, options.with_mouse)?;
     let renderer = Renderer::start(title, options.with_mouse, gap).inspect_err(|_| terminal::leave())?;
     let (intents, wanted) = mpsc::unbounded_channel();
     let (notes, noted) = mpsc::channel(8);
     let core = Core { model, renderer, recorder, intents, notes, directory: options.directory };
-    match start_poller(poll, wanted, tell.clone()).and_then(|()| terminal::read(tell)) {
+    match start_poller(poll, wanted, sender.clone()).and_then(|()| terminal::read(sender)) {
         Ok(()) => core.run(messages, noted).await,
         Err(error) => {
             core.renderer.leave();
@@ -100,14 +100,14 @@ where
 }
 
 /// Prepares the model for the cluster or recording, and starts the thread that records or plays.
-fn start_recorder(model: &mut Model, show: ScreenSource, tell: mpsc::Sender<Msg>) -> io::Result<Recorder> {
+fn start_recorder(model: &mut Model, show: ScreenSource, sender: mpsc::Sender<Msg>) -> io::Result<Recorder> {
     match show {
         ScreenSource::Live(store) => {
             let (settings, size) = (model.settings.clone(), model.size);
             Recorder::record(
                 ScreenState { settings, size, cluster_state: (*model.live).clone() },
                 store,
-                tell,
+                sender,
             )
         }
         ScreenSource::Replay { mut buffer, from, speed } => {
@@ -127,7 +127,7 @@ fn start_recorder(model: &mut Model, show: ScreenSource, tell: mpsc::Sender<Msg>
             model.playback.moment = Some(PlaybackPosition::at(from));
             model.playback.replay = Some(speed);
             model.playback.is_playing = true;
-            Recorder::play(*buffer, from, speed, tell)
+            Recorder::play(*buffer, from, speed, sender)
         }
     }
 }
@@ -135,7 +135,7 @@ fn start_recorder(model: &mut Model, show: ScreenSource, tell: mpsc::Sender<Msg>
 fn start_poller<P, F>(
     poll: P,
     wanted: mpsc::UnboundedReceiver<PollerCommand>,
-    tell: mpsc::Sender<Msg>,
+    sender: mpsc::Sender<Msg>,
 ) -> io::Result<()>
 where
     P: FnOnce(mpsc::UnboundedReceiver<PollerCommand>, mpsc::Sender<Msg>) -> F + Send + 'static,
@@ -143,7 +143,7 @@ where
 {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
     let thread = std::thread::Builder::new().name("kr-tui-poll".to_owned());
-    thread.spawn(move || runtime.block_on(poll(wanted, tell)))?;
+    thread.spawn(move || runtime.block_on(poll(wanted, sender)))?;
     Ok(())
 }
 

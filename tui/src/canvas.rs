@@ -109,7 +109,7 @@ fn add_cells_in_gaps<'a>(changes: Vec<(u16, u16, &'a Cell)>, next: &'a Buffer) -
 /// Writes cells at their positions, then resets colours and attributes.
 fn cells(bytes: &mut Vec<u8>, changes: &[(u16, u16, &Cell)]) {
     const PLAIN: Style = (Color::Reset, Color::Reset, Modifier::empty());
-    let (mut ink, mut cursor) = (PLAIN, None);
+    let (mut current_style, mut cursor) = (PLAIN, None);
     for (x, y, cell) in changes {
         match cursor {
             Some((column, row)) if (column, row) == (*x, *y) => {}
@@ -118,14 +118,14 @@ fn cells(bytes: &mut Vec<u8>, changes: &[(u16, u16, &Cell)]) {
             }
             _ => write_text(bytes, format_args!("\x1b[{};{}H", y + 1, x + 1)),
         }
-        if style(cell) != ink {
-            change(bytes, ink, style(cell));
-            ink = style(cell);
+        if style(cell) != current_style {
+            change(bytes, current_style, style(cell));
+            current_style = style(cell);
         }
         bytes.extend_from_slice(cell.symbol().as_bytes());
         cursor = Some((x + cell.symbol().width().max(1) as u16, *y));
     }
-    if ink != PLAIN {
+    if current_style != PLAIN {
         bytes.extend_from_slice(b"\x1b[0m");
     }
 }

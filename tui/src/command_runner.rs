@@ -43,16 +43,17 @@ pub async fn run<P, F>(
     runner: Arc<dyn CommandRunner>,
     client: Options,
     mut intents: mpsc::UnboundedReceiver<PollerCommand>,
-    tell: mpsc::Sender<Msg>,
+    sender: mpsc::Sender<Msg>,
     poll: P,
 ) where
     P: FnOnce(mpsc::UnboundedReceiver<PollerCommand>, mpsc::Sender<Msg>) -> F,
     F: Future<Output = ()>,
 {
     let (pass_on, passed) = mpsc::unbounded_channel();
-    let polling = poll(passed, tell.clone());
+    let polling = poll(passed, sender.clone());
     tokio::pin!(polling);
-    let mut acts = ChangeExecutor { runner, client, tell, looks: None, probe: None, errands: JoinSet::new() };
+    let mut acts =
+        ChangeExecutor { runner, client, sender, looks: None, probe: None, errands: JoinSet::new() };
     let mut look = interval(NODES_EVERY);
     look.set_missed_tick_behavior(MissedTickBehavior::Skip);
     let mut sees_lab = false;
@@ -80,7 +81,7 @@ pub async fn run<P, F>(
 struct ChangeExecutor {
     runner: Arc<dyn CommandRunner>,
     client: Options,
-    tell: mpsc::Sender<Msg>,
+    sender: mpsc::Sender<Msg>,
     looks: Option<JoinHandle<()>>,
     /// Stops the probe when dropped.
     probe: Option<oneshot::Sender<()>>,
@@ -89,12 +90,12 @@ struct ChangeExecutor {
 
 impl ChangeExecutor {
     fn act(&mut self, command_run: RunningCommand) {
-        let (runner, tell) = (self.runner.clone(), self.tell.clone());
+        let (runner, sender) = (self.runner.clone(), self.sender.clone());
         self.errands.spawn(async move {
             let at = system_time();
             if let ChangeRequest::Lab(..) = command_run.change {
                 // Measure the effects from here, not from the end of the command.
-                let _ = tell.send(Msg::FaultInjected(at, command_run.change.clone())).await;
+                let _ = sender.send(Msg::FaultInjected(at, command_run.change.clone())).await;
             }
             let (command, typed) = (command_run.command.clone(), command_run.typed.clone());
             let ran = spawn_blocking(move || runner.run(&command, &typed)).await;
@@ -103,7 +104,7 @@ impl ChangeExecutor {
                 said: format!("error: the command ended unexpectedly: {error}"),
                 ..CommandResult::default()
             });
-            let _ = tell.send(Msg::CommandEnded(command_run, ran)).await;
+            let _ = sender.send(Msg::CommandEnded(command_run, ran)).await;
         });
     }
 
@@ -112,11 +113,11 @@ impl ChangeExecutor {
         if self.looks.as_ref().is_some_and(|look| !look.is_finished()) {
             return;
         }
-        let (runner, tell) = (self.runner.clone(), self.tell.clone());
+        let (runner, sender) = (self.runner.clone(), self.sender.clone());
         self.looks = Some(tokio::spawn(async move {
             let nodes = spawn_blocking(move || runner.nodes()).await;
             let nodes = nodes.unwrap_or_else(|error| Err(error.to_string())).map_err(Arc::from);
-            let _ = tell.send(Msg::Nodes(system_time(), nodes)).await;
+            let _ = sender.send(Msg::Nodes(system_time(), nodes)).await;
         }));
     }
 
@@ -124,10 +125,10 @@ impl ChangeExecutor {
         self.probe = None;
         if is_wanted {
             let (end, ended) = oneshot::channel();
-            let (client, tell) = (self.client.clone(), self.tell.clone());
+            let (client, sender) = (self.client.clone(), self.sender.clone());
             self.probe = Some(end);
             // The probe has its own thread, so that work for the screen does not delay its records.
-            std::thread::spawn(move || probe::run_until(ended, client, tell));
+            std::thread::spawn(move || probe::run_until(ended, client, sender));
         }
     }
 }

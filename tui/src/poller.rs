@@ -99,7 +99,7 @@ impl PollOptions {
 pub async fn run(
     options: PollOptions,
     mut intents: mpsc::UnboundedReceiver<PollerCommand>,
-    tell: mpsc::Sender<Msg>,
+    sender: mpsc::Sender<Msg>,
 ) {
     let meter = RequestMeter::default();
     let mut client_options = options.client.clone();
@@ -107,10 +107,10 @@ pub async fn run(
     client_options.timeout = client_options.timeout.min(POLL_TIMEOUT);
     client_options.request_timeout = client_options.request_timeout.min(REQUEST_WAIT);
     client_options.connect_timeout = client_options.connect_timeout.min(REQUEST_WAIT);
-    let Some((client, focus)) = connect(&client_options, &mut intents, &tell).await else { return };
+    let Some((client, focus)) = connect(&client_options, &mut intents, &sender).await else { return };
     let (answers_in, mut answers) = mpsc::channel(ANSWERS);
     let (log_in, mut log) = mpsc::channel(ANSWERS);
-    let mut poller = Poller::new(client.clone(), &options, meter, answers_in, tell);
+    let mut poller = Poller::new(client.clone(), &options, meter, answers_in, sender);
     poller.focus = focus.unwrap_or_default();
     poller.schedule_polls();
     let mut observer = options.follow_log.then(|| tokio::spawn(observer::run(client, log_in)));
@@ -146,7 +146,7 @@ pub async fn run(
 async fn connect(
     options: &Options,
     intents: &mut mpsc::UnboundedReceiver<PollerCommand>,
-    tell: &mpsc::Sender<Msg>,
+    sender: &mpsc::Sender<Msg>,
 ) -> Option<(Client, Option<DisplayedContent>)> {
     let mut focus = None;
     for attempt in 0.. {
@@ -161,7 +161,7 @@ async fn connect(
             error: convert::chain(&error),
             is_total: true,
         };
-        tell.send(Msg::Failed(failed)).await.ok()?;
+        sender.send(Msg::Failed(failed)).await.ok()?;
         let pause = sleep(CONNECT_PAUSES[attempt.min(CONNECT_PAUSES.len() - 1)]);
         tokio::pin!(pause);
         loop {
@@ -227,7 +227,7 @@ struct Poller {
     calls: Vec<CallLine>,
     budget: Budget,
     answers: mpsc::Sender<FinishedPoll>,
-    tell: mpsc::Sender<Msg>,
+    sender: mpsc::Sender<Msg>,
     tasks: BTreeMap<PollTask, (u64, AbortHandle)>,
     serial: u64,
     asked: BTreeMap<PollTask, DataRequest>,
@@ -262,7 +262,7 @@ impl Poller {
         options: &PollOptions,
         meter: RequestMeter,
         answers: mpsc::Sender<FinishedPoll>,
-        tell: mpsc::Sender<Msg>,
+        sender: mpsc::Sender<Msg>,
     ) -> Self {
         Self {
             client,
@@ -275,7 +275,7 @@ impl Poller {
             calls: Vec::new(),
             budget: options.budget,
             answers,
-            tell,
+            sender,
             tasks: BTreeMap::new(),
             serial: 0,
             asked: BTreeMap::new(),
@@ -489,12 +489,12 @@ impl Poller {
                 )))
                 .await
             }
-            PollResult::Records(records) => self.tell.send(Msg::Records(records)).await.is_ok(),
+            PollResult::Records(records) => self.sender.send(Msg::Records(records)).await.is_ok(),
             PollResult::Minimums(mut configs) => {
                 self.configs.learn_minimums(&mut configs, self.now());
                 let seen = Observation::Configs(ObservedValue::new(configs, system_time(), Source::Configs));
                 self.want_minimums();
-                self.tell.send(Msg::Observed(seen)).await.is_ok()
+                self.sender.send(Msg::Observed(seen)).await.is_ok()
             }
         }
     }
@@ -557,10 +557,10 @@ impl Poller {
             self.polls.set_partitions(self.infer.known_state().partitions());
             self.schedule_polls();
         }
-        if self.tell.send(Msg::Observed(seen)).await.is_err() {
+        if self.sender.send(Msg::Observed(seen)).await.is_err() {
             return false;
         }
-        events.is_empty() || self.tell.send(Msg::Events(events)).await.is_ok()
+        events.is_empty() || self.sender.send(Msg::Events(events)).await.is_ok()
     }
 
     /// Adds the log start offsets of the last request, because they are requested only from time to time.
@@ -643,7 +643,7 @@ impl Poller {
         }
         // Repeated failures are reported each time, because the screen shows their age.
         let failure = Failure { at: system_time(), purpose, node, error: text, is_total };
-        self.tell.send(Msg::Failed(failure)).await.is_ok()
+        self.sender.send(Msg::Failed(failure)).await.is_ok()
     }
 
     /// Sets the repeated polls: those of every broker and of the displayed content.
@@ -750,7 +750,7 @@ impl Poller {
             recorded: None,
             calls: std::mem::take(&mut self.calls),
         };
-        self.tell.send(Msg::Traffic(traffic)).await.is_ok()
+        self.sender.send(Msg::Traffic(traffic)).await.is_ok()
     }
 }
 

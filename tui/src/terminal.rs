@@ -212,15 +212,15 @@ impl Screen {
 }
 
 /// Reads the terminal in its own thread until the terminal is closed or the receiver is dropped.
-pub fn read(tell: tokio::sync::mpsc::Sender<Msg>) -> io::Result<()> {
+pub fn read(sender: tokio::sync::mpsc::Sender<Msg>) -> io::Result<()> {
     thread::Builder::new().name("kr-tui-input".to_owned()).spawn(move || {
         loop {
             let Ok(event) = crossterm::event::read() else {
-                let _ = tell.blocking_send(Msg::Stop);
+                let _ = sender.blocking_send(Msg::Stop);
                 return;
             };
             if let Some(msg) = message(event)
-                && tell.blocking_send(msg).is_err()
+                && sender.blocking_send(msg).is_err()
             {
                 return;
             }

@@ -151,9 +151,9 @@ async fn live(args: &TuiArgs, context: &mut Context) -> Result<Exit, CliError> {
     let runner = runner_for(context, &client, dev_name.as_deref(), is_read_only);
     let poll = PollOptions::new(client.clone());
     let options = options(args, context, settings, ScreenSource::Live(store));
-    let act_and_poll = move |intents, tell| {
-        command_runner::run(runner, client, intents, tell, move |intents, tell| {
-            poller::run(poll, intents, tell)
+    let act_and_poll = move |intents, sender| {
+        command_runner::run(runner, client, intents, sender, move |intents, sender| {
+            poller::run(poll, intents, sender)
         })
     };
     show(options, act_and_poll).await

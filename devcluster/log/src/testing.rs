@@ -169,14 +169,14 @@ impl MemDisk {
 
 /// Outcome of an operation that did not fail.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Fate {
-    Lives,
-    Dies,
+enum Outcome {
+    Completes,
+    Crashes,
 }
 
 impl State {
     /// Counts an operation and applies the injected faults.
-    fn operation(&mut self) -> io::Result<Fate> {
+    fn operation(&mut self) -> io::Result<Outcome> {
         let number = self.operations;
         self.operations += 1;
         if let Some(dies_at) = self.dies_at {
@@ -184,7 +184,7 @@ impl State {
                 return Err(dead());
             }
             if number == dies_at {
-                return Ok(Fate::Dies);
+                return Ok(Outcome::Crashes);
             }
         }
         if let Some((fails_at, kind)) = self.fails_at
@@ -195,15 +195,15 @@ impl State {
         }
         match self.failing {
             Some(kind) => Err(injected(kind)),
-            None => Ok(Fate::Lives),
+            None => Ok(Outcome::Completes),
         }
     }
 
     /// Performs an operation that is atomic. If the process dies during it, a random number decides if it takes effect.
     fn atomic_operation(&mut self, change: impl FnOnce(&mut Self) -> io::Result<()>) -> io::Result<()> {
         match self.operation()? {
-            Fate::Lives => change(self),
-            Fate::Dies => {
+            Outcome::Completes => change(self),
+            Outcome::Crashes => {
                 if self.chance.below(2) == 0 {
                     change(self)?;
                 }
@@ -395,7 +395,7 @@ impl DiskFile for MemFile {
     fn write_at(&self, bytes: &[u8], at: u64) -> io::Result<()> {
         let mut guard = self.state()?;
         let state = &mut *guard;
-        let fate = state.operation()?;
+        let outcome = state.operation()?;
         // The total size is only calculated if the capacity is limited, because that takes time proportional to the
         // number of files.
         if state.capacity < u64::MAX {
@@ -404,12 +404,12 @@ impl DiskFile for MemFile {
                 return Err(injected(io::ErrorKind::StorageFull));
             }
         }
-        match fate {
-            Fate::Lives => {
+        match outcome {
+            Outcome::Completes => {
                 state.files[self.file].write(bytes, at);
                 Ok(())
             }
-            Fate::Dies => {
+            Outcome::Crashes => {
                 let done = state.chance.below(bytes.len() + 1);
                 state.files[self.file].write(&bytes[..done], at);
                 Err(dead())

@@ -82,9 +82,9 @@ pub struct StyledRun {
     /// Text.
     pub text: String,
     /// Text colour.
-    pub ink: Rgb,
+    pub foreground: Rgb,
     /// Background colour; `None` for that of the page.
-    pub ground: Option<Rgb>,
+    pub background: Option<Rgb>,
     /// True if the text is bold.
     pub is_bold: bool,
     /// True if the text is underlined.
@@ -93,29 +93,35 @@ pub struct StyledRun {
 
 impl StyledRun {
     fn of(cell: &Cell, column: usize, is_light: bool) -> Self {
-        let (paper, text) = page(is_light);
-        let mut ink = rgb(cell.fg, is_light).unwrap_or(text);
-        let mut ground = rgb(cell.bg, is_light);
+        let (page_background, text) = page(is_light);
+        let mut foreground = rgb(cell.fg, is_light).unwrap_or(text);
+        let mut background = rgb(cell.bg, is_light);
         if cell.modifier.contains(Modifier::REVERSED) {
-            (ink, ground) = (ground.unwrap_or(paper), Some(ink));
+            (foreground, background) = (background.unwrap_or(page_background), Some(foreground));
         }
         if cell.modifier.contains(Modifier::DIM) {
-            let half = |ink: u8, paper: u8| ((u16::from(ink) * 3 + u16::from(paper) * 2) / 5) as u8;
-            ink = [half(ink[0], paper[0]), half(ink[1], paper[1]), half(ink[2], paper[2])];
+            let half = |foreground: u8, page_background: u8| {
+                ((u16::from(foreground) * 3 + u16::from(page_background) * 2) / 5) as u8
+            };
+            foreground = [
+                half(foreground[0], page_background[0]),
+                half(foreground[1], page_background[1]),
+                half(foreground[2], page_background[2]),
+            ];
         }
         Self {
             column,
             width: cell.symbol().width().max(1),
             text: cell.symbol().to_owned(),
-            ink,
-            ground,
+            foreground,
+            background,
             is_bold: cell.modifier.contains(Modifier::BOLD),
             is_underlined: cell.modifier.contains(Modifier::UNDERLINED),
         }
     }
 
     fn continues(&self, next: &Self) -> bool {
-        let looks = |run: &Self| (run.ink, run.ground, run.is_bold, run.is_underlined);
+        let looks = |run: &Self| (run.foreground, run.background, run.is_bold, run.is_underlined);
         looks(self) == looks(next)
     }
 }
@@ -137,7 +143,7 @@ pub fn rows(frame: &Buffer, is_light: bool) -> Vec<Vec<StyledRun>> {
                 _ => runs.push(next),
             }
         }
-        runs.retain(|run| run.ground.is_some() || run.is_underlined || !run.text.trim().is_empty());
+        runs.retain(|run| run.background.is_some() || run.is_underlined || !run.text.trim().is_empty());
         runs
     };
     frame.content.chunks(usize::from(frame.area.width.max(1))).map(row).collect()

@@ -18,7 +18,7 @@ const FONTS: &str = "ui-monospace, 'SF Mono', SFMono-Regular, Menlo, Consolas, '
 
 /// Returns the frame as an SVG picture.
 pub fn picture(frame: &Buffer, is_light: bool) -> String {
-    let (paper, ink) = paint::page(is_light);
+    let (page_background, foreground) = paint::page(is_light);
     let width = f64::from(frame.area.width) * CELL.0 + 2.0 * MARGIN;
     let height = f64::from(frame.area.height) * CELL.1 + 2.0 * MARGIN;
     let edge = if is_light { "#d0d7de" } else { "#30363d" };
@@ -26,40 +26,40 @@ pub fn picture(frame: &Buffer, is_light: bool) -> String {
         "<svg xmlns=\"http://www.w3.org/2000/svg\" viewBox=\"0 0 {width:.1} {height:.1}\" width=\"{width:.0}\" \
          height=\"{height:.0}\" font-family=\"{FONTS}\" font-size=\"14\" fill=\"{}\">\n\
          <rect x=\"0.5\" y=\"0.5\" width=\"{:.1}\" height=\"{:.1}\" rx=\"8\" fill=\"{}\" stroke=\"{edge}\"/>\n",
-        hex(ink),
+        hex(foreground),
         width - 1.0,
         height - 1.0,
-        hex(paper),
+        hex(page_background),
     );
     for (row, runs) in paint::rows(frame, is_light).iter().enumerate() {
         let top = MARGIN + row as f64 * CELL.1;
         for run in runs {
-            background(&mut svg, run, top);
+            write_background(&mut svg, run, top);
         }
         for run in runs.iter().filter(|run| !run.text.trim().is_empty()) {
-            write_run(&mut svg, run, top, hex(ink));
+            write_run(&mut svg, run, top, hex(foreground));
         }
     }
     svg.push_str("</svg>\n");
     svg
 }
 
-fn background(svg: &mut String, run: &StyledRun, top: f64) {
+fn write_background(svg: &mut String, run: &StyledRun, top: f64) {
     let (x, width) = (MARGIN + run.column as f64 * CELL.0, run.width as f64 * CELL.0);
-    if let Some(ground) = run.ground {
-        let (height, fill) = (CELL.1, hex(ground));
+    if let Some(background) = run.background {
+        let (height, fill) = (CELL.1, hex(background));
         let _ = writeln!(
             svg,
             "<rect x=\"{x:.1}\" y=\"{top:.1}\" width=\"{width:.1}\" height=\"{height:.1}\" fill=\"{fill}\"/>"
         );
     }
     if run.is_underlined {
-        let (y, stroke) = (top + BASE_LINE + 2.5, hex(run.ink));
+        let (y, stroke) = (top + BASE_LINE + 2.5, hex(run.foreground));
         let _ = writeln!(svg, "<path d=\"M{x:.1} {y:.1}h{width:.1}\" stroke=\"{stroke}\"/>");
     }
 }
 
-fn write_run(svg: &mut String, run: &StyledRun, top: f64, page_ink: String) {
+fn write_run(svg: &mut String, run: &StyledRun, top: f64, page_foreground: String) {
     // Leading and trailing blanks are omitted, and their width is subtracted.
     let blanks = run.text.len() - run.text.trim_start().len();
     let text = run.text.trim();
@@ -67,8 +67,8 @@ fn write_run(svg: &mut String, run: &StyledRun, top: f64, page_ink: String) {
     let x = MARGIN + (run.column + blanks) as f64 * CELL.0;
     let (y, length) = (top + BASE_LINE, columns as f64 * CELL.0);
     let mut style = String::new();
-    if hex(run.ink) != page_ink {
-        let _ = write!(style, " fill=\"{}\"", hex(run.ink));
+    if hex(run.foreground) != page_foreground {
+        let _ = write!(style, " fill=\"{}\"", hex(run.foreground));
     }
     if run.is_bold {
         style.push_str(" font-weight=\"bold\"");

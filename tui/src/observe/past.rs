@@ -18,8 +18,9 @@ impl LogState {
         let mut seen = Vec::new();
         let topics = if is_first { Some(self.all_topics()) } else { self.changed_topics() };
         let has_brokers = self.take_brokers_changed() || is_first;
-        let tell = |topics: Topics| Observation::Topics(ObservedValue::new(topics, at, Source::MetadataLog));
-        seen.extend(topics.map(tell));
+        let observation =
+            |topics: Topics| Observation::Topics(ObservedValue::new(topics, at, Source::MetadataLog));
+        seen.extend(topics.map(observation));
         if self.reassignments.take_changed() || is_first {
             seen.push(Observation::OngoingReassignment(ObservedValue::new(
                 Ok(self.moving()),

@@ -27,7 +27,7 @@ impl Poller {
                 let news = self.select(events);
                 self.send_all(news).await
             }
-            LogMessage::Past(past) => self.tell.send(Msg::Past(past)).await.is_ok(),
+            LogMessage::Past(past) => self.sender.send(Msg::Past(past)).await.is_ok(),
             LogMessage::Caught { topics, rest } => {
                 if self.is_exact {
                     // The log was restarted from a snapshot, so some records may have been skipped.
@@ -58,7 +58,7 @@ impl Poller {
                 // Without permission, the poller simply continues without the log. That is rarely worth a message.
                 let is_worth_it = self.needs_log
                     || !matches!(gap, UnknownReason::Denied(_) | UnknownReason::Unsupported(_));
-                !is_worth_it || self.tell.send(Msg::Failed(failure)).await.is_ok()
+                !is_worth_it || self.sender.send(Msg::Failed(failure)).await.is_ok()
             }
         }
     }
@@ -78,7 +78,7 @@ impl Poller {
 
     async fn send_all(&mut self, news: Vec<Msg>) -> bool {
         for msg in news {
-            if self.tell.send(msg).await.is_err() {
+            if self.sender.send(msg).await.is_err() {
                 return false;
             }
         }
@@ -104,7 +104,7 @@ impl Poller {
         let is_due = |(due, _): &mut (Mono, Event)| *due <= now;
         let mut events: Vec<Event> = self.unsaid.extract_if(.., is_due).map(|(_, event)| event).collect();
         self.remove_reported(&mut events);
-        events.is_empty() || self.tell.send(Msg::Events(events)).await.is_ok()
+        events.is_empty() || self.sender.send(Msg::Events(events)).await.is_ok()
     }
 
     pub(super) fn set_exact(&mut self, is_exact: bool) {

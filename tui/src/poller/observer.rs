@@ -88,9 +88,9 @@ fn non_topic_state(state: &LogState) -> NonTopicState {
 }
 
 /// Follows the log until the receiver is dropped.
-pub async fn run(client: Client, tell: mpsc::Sender<LogMessage>) {
+pub async fn run(client: Client, sender: mpsc::Sender<LogMessage>) {
     let mut observer =
-        Observer { client, tell, leader: None, follower: None, failures: 0, read_at: Instant::now() };
+        Observer { client, sender, leader: None, follower: None, failures: 0, read_at: Instant::now() };
     loop {
         match observer.step().await {
             Ok(LogReading::On) => (observer.failures, observer.read_at) = (0, Instant::now()),
@@ -99,7 +99,7 @@ pub async fn run(client: Client, tell: mpsc::Sender<LogMessage>) {
                 let gap = UnknownReason::Unsupported(
                     "the metadata log contains records that this version of kr does not know".into(),
                 );
-                if observer.tell.send(LogMessage::Lost(gap)).await.is_err() {
+                if observer.sender.send(LogMessage::Lost(gap)).await.is_err() {
                     return;
                 }
                 sleep(REFUSED_PAUSE).await;
@@ -112,7 +112,7 @@ pub async fn run(client: Client, tell: mpsc::Sender<LogMessage>) {
                 observer.failures += 1;
                 // A new leader is usually found quickly. If not, the poller takes over.
                 if (is_refused || observer.read_at.elapsed() > UNREAD)
-                    && observer.tell.send(LogMessage::Lost(gap)).await.is_err()
+                    && observer.sender.send(LogMessage::Lost(gap)).await.is_err()
                 {
                     return;
                 }
@@ -159,7 +159,7 @@ impl LogFollower {
 
 struct Observer {
     client: Client,
-    tell: mpsc::Sender<LogMessage>,
+    sender: mpsc::Sender<LogMessage>,
     leader: Option<MetadataLeader>,
     follower: Option<LogFollower>,
     failures: usize,
@@ -288,11 +288,11 @@ impl Observer {
         let events = (!events.is_empty()).then_some(LogMessage::Events(events));
         let past = (!past.is_empty()).then_some(LogMessage::Past(past));
         for message in events.into_iter().chain(past).chain(news) {
-            if self.tell.send(message).await.is_err() {
+            if self.sender.send(message).await.is_err() {
                 return Ok(LogReading::Over);
             }
         }
-        Ok(if self.tell.is_closed() { LogReading::Over } else { LogReading::On })
+        Ok(if self.sender.is_closed() { LogReading::Over } else { LogReading::On })
     }
 
     /// Waits until there is another controller. A frozen controller keeps its connections open without responding, so

@@ -48,34 +48,34 @@ const REPORT_INTERVAL: Duration = Duration::from_millis(250);
 const REQUEST_WAIT: Duration = Duration::from_secs(1);
 
 /// Runs the probe and reports its results until the sender of `ended` is dropped. Blocks the calling thread.
-pub fn run_until(ended: oneshot::Receiver<()>, options: Options, tell: mpsc::Sender<Msg>) {
+pub fn run_until(ended: oneshot::Receiver<()>, options: Options, sender: mpsc::Sender<Msg>) {
     let runtime = match tokio::runtime::Builder::new_current_thread().enable_all().build() {
         Ok(runtime) => runtime,
         Err(error) => {
             let error = format!("cannot start the probe: {error}");
             let report = Report { as_of: system_time(), error: Some(error.into()), ..Report::default() };
             // Sending fails only if the terminal UI has ended.
-            let _ = tell.blocking_send(Msg::Probe(Box::new(report)));
+            let _ = sender.blocking_send(Msg::Probe(Box::new(report)));
             return;
         }
     };
     runtime.block_on(async {
         tokio::select! {
             _ = ended => {}
-            () = run(options, tell) => {}
+            () = run(options, sender) => {}
         }
     });
 }
 
-async fn run(options: Options, tell: mpsc::Sender<Msg>) {
+async fn run(options: Options, sender: mpsc::Sender<Msg>) {
     let mut report = Report::default();
     loop {
         let error = match Probe::start(&options).await {
-            Ok(mut probe) => probe.run(&tell).await,
+            Ok(mut probe) => probe.run(&sender).await,
             Err(error) => error,
         };
         report = Report { as_of: system_time(), error: Some(chain(&error)), ..report };
-        if tell.send(Msg::Probe(Box::new(report.clone()))).await.is_err() {
+        if sender.send(Msg::Probe(Box::new(report.clone()))).await.is_err() {
             return;
         }
         sleep(Duration::from_secs(1)).await;
@@ -99,7 +99,7 @@ struct Probe {
     numbers: Vec<u64>,
     turn: usize,
     in_flight: usize,
-    fates: (mpsc::UnboundedSender<DeliveryResult>, mpsc::UnboundedReceiver<DeliveryResult>),
+    deliveries: (mpsc::UnboundedSender<DeliveryResult>, mpsc::UnboundedReceiver<DeliveryResult>),
     latencies: VecDeque<Duration>,
     writes: ActivityTimeline,
     reads: ActivityTimeline,
@@ -155,7 +155,7 @@ impl Probe {
             ledgers,
             turn: 0,
             in_flight: 0,
-            fates: mpsc::unbounded_channel(),
+            deliveries: mpsc::unbounded_channel(),
             latencies: VecDeque::new(),
             writes: ActivityTimeline::default(),
             reads: ActivityTimeline::default(),
@@ -164,23 +164,23 @@ impl Probe {
     }
 
     /// Runs until sending fails or the receiver of the reports is dropped.
-    async fn run(&mut self, tell: &mpsc::Sender<Msg>) -> Error {
+    async fn run(&mut self, sender: &mpsc::Sender<Msg>) -> Error {
         let mut pace = interval(PACE);
         pace.set_missed_tick_behavior(MissedTickBehavior::Skip);
-        let mut told = interval(REPORT_INTERVAL);
-        told.set_missed_tick_behavior(MissedTickBehavior::Skip);
+        let mut report_timer = interval(REPORT_INTERVAL);
+        report_timer.set_missed_tick_behavior(MissedTickBehavior::Skip);
         loop {
             tokio::select! {
                 _ = pace.tick() => if self.in_flight < IN_FLIGHT && let Err(error) = self.send().await {
                     return error;
                 },
-                Some(fate) = self.fates.1.recv() => self.learn(fate),
+                Some(delivery) = self.deliveries.1.recv() => self.learn(delivery),
                 chunk = self.consumer.next() => match chunk {
                     Ok(Some(chunk)) => self.read(&chunk),
                     Ok(None) => {}
                     Err(error) => self.read_again(&error).await,
                 },
-                _ = told.tick() => if tell.send(Msg::Probe(Box::new(self.report()))).await.is_err() {
+                _ = report_timer.tick() => if sender.send(Msg::Probe(Box::new(self.report()))).await.is_err() {
                     return Error::Closed("the screen");
                 },
             }
@@ -201,23 +201,23 @@ impl Probe {
         self.numbers[partition] += 1;
         self.ledgers[partition].sent();
         self.in_flight += 1;
-        let (fates, sent) = (self.fates.0.clone(), Instant::now());
+        let (deliveries, sent) = (self.deliveries.0.clone(), Instant::now());
         tokio::spawn(async move {
             let outcome = delivery.await;
             // Sending fails only if the probe has ended.
-            let _ = fates.send(DeliveryResult { partition, number, sent, outcome });
+            let _ = deliveries.send(DeliveryResult { partition, number, sent, outcome });
         });
         Ok(())
     }
 
-    fn learn(&mut self, fate: DeliveryResult) {
+    fn learn(&mut self, delivery: DeliveryResult) {
         self.in_flight -= 1;
-        let ledger = &mut self.ledgers[fate.partition];
-        match fate.outcome {
+        let ledger = &mut self.ledgers[delivery.partition];
+        match delivery.outcome {
             Ok(ack) => {
-                ledger.acknowledged(fate.number, ack.offset);
+                ledger.acknowledged(delivery.number, ack.offset);
                 self.writes.beat(system_time());
-                self.latencies.push_back(fate.sent.elapsed());
+                self.latencies.push_back(delivery.sent.elapsed());
                 if self.latencies.len() > LATENCIES {
                     self.latencies.pop_front();
                 }

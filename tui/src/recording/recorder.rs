@@ -58,9 +58,9 @@ impl Recorder {
     pub fn record(
         screen_state: ScreenState,
         store: Option<RecordingStore>,
-        tell: mpsc::Sender<Msg>,
+        sender: mpsc::Sender<Msg>,
     ) -> std::io::Result<Self> {
-        Self::start(tell, move |mut work| {
+        Self::start(sender, move |mut work| {
             work.buffer = RecordingBuffer::new(BUFFER_BYTES, screen_state);
             work.store = store;
             work.write_to_file(true);
@@ -73,9 +73,9 @@ impl Recorder {
         buffer: RecordingBuffer,
         from: Time,
         speed: f64,
-        tell: mpsc::Sender<Msg>,
+        sender: mpsc::Sender<Msg>,
     ) -> std::io::Result<Self> {
-        Self::start(tell, move |mut work| {
+        Self::start(sender, move |mut work| {
             work.buffer = buffer;
             work.past = past_of(&work.buffer, &ScreenState::default());
             work.speed = speed;
@@ -86,14 +86,14 @@ impl Recorder {
     }
 
     fn start(
-        tell: mpsc::Sender<Msg>,
+        sender: mpsc::Sender<Msg>,
         prepare: impl FnOnce(RecorderThread) -> RecorderThread + Send + 'static,
     ) -> std::io::Result<Self> {
         let (orders, inbox) = thread_channel::sync_channel(WAITING);
         let bytes = Arc::new(AtomicU64::new(NO_FILE));
         let shown = Arc::clone(&bytes);
-        let thread = std::thread::Builder::new().name("kr-tui-tape".to_owned());
-        let thread = thread.spawn(move || prepare(RecorderThread::new(tell, shown)).run(&inbox))?;
+        let thread = std::thread::Builder::new().name("kr-tui-recorder".to_owned());
+        let thread = thread.spawn(move || prepare(RecorderThread::new(sender, shown)).run(&inbox))?;
         Ok(Self { orders: Some(orders), bytes, thread: Some(thread) })
     }
 
@@ -148,7 +148,7 @@ struct RecorderThread {
     store: Option<RecordingStore>,
     file: Option<RecordingFile>,
     bytes: Arc<AtomicU64>,
-    tell: mpsc::Sender<Msg>,
+    sender: mpsc::Sender<Msg>,
     playing: Option<PlayingState>,
     speed: f64,
     /// Displayed moment while a recording is played.
@@ -156,7 +156,7 @@ struct RecorderThread {
 }
 
 impl RecorderThread {
-    fn new(tell: mpsc::Sender<Msg>, bytes: Arc<AtomicU64>) -> Self {
+    fn new(sender: mpsc::Sender<Msg>, bytes: Arc<AtomicU64>) -> Self {
         let buffer = RecordingBuffer::new(0, ScreenState::default());
         Self {
             buffer,
@@ -164,7 +164,7 @@ impl RecorderThread {
             store: None,
             file: None,
             bytes,
-            tell,
+            sender,
             playing: None,
             speed: 1.0,
             shown: Time::default(),
@@ -231,14 +231,14 @@ impl RecorderThread {
         };
         let Ok(shown) = shown else { return self.report_damage() };
         self.shown = shown.cluster_state.now;
-        let _ = self.tell.blocking_send(Msg::Shown(PlaybackState { wanted: Some(moment), ..shown }));
+        let _ = self.sender.blocking_send(Msg::Shown(PlaybackState { wanted: Some(moment), ..shown }));
     }
 
     fn send_playback_state(&mut self, head: &mut RecordingReader, wanted: Option<PlaybackPosition>) {
         head.screen_state.cluster_state.settle();
         let cluster_state = Arc::new(head.screen_state.cluster_state.clone());
         // Sending fails only if the terminal UI has ended.
-        let _ = self.tell.blocking_send(Msg::Shown(PlaybackState { cluster_state, wanted }));
+        let _ = self.sender.blocking_send(Msg::Shown(PlaybackState { cluster_state, wanted }));
     }
 
     /// Continues playback from the displayed moment, or from the beginning if that is the end.
@@ -281,7 +281,7 @@ impl RecorderThread {
     fn report_damage(&mut self) {
         self.playing = None;
         let recording = Recording { path: None, error: Some("this part of the recording is damaged".into()) };
-        let _ = self.tell.blocking_send(Msg::Recording(recording));
+        let _ = self.sender.blocking_send(Msg::Recording(recording));
     }
 
     /// Starts a file with the complete state, or ends it.
@@ -325,7 +325,7 @@ impl RecorderThread {
     fn report_file(&mut self, error: Option<Arc<str>>) {
         let path = self.file.as_ref().map(|file| file.path().display().to_string().into());
         self.bytes.store(self.file.as_ref().map_or(NO_FILE, RecordingFile::len), Ordering::Relaxed);
-        let _ = self.tell.blocking_send(Msg::Recording(Recording { path, error }));
+        let _ = self.sender.blocking_send(Msg::Recording(Recording { path, error }));
     }
 }
 

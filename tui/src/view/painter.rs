@@ -61,7 +61,7 @@ impl Line {
         let pieces: Vec<(&str, TextStyle)> = self
             .spans
             .iter()
-            .flat_map(|(text, ink)| text.split_inclusive(' ').map(|piece| (piece, *ink)))
+            .flat_map(|(text, text_style)| text.split_inclusive(' ').map(|piece| (piece, *text_style)))
             .collect();
         let mut rows = Rows { lines: Vec::new(), line: Self::default(), used: 0, width, indent };
         // A word may consist of several texts with different styles. It ends with a space.
@@ -72,7 +72,7 @@ impl Line {
                 rows.next();
             }
             let is_too_long = columns > width - indent;
-            word.iter().for_each(|(piece, ink)| rows.put(piece, *ink, is_too_long));
+            word.iter().for_each(|(piece, text_style)| rows.put(piece, *text_style, is_too_long));
         }
         rows.next();
         rows.lines.iter_mut().for_each(Self::untie);
@@ -113,10 +113,10 @@ impl Rows {
     }
 
     /// Appends text. If it is longer than a row, it continues in the next one.
-    fn put(&mut self, text: &str, ink: TextStyle, is_too_long: bool) {
+    fn put(&mut self, text: &str, text_style: TextStyle, is_too_long: bool) {
         if !is_too_long {
             self.used += columns_of(&escaped(text));
-            return self.add(text, ink);
+            return self.add(text, text_style);
         }
         for character in text.chars() {
             let mut bytes = [0; 4];
@@ -126,14 +126,14 @@ impl Rows {
                 self.next();
             }
             self.used += columns;
-            self.add(character, ink);
+            self.add(character, text_style);
         }
     }
 
-    fn add(&mut self, text: &str, ink: TextStyle) {
-        match self.line.spans.last_mut().filter(|(_, last)| *last == ink) {
+    fn add(&mut self, text: &str, text_style: TextStyle) {
+        match self.line.spans.last_mut().filter(|(_, last)| *last == text_style) {
             Some((last, _)) => last.push_str(text),
-            None => self.line.spans.push((text.to_owned(), ink)),
+            None => self.line.spans.push((text.to_owned(), text_style)),
         }
     }
 }
@@ -157,8 +157,8 @@ impl<'a> Painter<'a> {
     }
 
     /// Returns the style of a text.
-    pub fn style(&self, ink: TextStyle) -> Style {
-        match ink {
+    pub fn style(&self, text_style: TextStyle) -> Style {
+        match text_style {
             TextStyle::Tone(tone) => self.theme.tone(tone),
             TextStyle::Part(part) => self.theme.part(part),
         }
@@ -193,7 +193,7 @@ impl<'a> Painter<'a> {
     /// Writes a line. Returns the used width.
     pub fn line(&mut self, area: Rect, row: u16, line: &Line) -> u16 {
         let mut used = 0;
-        for (index, (text, ink)) in line.spans.iter().enumerate() {
+        for (index, (text, text_style)) in line.spans.iter().enumerate() {
             let room = Rect { x: area.x + used, width: area.width - used, ..area };
             if room.width == 0 {
                 break;
@@ -204,10 +204,10 @@ impl<'a> Painter<'a> {
                 // Add blanks, so that the mark replaces the last visible character of this text.
                 let mut cut = text.clone();
                 cut.push_str("  ");
-                self.text(room, row, &cut, self.style(*ink));
+                self.text(room, row, &cut, self.style(*text_style));
                 return area.width;
             }
-            used += self.text(room, row, text, self.style(*ink));
+            used += self.text(room, row, text, self.style(*text_style));
         }
         used
     }

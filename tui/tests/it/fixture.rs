@@ -66,8 +66,8 @@ impl Robot {
         };
         let buffer = RecordingBuffer::new(usize::MAX, screen_state);
         let mut robot = Self { model, wanted: Vec::new(), buffer, clock: NOW };
-        robot.tell(Msg::Resize { columns, rows });
-        robot.tell(Msg::Tick(NOW));
+        robot.send(Msg::Resize { columns, rows });
+        robot.send(Msg::Tick(NOW));
         robot
     }
 
@@ -75,14 +75,14 @@ impl Robot {
     pub fn new(columns: u16, rows: u16, palette: Palette) -> Self {
         let mut robot = Self::fresh(columns, rows, palette);
         for msg in script() {
-            robot.tell(msg);
+            robot.send(msg);
         }
         robot.wanted.clear();
         robot
     }
 
     /// Sends a message to the core.
-    pub fn tell(&mut self, msg: Msg) {
+    pub fn send(&mut self, msg: Msg) {
         let tick = if let Msg::Tick(now) = &msg { *now } else { self.clock };
         self.clock = tick.max(Time(self.clock.0 + 1));
         self.buffer.record(self.clock, &msg);
@@ -99,7 +99,7 @@ impl Robot {
     pub fn press(&mut self, keys: &str) -> &mut Self {
         for text in keys.split_whitespace() {
             let key = parse_key(text).unwrap_or_else(|| panic!("{text} is not a key"));
-            self.tell(Msg::Key(key));
+            self.send(Msg::Key(key));
         }
         self
     }
@@ -108,7 +108,7 @@ impl Robot {
     pub fn write(&mut self, text: &str) -> &mut Self {
         for letter in text.chars() {
             let key = if letter == ' ' { parse_key("space") } else { parse_key(&letter.to_string()) };
-            self.tell(Msg::Key(key.expect("every letter is a key")));
+            self.send(Msg::Key(key.expect("every letter is a key")));
         }
         self
     }

@@ -30,7 +30,7 @@ fn screens_at_five_sizes() {
             robot.press(keys);
             if name == "lab" {
                 robot.press("L");
-                lab_story().into_iter().for_each(|msg| robot.tell(msg));
+                lab_story().into_iter().for_each(|msg| robot.send(msg));
             }
             insta::assert_snapshot!(format!("{name}_{columns}x{rows}"), robot.text());
         }

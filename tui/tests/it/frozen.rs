@@ -161,10 +161,10 @@ fn start(log: fn() -> bytes::Bytes, tells_where: bool) -> (FakeCluster, Arc<Atom
 fn polled(cluster: &FakeCluster) -> (mpsc::Receiver<Msg>, mpsc::UnboundedSender<PollerCommand>) {
     let mut options = Options::default();
     options.set_bootstrap(&cluster.bootstrap()).unwrap();
-    let (tell, told) = mpsc::channel(64);
+    let (sender, receiver) = mpsc::channel(64);
     let (wants, intents) = mpsc::unbounded_channel();
-    tokio::spawn(poller::run(PollOptions::new(options), intents, tell));
-    (told, wants)
+    tokio::spawn(poller::run(PollOptions::new(options), intents, sender));
+    (receiver, wants)
 }
 
 /// Returns the first controller change among the events, and its source.
@@ -182,11 +182,11 @@ async fn successor_of_a_frozen_controller_is_found_before_any_timeout() {
     let hour = Duration::from_secs(3600);
     let mut options = Options { request_timeout: hour, timeout: hour, ..Options::default() };
     options.set_bootstrap(&cluster.bootstrap()).unwrap();
-    let (tell, mut told) = mpsc::channel(64);
-    tokio::spawn(observer::run(Client::connect(options).await.unwrap(), tell));
+    let (sender, mut receiver) = mpsc::channel(64);
+    tokio::spawn(observer::run(Client::connect(options).await.unwrap(), sender));
     let listening = timeout(LEADER_TIMEOUT, async {
         loop {
-            match told.recv().await.expect("the observer is running") {
+            match receiver.recv().await.expect("the observer is running") {
                 LogMessage::Caught { .. } => is_frozen.store(true, Ordering::Relaxed),
                 LogMessage::Events(events) | LogMessage::Changed { events, .. } => {
                     if let Some(found) = controller(&events) {
@@ -224,11 +224,11 @@ async fn changed_state_is_reported_before_its_event() {
         }
         _ => None,
     });
-    let (mut told, _wants) = polled(&cluster);
+    let (mut receiver, _wants) = polled(&cluster);
     let listening = timeout(LEADER_TIMEOUT, async {
         let mut in_service = Vec::new();
         loop {
-            match told.recv().await.expect("the poller is running") {
+            match receiver.recv().await.expect("the poller is running") {
                 Msg::Observed(Observation::Cluster(seen)) => {
                     let brokers = seen.value.brokers.iter().filter(|broker| !broker.is_fenced);
                     in_service = brokers.map(|broker| broker.id).collect();
@@ -250,9 +250,9 @@ async fn log_with_records_of_a_later_kafka_is_not_followed() {
     let (cluster, _) = start(later_registration, true);
     let mut options = Options::default();
     options.set_bootstrap(&cluster.bootstrap()).unwrap();
-    let (tell, mut told) = mpsc::channel(64);
-    tokio::spawn(observer::run(Client::connect(options).await.unwrap(), tell));
-    let first = timeout(LEADER_TIMEOUT, told.recv())
+    let (sender, mut receiver) = mpsc::channel(64);
+    tokio::spawn(observer::run(Client::connect(options).await.unwrap(), sender));
+    let first = timeout(LEADER_TIMEOUT, receiver.recv())
         .await
         .expect("the loss is reported")
         .expect("the observer is running");
@@ -263,11 +263,11 @@ async fn log_with_records_of_a_later_kafka_is_not_followed() {
 #[tokio::test]
 async fn controller_change_is_reported_without_the_log() {
     let (cluster, is_frozen) = start(registrations, false);
-    let (mut told, _wants) = polled(&cluster);
+    let (mut receiver, _wants) = polled(&cluster);
     let listening = timeout(LEADER_TIMEOUT, async {
         let (mut has_quorum, mut has_log) = (false, false);
         loop {
-            match told.recv().await.expect("the poller is running") {
+            match receiver.recv().await.expect("the poller is running") {
                 Msg::Observed(Observation::Quorum(_)) => has_quorum = true,
                 Msg::Observed(Observation::Topics(seen)) => has_log |= seen.source == Source::MetadataLog,
                 Msg::Events(events) => {

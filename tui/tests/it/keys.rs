@@ -68,11 +68,11 @@ fn deletions() -> Vec<(&'static str, Robot)> {
     let trying = || robot("4 ! enter");
     let (mut asking, mut refused) = (trying(), trying());
     let trial = errands(&asking).pop().expect("the dry run was sent");
-    asking.tell(Msg::CommandEnded(trial.clone(), CommandResult::default()));
-    refused.tell(Msg::CommandEnded(trial, said(5, "error: may not delete topic audit")));
+    asking.send(Msg::CommandEnded(trial.clone(), CommandResult::default()));
+    refused.send(Msg::CommandEnded(trial, said(5, "error: may not delete topic audit")));
     let mut doing = trying();
     let trial = errands(&doing).pop().expect("the dry run was sent");
-    doing.tell(Msg::CommandEnded(trial, CommandResult::default()));
+    doing.send(Msg::CommandEnded(trial, CommandResult::default()));
     doing.write("audit").press("enter");
     vec![("dry run", trying()), ("name asked for", asking), ("error", refused), ("change under way", doing)]
 }
@@ -140,7 +140,7 @@ fn recordings_the_past_read_only_screens_and_lost_clusters_allow_no_changes() {
         ("read-only", |robot| robot.model.settings.is_read_only = true),
         ("no broker", |robot| {
             let (at, purpose, error) = (Time(NOW.0 + 1), Purpose::Connect, "refused".into());
-            robot.tell(Msg::Failed(Failure { at, purpose, node: None, error, is_total: true }));
+            robot.send(Msg::Failed(Failure { at, purpose, node: None, error, is_total: true }));
         }),
     ];
     for (restriction, restrict) in restrict {
@@ -164,7 +164,7 @@ fn recordings_the_past_read_only_screens_and_lost_clusters_allow_no_changes() {
 #[test]
 fn too_small_screen_ignores_commands() {
     for (name, mut robot) in states() {
-        robot.tell(Msg::Resize { columns: 40, rows: 10 });
+        robot.send(Msg::Resize { columns: 40, rows: 10 });
         robot.expect("terminal too small");
         let page = |model: &Model| {
             let lists: Vec<_> =
@@ -235,6 +235,6 @@ fn pasted_text_runs_no_command() {
 #[test]
 fn pasted_filter_applies_at_once() {
     let mut robot = robot("5 /");
-    robot.tell(Msg::Paste("topic=audit\n".to_owned()));
+    robot.send(Msg::Paste("topic=audit\n".to_owned()));
     robot.expect("Partitions: 2 of 16");
 }

@@ -26,13 +26,13 @@ async fn ten_thousand_topics_are_polled_within_the_budget() {
     }
     let mut client = Options::default();
     client.set_bootstrap(&cluster.bootstrap()).unwrap();
-    let (tell, mut told) = mpsc::channel(64);
+    let (sender, mut receiver) = mpsc::channel(64);
     let (_wants, intents) = mpsc::unbounded_channel();
-    tokio::spawn(poller::run(PollOptions::new(client), intents, tell));
+    tokio::spawn(poller::run(PollOptions::new(client), intents, sender));
     let (mut partitions, mut reports, mut requests) = (0, 0, 0);
     let watched = timeout(LEADER_TIMEOUT, async {
         while reports < REPORTS || partitions == 0 {
-            match told.recv().await.expect("the poller is running") {
+            match receiver.recv().await.expect("the poller is running") {
                 Msg::Observed(Observation::Topics(seen)) => {
                     partitions = seen.value.topics.iter().map(|topic| topic.len()).sum();
                 }

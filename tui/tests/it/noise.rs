@@ -76,12 +76,12 @@ fn random_input_causes_no_panic() {
         let mut robot = Robot::new(80, 24, Palette::ALL[seed as usize % Palette::ALL.len()]);
         for step in 0..200 {
             let msg = noise.msg(&script);
-            let told = format!("seed {seed}, step {step}: {msg:?}");
+            let receiver = format!("seed {seed}, step {step}: {msg:?}");
             let outcome = std::panic::catch_unwind(std::panic::AssertUnwindSafe(|| {
-                robot.tell(msg);
+                robot.send(msg);
                 robot.buffer();
             }));
-            assert!(outcome.is_ok(), "{told}");
+            assert!(outcome.is_ok(), "{receiver}");
         }
     }
 }

@@ -26,17 +26,17 @@ const LEADER_TIMEOUT: Duration = Duration::from_secs(30);
 const OFFSET_FOR_LEADER_EPOCH: i16 = 23;
 
 struct Polled {
-    told: mpsc::Receiver<Msg>,
+    receiver: mpsc::Receiver<Msg>,
     wants: mpsc::UnboundedSender<PollerCommand>,
 }
 
 fn poll(bootstrap: &[String]) -> Polled {
     let mut client = Options { connect_timeout: Duration::from_secs(2), ..Options::default() };
     client.set_bootstrap(bootstrap).unwrap();
-    let (tell, told) = mpsc::channel(64);
+    let (sender, receiver) = mpsc::channel(64);
     let (wants, intents) = mpsc::unbounded_channel();
-    tokio::spawn(poller::run(PollOptions::new(client), intents, tell));
-    Polled { told, wants }
+    tokio::spawn(poller::run(PollOptions::new(client), intents, sender));
+    Polled { receiver, wants }
 }
 
 impl Polled {
@@ -45,7 +45,7 @@ impl Polled {
         let mut seen = Vec::new();
         let found = timeout(LEADER_TIMEOUT, async {
             loop {
-                let msg = self.told.recv().await.expect("the poller is running");
+                let msg = self.receiver.recv().await.expect("the poller is running");
                 seen.push(format!("{msg:?}").chars().take(200).collect::<String>());
                 if let Some(found) = find(msg) {
                     return found;

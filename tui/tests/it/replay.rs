@@ -22,12 +22,12 @@ fn replay_shows_identical_frames() {
     for seed in 1..=6_u64 {
         let mut noise = Noise(seed.wrapping_mul(0x9e37_79b9_7f4a_7c15));
         let mut robot = Robot::fresh(100, 30, Palette::Dark);
-        script.iter().for_each(|msg| robot.tell(msg.clone()));
+        script.iter().for_each(|msg| robot.send(msg.clone()));
         let mut frames = Vec::new();
         for step in 1..=60_i64 {
-            robot.tell(Msg::Tick(Time(NOW.0 + step * 1000)));
+            robot.send(Msg::Tick(Time(NOW.0 + step * 1000)));
             for _ in 0..3 {
-                robot.tell(noise.msg(&script));
+                robot.send(noise.msg(&script));
             }
             // Notices about unrecorded messages and the log of requests are not part of a recording.
             robot.press("esc");
@@ -49,12 +49,12 @@ fn watched() -> Robot {
     let mut robot = Robot::new(120, 40, Palette::Mono);
     for second in 1..=600 {
         let now = Time(NOW.0 + second * 1000);
-        robot.tell(Msg::Tick(now));
+        robot.send(Msg::Tick(now));
         if second == 180 || second == 420 {
             let at = kr_tui::event::EventTime::At(now);
             let batch = second.unsigned_abs();
             let events = events().split_off(1).into_iter();
-            robot.tell(Msg::Events(
+            robot.send(Msg::Events(
                 events.map(|event| kr_tui::event::Event { when: at, batch, ..event }).collect(),
             ));
         }
@@ -67,8 +67,11 @@ fn missing_moment_is_rejected_with_the_recorded_period() {
     let mut robot = watched();
     let refused = |robot: &mut Robot, at| still::model(&mut robot.buffer, &still(Time(at))).unwrap_err();
     for outside in [NOW.0 - 60_000, NOW.0 + 900_000] {
-        let told = refused(&mut robot, outside).to_string();
-        assert!(told.ends_with("it covers 2026-11-21 12:04:31+00:00 to 2026-11-21 12:14:31+00:00"), "{told}");
+        let receiver = refused(&mut robot, outside).to_string();
+        assert!(
+            receiver.ends_with("it covers 2026-11-21 12:04:31+00:00 to 2026-11-21 12:14:31+00:00"),
+            "{receiver}"
+        );
     }
 }
 

@@ -117,12 +117,12 @@ fn hanging_transaction_and_stuck_rebalance_are_alarms_with_explanations() {
         doubt: None,
     };
     let found = Search { found: vec![transaction], gap: None };
-    robot.tell(Msg::Observed(Observation::Transactions(ObservedValue::new(found, NOW, Source::ListOffsets))));
+    robot.send(Msg::Observed(Observation::Transactions(ObservedValue::new(found, NOW, Source::ListOffsets))));
     let state = robot.model.cluster_state().group_details["billing"].latest.value.state.to_string();
     let stuck =
         StuckRebalance { group: "billing".to_owned(), state, waits_for: vec!["frozen-pod".to_owned()] };
     let found = Search { found: vec![stuck], gap: None };
-    robot.tell(Msg::Observed(Observation::Rebalances(ObservedValue::new(found, NOW, Source::Groups))));
+    robot.send(Msg::Observed(Observation::Rebalances(ObservedValue::new(found, NOW, Source::Groups))));
     robot.expect("hanging transaction in audit-0").expect("stuck rebalance of group billing");
     robot.press(":").write("group billing").press("enter").expect("it waits for frozen-pod");
     robot.press(":").write("partition audit-0").press("enter").expect("kr txn hung --topic audit --abort");
@@ -132,7 +132,7 @@ fn hanging_transaction_and_stuck_rebalance_are_alarms_with_explanations() {
 fn lists_name_the_right_that_they_lack() {
     let mut robot = Robot::new(160, 48, Palette::Mono);
     let hidden = HiddenLists { topics: Some("no topic right".into()), groups: Some("no group right".into()) };
-    robot.tell(Msg::Observed(Observation::Hidden(ObservedValue::new(hidden, NOW, Source::Metadata))));
+    robot.send(Msg::Observed(Observation::Hidden(ObservedValue::new(hidden, NOW, Source::Metadata))));
     robot.expect("Health (incomplete)").press("4").expect("no topic right");
     robot.press("6").expect("lag of visible topics only; no group right");
 }
@@ -154,7 +154,7 @@ fn cursor_takes_the_next_row_when_its_topic_is_deleted() {
     robot.press("4 down");
     assert_eq!(robot.model.list().cursor, Some(Entity::Topic("orders".into())));
     let gone = Topics { is_complete: false, topics: Vec::new(), gone: vec!["orders".into()] };
-    robot.tell(Msg::Observed(Observation::Topics(ObservedValue::new(gone, NOW, Source::Metadata))));
+    robot.send(Msg::Observed(Observation::Topics(ObservedValue::new(gone, NOW, Source::Metadata))));
     assert_eq!(robot.model.list().cursor, Some(Entity::Topic("pay.settled.v2".into())));
 }
 
@@ -163,7 +163,7 @@ fn paused_screen_stays_and_counts_newer_events() {
     let mut robot = Robot::new(120, 40, Palette::Mono);
     robot.press("7 space");
     let before = robot.model.list().rows.len();
-    robot.tell(Msg::Events(events()));
+    robot.send(Msg::Events(events()));
     assert_eq!(robot.model.list().rows.len(), before);
     robot.expect("PAUSED at 12:04:31 (-0ms), 18 newer events");
     robot.press("space");
@@ -214,7 +214,7 @@ fn election_is_sent_only_after_confirmation() {
     robot.press("p y");
     let [command_run] = &errands(&robot)[..] else { panic!("exactly one command should be sent") };
     assert_eq!(command_run.command.line(""), "kr partition leaders elect --preferred audit-0");
-    robot.tell(Msg::CommandEnded(command_run.clone(), CommandResult::default()));
+    robot.send(Msg::CommandEnded(command_run.clone(), CommandResult::default()));
     robot.expect("done: ElectLeaders PREFERRED for audit-0");
 }
 
@@ -246,14 +246,14 @@ fn deletion_requires_a_dry_run_and_the_typed_name() {
     let (mut robot, trial) = deleting();
     robot.write("audit").press("enter");
     assert_eq!(errands(&robot).len(), 1, "the change cannot be confirmed before the dry run is shown");
-    robot.tell(Msg::CommandEnded(trial, ran(0, "audit  2 partitions  12 records", "")));
+    robot.send(Msg::CommandEnded(trial, ran(0, "audit  2 partitions  12 records", "")));
     robot.expect("12 records").expect("type audit to confirm");
     robot.write("audi").press("enter");
     assert_eq!(errands(&robot).len(), 1);
     robot.write("t").press("enter");
     let sent = errands(&robot).pop().unwrap();
     assert_eq!((sent.command.line("").as_str(), sent.typed.as_str()), ("kr topic delete audit", "audit"));
-    robot.tell(Msg::CommandEnded(sent, ran(0, "deleted", "take it back with: kr undo apply 7")));
+    robot.send(Msg::CommandEnded(sent, ran(0, "deleted", "take it back with: kr undo apply 7")));
     robot.expect("kr undo apply 7").press("esc");
     assert_eq!(robot.model.overlay, None);
 }
@@ -261,8 +261,8 @@ fn deletion_requires_a_dry_run_and_the_typed_name() {
 #[test]
 fn pasted_text_does_not_confirm() {
     let (mut robot, trial) = deleting();
-    robot.tell(Msg::CommandEnded(trial, ran(0, "", "")));
-    robot.tell(Msg::Paste("audit".to_owned()));
+    robot.send(Msg::CommandEnded(trial, ran(0, "", "")));
+    robot.send(Msg::Paste("audit".to_owned()));
     robot.press("enter");
     assert_eq!(errands(&robot).len(), 1);
 }
@@ -270,7 +270,7 @@ fn pasted_text_does_not_confirm() {
 #[test]
 fn failed_dry_run_ends_the_change_with_the_reason() {
     let (mut robot, trial) = deleting();
-    robot.tell(Msg::CommandEnded(trial, ran(5, "", "error: may not delete topic audit\n")));
+    robot.send(Msg::CommandEnded(trial, ran(5, "", "error: may not delete topic audit\n")));
     robot.expect("may not delete topic audit").press("esc");
     assert_eq!((errands(&robot).len(), &robot.model.overlay), (1, &None));
 }
@@ -281,7 +281,7 @@ fn protected_context_may_require_a_different_name() {
     robot.press("5 / a u d i t enter g p y");
     let sent = errands(&robot).pop().unwrap();
     let refused = ran(6, "", "error: did not elect: not confirmed\n");
-    robot.tell(Msg::CommandEnded(sent, CommandResult { wanted: Some("audit".to_owned()), ..refused }));
+    robot.send(Msg::CommandEnded(sent, CommandResult { wanted: Some("audit".to_owned()), ..refused }));
     robot.expect("type audit to confirm").write("audit").press("enter");
     assert_eq!(errands(&robot).pop().unwrap().typed, "audit");
 }
@@ -310,7 +310,7 @@ fn fault_is_injected_at_once_and_its_effects_are_shown() {
     let mut robot = Robot::new(120, 40, Palette::Mono);
     robot.press("8 down K");
     assert_eq!(errands(&robot).pop().unwrap().command.line(""), "kr dev kill 2");
-    crate::fixture::lab_story().into_iter().for_each(|msg| robot.tell(msg));
+    crate::fixture::lab_story().into_iter().for_each(|msg| robot.send(msg));
     robot.expect("After: kill node 2").expect("FENCE").expect("broker 2 fenced");
     // A probe that was not started from this screen is not shown.
     assert_eq!(robot.model.live.lab.probe, None);
@@ -332,10 +332,10 @@ fn lost_quorum_is_shown_with_the_age_of_other_data() {
     let silent = UnknownReason::Unreachable("refused".into());
     let pulse = BrokerPulse { id: NodeId(3), applied: Err(silent.clone()), round_trip: Err(silent) };
     let pulses = ObservedValue::new(vec![pulse], NOW, Source::ApiVersions);
-    robot.tell(Msg::Observed(Observation::Pulses(pulses)));
-    robot.tell(Msg::Tick(Time(NOW.0 + 50_000)));
+    robot.send(Msg::Observed(Observation::Pulses(pulses)));
+    robot.send(Msg::Tick(Time(NOW.0 + 50_000)));
     let (at, purpose, error) = (Time(NOW.0 + 49_000), Purpose::Quorum, "no answer".into());
-    robot.tell(Msg::Failed(Failure { at, purpose, node: None, error, is_total: false }));
+    robot.send(Msg::Failed(Failure { at, purpose, node: None, error, is_total: false }));
     robot.expect("NO QUORUM for 51.").expect("Health 51.").expect("ago: the quorum does not answer");
     robot
         .expect("1 of 3 in sync: NO MAJORITY !!!  lost: 2,3")
@@ -392,7 +392,7 @@ fn event_is_shown_completely_and_opens_its_object() {
     };
     let event =
         Event { when: EventTime::At(NOW), source: Source::MetadataLog, offset: None, batch: 99, change };
-    robot.tell(Msg::Events(vec![event]));
+    robot.send(Msg::Events(vec![event]));
     robot.press("7 enter");
     let letters: usize = robot.text().matches('a').count();
     assert!(letters >= 90, "{}", robot.text());
@@ -435,11 +435,11 @@ fn mouse_opens_screens_and_moves_the_cursor() {
     let mut robot = Robot::new(80, 24, Palette::Mono);
     let press = |column, row| Msg::Mouse(Mouse { what: MouseAction::Press, column, row });
     let tab = robot.text().lines().nth(1).unwrap().find("5Part").unwrap() as u16;
-    robot.tell(press(tab, 1));
+    robot.send(press(tab, 1));
     robot.expect("Partitions: 16");
-    robot.tell(press(10, 6));
+    robot.send(press(10, 6));
     assert_eq!(robot.model.list().position, 2);
-    robot.tell(Msg::Mouse(Mouse { what: MouseAction::WheelDown, column: 10, row: 6 }));
+    robot.send(Msg::Mouse(Mouse { what: MouseAction::WheelDown, column: 10, row: 6 }));
     assert_eq!(robot.model.list().position, 5);
 }
 

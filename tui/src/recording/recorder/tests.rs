@@ -17,9 +17,9 @@ fn screen_state() -> ScreenState {
     }
 }
 
-fn shown(told: &mut mpsc::Receiver<Msg>) -> PlaybackState {
+fn shown(receiver: &mut mpsc::Receiver<Msg>) -> PlaybackState {
     loop {
-        match told.blocking_recv().expect("the recorder is running") {
+        match receiver.blocking_recv().expect("the recorder is running") {
             Msg::Shown(shown) => return shown,
             Msg::Recording(_) => {}
             other => panic!("{other:?}"),
@@ -31,9 +31,9 @@ fn shown(told: &mut mpsc::Receiver<Msg>) -> PlaybackState {
 fn file_contains_all_messages_at_the_end() {
     let directory = tempfile::tempdir().unwrap();
     let store = RecordingStore { directory: directory.path().join("recordings") };
-    let (tell, mut told) = mpsc::channel(16);
-    let mut recorder = Recorder::record(screen_state(), Some(store), tell).unwrap();
-    let Some(Msg::Recording(recording)) = told.blocking_recv() else { panic!("no path was reported") };
+    let (sender, mut receiver) = mpsc::channel(16);
+    let mut recorder = Recorder::record(screen_state(), Some(store), sender).unwrap();
+    let Some(Msg::Recording(recording)) = receiver.blocking_recv() else { panic!("no path was reported") };
     for (at, char) in (0..).zip("hello".chars()) {
         assert!(recorder.record_message(Time(at), &key(char)));
     }
@@ -49,21 +49,21 @@ fn file_contains_all_messages_at_the_end() {
 #[test]
 fn restarted_recording_has_two_complete_files() {
     let directory = tempfile::tempdir().unwrap();
-    let (tell, mut told) = mpsc::channel(16);
+    let (sender, mut receiver) = mpsc::channel(16);
     let store = RecordingStore { directory: directory.path().to_owned() };
-    let mut recorder = Recorder::record(screen_state(), Some(store), tell).unwrap();
-    let news = |told: &mut mpsc::Receiver<Msg>| match told.blocking_recv() {
+    let mut recorder = Recorder::record(screen_state(), Some(store), sender).unwrap();
+    let news = |receiver: &mut mpsc::Receiver<Msg>| match receiver.blocking_recv() {
         Some(Msg::Recording(recording)) => recording.path,
         other => panic!("{other:?}"),
     };
-    let first = news(&mut told).unwrap();
+    let first = news(&mut receiver).unwrap();
     recorder.record_message(Time(1000), &Msg::Tick(Time(1000)));
     recorder.request(PlaybackRequest::Record(false));
-    assert_eq!(news(&mut told), None);
+    assert_eq!(news(&mut receiver), None);
     assert_eq!(recorder.bytes(), None);
     recorder.record_message(Time(2000), &Msg::Tick(Time(2000)));
     recorder.request(PlaybackRequest::Record(true));
-    let second = news(&mut told).unwrap();
+    let second = news(&mut receiver).unwrap();
     recorder.record_message(Time(3000), &Msg::Tick(Time(3000)));
     drop(recorder);
     let span = |path: &str| read(std::path::Path::new(path)).unwrap().buffer.span().unwrap();
@@ -73,27 +73,27 @@ fn restarted_recording_has_two_complete_files() {
 
 #[test]
 fn moments_are_available_if_the_file_cannot_be_written() {
-    let (tell, mut told) = mpsc::channel(16);
+    let (sender, mut receiver) = mpsc::channel(16);
     let store = RecordingStore { directory: "/proc/no/such".into() };
-    let mut recorder = Recorder::record(screen_state(), Some(store), tell).unwrap();
-    let Some(Msg::Recording(recording)) = told.blocking_recv() else { panic!("no error was reported") };
+    let mut recorder = Recorder::record(screen_state(), Some(store), sender).unwrap();
+    let Some(Msg::Recording(recording)) = receiver.blocking_recv() else { panic!("no error was reported") };
     assert!(recording.error.unwrap().starts_with("cannot record to /proc/no/such/dev-"));
     recorder.record_message(Time(1000), &Msg::Tick(Time(1000)));
     recorder.record_message(Time(9000), &Msg::Tick(Time(9000)));
     recorder.request(PlaybackRequest::Show(PlaybackPosition::at(Time(5000))));
-    assert_eq!(shown(&mut told).cluster_state.now, Time(5000));
+    assert_eq!(shown(&mut receiver).cluster_state.now, Time(5000));
 }
 
 #[test]
 fn moments_before_the_start_come_from_the_metadata_log() {
-    let (tell, mut told) = mpsc::channel(16);
-    let mut recorder = Recorder::record(screen_state(), None, tell).unwrap();
+    let (sender, mut receiver) = mpsc::channel(16);
+    let mut recorder = Recorder::record(screen_state(), None, sender).unwrap();
     recorder.record_message(Time(100_000), &Msg::Tick(Time(100_000)));
     let past = |at: i64| crate::msg::PastState { at: Time(at), seen: Vec::new(), events: Vec::new() };
     recorder.record_message(Time(100_001), &Msg::Past(vec![past(20_000), past(50_000)]));
     for (wanted, now) in [(30_000, 30_000), (60_000, 60_000), (100_001, 100_001), (10, 20_000)] {
         recorder.request(PlaybackRequest::Show(PlaybackPosition::at(Time(wanted))));
-        assert_eq!(shown(&mut told).cluster_state.now, Time(now), "{wanted}");
+        assert_eq!(shown(&mut receiver).cluster_state.now, Time(now), "{wanted}");
     }
 }
 
@@ -104,12 +104,12 @@ fn playback_after_the_end_restarts_at_the_beginning() {
         buffer.record(Time(second * 1000), &Msg::Tick(Time(second * 1000)));
     }
     buffer.close();
-    let (tell, mut told) = mpsc::channel(16);
-    let recorder = Recorder::play(buffer, Time(1000), 100.0, tell).unwrap();
+    let (sender, mut receiver) = mpsc::channel(16);
+    let recorder = Recorder::play(buffer, Time(1000), 100.0, sender).unwrap();
     for _ in 0..2 {
         let mut clock = Vec::new();
         loop {
-            let shown = shown(&mut told);
+            let shown = shown(&mut receiver);
             clock.push(shown.cluster_state.now);
             if shown.wanted.is_some() {
                 break;
