@@ -127,7 +127,7 @@ fn shorten(command: Command) -> Command {
 pub struct Leaf<'a> {
     /// Words after `kr`, such as `topic list`.
     pub path: String,
-    /// The command.
+    /// Definition with its arguments and help.
     pub command: &'a Command,
     /// True if help and completion omit the command.
     pub is_hidden: bool,

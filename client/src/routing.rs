@@ -78,7 +78,7 @@ impl fmt::Display for CoordinatorKind {
 /// Response with the facts about its request.
 #[derive(Clone, Debug)]
 pub struct ResponseWithOrigin<T> {
-    /// The response.
+    /// Decoded body of the response.
     pub response: T,
     /// Version of the request.
     pub version: i16,

@@ -56,14 +56,14 @@ pub enum System {
     Kr {
         /// Heading of its column.
         name: &'static str,
-        /// The program.
+        /// Path of the `kr` program.
         program: PathBuf,
         /// `--profile`
         profile: String,
     },
     /// Apache Kafka, driven by a script.
     Apache {
-        /// The script.
+        /// Path of the script that starts and stops the nodes.
         script: PathBuf,
         /// Version of Apache Kafka.
         version: String,

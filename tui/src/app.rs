@@ -59,7 +59,7 @@ pub enum ScreenSource {
     Live(Option<RecordingStore>),
     /// A recording.
     Replay {
-        /// The recording.
+        /// Contents of the recording.
         buffer: Box<RecordingBuffer>,
         /// Time at which playback starts.
         from: Time,

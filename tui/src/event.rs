@@ -26,7 +26,7 @@ pub struct Event {
     pub offset: Option<Offset>,
     /// Number shared by related events: first offset of the batch in the log, or the number of the poll.
     pub batch: u64,
-    /// The change.
+    /// Change in the cluster that the event reports.
     pub change: Change,
 }
 

@@ -156,7 +156,7 @@ pub struct Pulse {
     pub worst: Rect,
     /// Events.
     pub events: Rect,
-    /// The timeline.
+    /// Area of the timeline.
     pub timeline: Rect,
 }
 

@@ -19,7 +19,7 @@ use crate::error::CliError;
 pub(super) struct ItemFields {
     /// Fields that an item can have, in the order of declaration.
     pub(super) names: Vec<String>,
-    /// The items.
+    /// One JSON value for each item.
     pub(super) items: Vec<Value>,
 }
 

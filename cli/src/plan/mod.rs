@@ -74,7 +74,7 @@ pub struct PlanCluster {
 /// Planned change of the replicas of one partition.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Move {
-    /// The partition.
+    /// Partition whose replicas change.
     pub partition: TopicPartition,
     /// Current replicas.
     pub from: Vec<NodeId>,
@@ -105,7 +105,7 @@ pub enum PlanError {
     /// A partition needs more replicas than there are usable brokers.
     #[error("{partition} needs {wanted} brokers, but only {usable} are available")]
     TooFew {
-        /// The partition.
+        /// Partition that needs the replicas.
         partition: TopicPartition,
         /// Requested number of replicas.
         wanted: usize,

@@ -33,7 +33,7 @@ pub struct EpochEnd {
 /// Epoch of a log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct EpochStep {
-    /// The epoch.
+    /// Leader epoch.
     pub epoch: LeaderEpoch,
     /// First offset of the epoch that still exists; `None` if the search ended before it was found.
     pub start: Option<Offset>,

@@ -7,7 +7,7 @@ pub const METADATA_VERSION: &str = "metadata.version";
 /// A level of `metadata.version`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct MetadataLevel {
-    /// The number.
+    /// Feature level, as brokers report it.
     pub level: i16,
     /// Kafka's name: `4.1-IV1`.
     pub name: &'static str,

@@ -33,7 +33,7 @@ pub struct LogDir {
 /// Replica in a log directory.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LogDirReplica {
-    /// The partition.
+    /// Partition that the replica belongs to.
     pub partition: TopicPartition,
     /// Size of its segments in bytes.
     pub bytes: i64,

@@ -80,7 +80,7 @@ impl LookupRole {
 /// Result of a lookup; no offset if all records are older than the requested timestamp.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct FoundOffset {
-    /// The offset.
+    /// Offset that matches the lookup.
     pub offset: Option<Offset>,
     /// Timestamp of the record in milliseconds since 1970, for positions that were looked up by time.
     pub timestamp_ms: Option<i64>,

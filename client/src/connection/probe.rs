@@ -45,7 +45,7 @@ kr_text::named_enum! {
 /// Completed step.
 #[derive(Debug)]
 pub struct StepResult {
-    /// The step.
+    /// Step that was tried.
     pub step: Step,
     /// Duration.
     pub took: Duration,

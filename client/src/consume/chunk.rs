@@ -26,7 +26,7 @@ pub struct LogMarks {
 /// Consecutive records of one partition.
 #[derive(Clone, Debug)]
 pub struct Chunk {
-    /// The partition.
+    /// Partition that the records were read from.
     pub topic_partition: TopicPartition,
     /// Batches with requested records. Offsets may have gaps.
     pub batches: Vec<StoredBatch>,

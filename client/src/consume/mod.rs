@@ -126,14 +126,14 @@ pub enum ReadEvent {
     Records(Chunk),
     /// A partition is temporarily unavailable and is being retried.
     Delayed {
-        /// The partition.
+        /// Partition that is unavailable.
         topic_partition: TopicPartition,
         /// Description of the error.
         reason: String,
     },
     /// Records of a partition are skipped, repeated or not visible.
     Notice {
-        /// The partition.
+        /// Partition that the records belong to.
         topic_partition: TopicPartition,
         /// The reason, with the offsets.
         notice: ReadNotice,
@@ -149,7 +149,7 @@ pub enum ReadEvent {
     },
     /// A partition is given up after a permanent error or the time limit. Its earlier records have been returned.
     Lost {
-        /// The partition.
+        /// Partition that is no longer read.
         topic_partition: TopicPartition,
         /// Error of the last attempt.
         error: Error,

@@ -40,7 +40,7 @@ pub enum StopBefore {
 /// Part of a partition to read, before the offsets are known.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ReadPlan {
-    /// The partition.
+    /// Partition to read.
     pub topic_partition: TopicPartition,
     /// Start position.
     pub start: StartAt,
@@ -60,7 +60,7 @@ impl ReadPlan {
 /// Part of a partition to read.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct OffsetRange {
-    /// The partition.
+    /// Partition to read.
     pub topic_partition: TopicPartition,
     /// First offset to read.
     pub from: Offset,

@@ -144,7 +144,7 @@ pub enum Cause {
 pub struct Finding {
     /// Broker of the replica; `None` if the cause concerns the whole partition.
     pub broker: Option<NodeId>,
-    /// The cause.
+    /// Reason why the partition is unhealthy.
     pub cause: Cause,
 }
 

@@ -106,7 +106,7 @@ pub struct AcquiredRecords {
 /// Acquired records of one partition.
 #[derive(Clone, Debug)]
 pub struct ShareChunk {
-    /// The partition.
+    /// Partition that the records were acquired from.
     pub topic_partition: TopicPartition,
     /// Batches with the records. A batch occurs once for each acquired range that it overlaps.
     pub batches: Vec<StoredBatch>,

@@ -25,14 +25,14 @@ pub enum Level {
 pub enum Output {
     /// Send a frame on an inbound connection. The order of the frames must be kept.
     Send {
-        /// Connection.
+        /// Connection to send on.
         conn: ConnId,
         /// Parts of the frame, including the length bytes.
         frame: Frame<Piece>,
     },
     /// Close an inbound connection after all data was sent. No `Closed` event follows.
     Close {
-        /// Connection.
+        /// Connection to close.
         conn: ConnId,
     },
     /// Open an outbound connection. A `LinkUp` or `LinkDown` event follows.
@@ -46,14 +46,14 @@ pub enum Output {
     },
     /// Send a frame on an established outbound connection.
     LinkSend {
-        /// Connection.
+        /// Connection to send on.
         link: LinkId,
         /// Parts of the frame, including the length bytes.
         frame: Frame,
     },
     /// Close an outbound connection immediately. No `LinkDown` event follows.
     LinkClose {
-        /// Connection.
+        /// Connection to close.
         link: LinkId,
     },
     /// Flush files to disk in the background. A `Flushed` event follows. Flushes may complete in any order.

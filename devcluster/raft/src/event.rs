@@ -26,7 +26,7 @@ pub enum Event {
     Request {
         /// Id that the one answering `Reply*` output contains.
         id: RequestId,
-        /// The request.
+        /// Decoded body of the request.
         request: Request,
     },
     /// The connection of a request was closed. A waiting fetch is forgotten and gets no reply.

@@ -39,7 +39,7 @@ pub struct Snapshot {
 /// End of an epoch: the first offset after its last record.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct EpochEnd {
-    /// The epoch.
+    /// Leader epoch.
     pub epoch: LeaderEpoch,
     /// First offset after the last record of the epoch.
     pub end: Offset,

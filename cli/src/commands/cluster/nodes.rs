@@ -47,7 +47,7 @@ struct ClusterNodeRow {
 /// Levels of a feature that a node supports.
 #[derive(Clone, Debug, Serialize, JsonSchema)]
 pub struct FeatureRange {
-    /// The feature.
+    /// Name of the feature, such as `metadata.version`.
     pub name: String,
     /// The lowest level.
     pub min: i16,

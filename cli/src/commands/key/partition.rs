@@ -28,7 +28,7 @@ pub struct PartitionArgs {
 /// A key and its partition.
 #[derive(Debug, Serialize, JsonSchema)]
 struct KeyPartition {
-    /// The key.
+    /// Record key, as given on the command line.
     key: String,
     /// The topic; null when only a number of partitions was given.
     topic: Option<String>,

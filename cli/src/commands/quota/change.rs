@@ -60,7 +60,7 @@ fn key_value(text: &str) -> Result<(String, f64), String> {
 
 #[derive(Debug, Serialize, JsonSchema)]
 struct QuotaChangeRow {
-    /// Whom it is for.
+    /// User, client id or IP address that the quota applies to.
     entity: Vec<EntityPart>,
     key: String,
     /// The value before; null when it was not set.

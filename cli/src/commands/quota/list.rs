@@ -28,7 +28,7 @@ pub struct DescribeArgs {
 
 #[derive(Debug, Serialize, JsonSchema)]
 struct Quota {
-    /// Whom it is for.
+    /// User, client id or IP address that the quota applies to.
     entity: Vec<EntityPart>,
     /// `producer_byte_rate` and `consumer_byte_rate` (bytes per second per broker), `request_percentage`,
     /// `controller_mutation_rate`, `connection_creation_rate`.

@@ -22,7 +22,7 @@ pub struct ThrottleRow {
     kind: &'static str,
     /// Id of the broker, `default` for all brokers, or name of the topic.
     pub name: String,
-    /// The config.
+    /// Name of the config that holds the throttle.
     pub key: String,
     /// For a broker, bytes per second. For a topic, a comma-separated list of `PARTITION:BROKER`, or `*`.
     value: String,

@@ -26,9 +26,9 @@ pub struct GroupsArgs {
 /// A group and the topic it reads; also printed by `kr topic describe`.
 #[derive(Debug, Serialize, JsonSchema)]
 pub struct TopicGroupRow {
-    /// The topic.
+    /// Name of the topic.
     pub topic: String,
-    /// The group.
+    /// Id of the group that reads the topic.
     pub group: String,
     /// Its state; null on clusters older than 2.6.
     pub state: Option<String>,

@@ -35,7 +35,7 @@ pub enum Mechanism {
 pub struct Credentials {
     /// Name of the user.
     pub username: String,
-    /// The password.
+    /// Password of the user.
     pub password: Secret,
     /// True if it is a delegation token (KIP-48).
     pub is_delegation_token: bool,

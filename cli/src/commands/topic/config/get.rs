@@ -43,7 +43,7 @@ struct ConfigLine<'a> {
 /// Config of a topic; also printed by `kr topic describe`.
 #[derive(Clone, Debug, Serialize, JsonSchema)]
 pub struct ConfigRow {
-    /// The key.
+    /// Name of the config, such as `retention.ms`.
     pub name: String,
     /// Effective value; null if it is a secret or not set.
     pub value: Option<String>,

@@ -22,7 +22,7 @@ pub enum AcquireMode {
 /// Request of a member for records.
 #[derive(Clone, Debug)]
 pub struct AcquireRequest {
-    /// The member.
+    /// Id of the member that acquires the records.
     pub member: Arc<str>,
     /// Meaning of `max_records`.
     pub mode: AcquireMode,
