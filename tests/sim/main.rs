@@ -146,9 +146,7 @@ fn show(seed: u64, options: &Options) {
     println!("seed {seed} failed at {} ms: {what}", report.virtual_us / 1000);
     let mutant = options.mutant.map(|mutant| format!(" --mutant {}", mutant.name())).unwrap_or_default();
     let mode = if options.mode == Mode::Beyond { " --beyond" } else { "" };
-    println!(
-        "to see it again: cargo run --release -p kr-tests --bin kr-sim -- --seed {seed}{mutant}{mode}\n"
-    );
+    println!("to see it again: cargo run -p kr-tests --bin kr-sim -- --seed {seed}{mutant}{mode}\n");
 }
 
 fn options(mut words: impl Iterator<Item = String>) -> Result<Options, String> {

@@ -41,8 +41,10 @@ fn section(page: &mut String, title: &str, mut keys: Vec<&Key>) {
         writeln!(page, "| `{}` | {default} | {} |", key.name, key.doc.replace('|', "\\|")).expect(WRITES);
     }
     if !inert.is_empty() {
-        let names: Vec<String> = inert.iter().map(|key| format!("`{}`", key.name)).collect();
-        write!(page, "\nAccepted without effect: {}.\n", names.join(", ")).expect(WRITES);
+        page.push_str("\nAccepted without effect:\n\n");
+        for key in inert {
+            writeln!(page, "- `{}`", key.name).expect(WRITES);
+        }
     }
 }
 
