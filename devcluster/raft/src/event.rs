@@ -22,7 +22,7 @@ pub struct FlushId(pub u64);
 /// Input of the state machine. Every event also tells it the time; [`Event::Tick`] does nothing else.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Event {
-    /// A peer sent a request. The driver has checked topic, partition, version and authorisation.
+    /// A peer sent a request. The driver has checked topic, partition and version.
     Request {
         /// Id that the one answering `Reply*` output contains.
         id: RequestId,

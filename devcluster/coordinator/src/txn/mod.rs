@@ -10,8 +10,7 @@
 //! ```
 //!
 //! Each transactional id has one record with its whole state. A change takes effect after its record is replicated.
-//! Until then, no other change is accepted. The broker finds partition leaders, authorizes requests and checks that
-//! topics exist.
+//! Until then, no other change is accepted. The broker finds partition leaders and checks that topics exist.
 
 mod add;
 mod config;

@@ -6,7 +6,7 @@
 //!    +------ resign -------+   (the driver installs the last committed image)
 //! ```
 //! Requests change only state that is not recorded: broker sessions, recoveries, deadlines and the random generator.
-//! Replaying the records changes the image. The node authorizes requests, enforces quotas and waits for commits.
+//! Replaying the records changes the image. The node waits for commits.
 
 mod acls;
 mod alter_configs;

@@ -1,7 +1,6 @@
 //! BrokerRegistration (62) requests. A registered broker stays fenced until it has caught up with the metadata.
 //!
-//! Also UnregisterBroker (64), ControllerRegistration (70) and UnregisterController (94). The node authorizes the
-//! requests.
+//! Also UnregisterBroker (64), ControllerRegistration (70) and UnregisterController (94).
 
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::{BrokerEpoch, DirectoryId, NodeId};

@@ -3,7 +3,7 @@
 //! versions: 4-18
 //! behaviours: processed by the raft state machine; only partition 0 of `__cluster_metadata` is accepted
 //! kips: 595, 630, 1166
-//! left out: nothing
+//! left out: authorization
 
 use kr_wire::error_code::ErrorCode;
 use kr_wire::fetch::FetchRequest;
