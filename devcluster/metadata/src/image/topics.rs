@@ -1,16 +1,18 @@
 //! Topics and partitions.
 //!
-//! There are two maps, by id and by name. Images share all parts that have not changed. Elections and validation are
-//! done by the controller.
+//! There are two maps, by id and by name. Images share all parts that have not changed, and partitions share equal
+//! states. Elections and validation are done by the controller.
 
-use std::collections::BTreeMap;
-use std::collections::btree_map::Entry;
+use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
 use kr_wire::ids::{DirectoryId, LeaderEpoch, NodeId, PartitionId, TopicId};
 use kr_wire::metadata_records::{LeaderChange, LeaderRecoveryState, PartitionChangeRecord, PartitionRecord};
 
 use super::ReplayError;
+
+/// Number of states in [`RecentStates`]. Three replicas on three brokers have six orders.
+const RECENT_STATES: usize = 32;
 
 /// State of a partition (Kafka: `PartitionRegistration`).
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -74,10 +76,34 @@ pub struct Topic {
 }
 
 /// All topics.
-#[derive(Clone, Debug, Default, PartialEq)]
+#[derive(Clone, Debug, Default)]
 pub struct Topics {
     by_id: Arc<BTreeMap<TopicId, Arc<Topic>>>,
     by_name: Arc<BTreeMap<Arc<str>, TopicId>>,
+    recent: RecentStates,
+}
+
+impl PartialEq for Topics {
+    fn eq(&self, other: &Self) -> bool {
+        self.by_id == other.by_id && self.by_name == other.by_name
+    }
+}
+
+/// Latest distinct states of partitions, newest first. With few brokers, thousands of partitions have the same state.
+#[derive(Clone, Debug, Default)]
+struct RecentStates(Arc<VecDeque<Arc<Partition>>>);
+
+impl RecentStates {
+    /// Returns an equal state that is already in memory, or else remembers this one.
+    fn share(&mut self, state: Partition) -> Arc<Partition> {
+        if let Some(known) = self.0.iter().find(|known| ***known == state) {
+            return Arc::clone(known);
+        }
+        let (state, recent) = (Arc::new(state), Arc::make_mut(&mut self.0));
+        recent.truncate(RECENT_STATES - 1);
+        recent.push_front(Arc::clone(&state));
+        state
+    }
 }
 
 impl Topics {
@@ -123,20 +149,20 @@ impl Topics {
     }
 
     pub(super) fn put(&mut self, record: &PartitionRecord) -> Result<(), ReplayError> {
-        let partition = registration(record)?;
+        let partition = self.recent.share(registration(record)?);
         let topic = self.topic_mut(record.topic_id)?;
-        topic.partitions.insert(record.partition_id, Arc::new(partition));
+        topic.partitions.insert(record.partition_id, partition);
         Ok(())
     }
 
     pub(super) fn change(&mut self, record: &PartitionChangeRecord) -> Result<(), ReplayError> {
         let (id, index) = (record.topic_id, record.partition_id);
-        let topic = self.topic_mut(id)?;
-        let Entry::Occupied(mut slot) = topic.partitions.entry(index) else {
-            return Err(ReplayError::UnknownPartition { id, partition: index });
-        };
-        let changed = merge(slot.get(), record)?;
-        slot.insert(Arc::new(changed));
+        let topic = self.get(id).ok_or(ReplayError::UnknownTopic { id })?;
+        let before =
+            topic.partitions.get(&index).ok_or(ReplayError::UnknownPartition { id, partition: index })?;
+        let changed = merge(before, record)?;
+        let changed = self.recent.share(changed);
+        self.topic_mut(id)?.partitions.insert(index, changed);
         Ok(())
     }
 
@@ -227,4 +253,34 @@ fn directories(replicas: usize, given: &[DirectoryId]) -> Option<Box<[DirectoryI
 
 fn mismatch(id: TopicId, partition: PartitionId) -> ReplayError {
     ReplayError::Directories { id, partition }
+}
+
+#[cfg(test)]
+mod tests {
+    use kr_wire::ids::Uuid;
+
+    use super::*;
+
+    #[test]
+    fn partitions_share_an_equal_state_until_one_of_them_changes() {
+        let ids = [1, 2].map(|id| TopicId(Uuid::from_u128(id)));
+        let mut topics = Topics::default();
+        for (name, topic_id) in ["orders", "payments"].into_iter().zip(ids) {
+            topics.create(name, topic_id).unwrap();
+            let replicas = vec![NodeId(1), NodeId(2)];
+            topics.put(&PartitionRecord { topic_id, replicas, ..PartitionRecord::default() }).unwrap();
+        }
+        let states =
+            |topics: &Topics| ids.map(|id| Arc::clone(&topics.by_id[&id].partitions[&PartitionId(0)]));
+        let [first, second] = states(&topics);
+        assert!(Arc::ptr_eq(&first, &second));
+
+        let leader = LeaderChange::Set(NodeId(2));
+        let elect = |topic_id| PartitionChangeRecord { topic_id, leader, ..PartitionChangeRecord::default() };
+        topics.change(&elect(ids[0])).unwrap();
+        assert_eq!(states(&topics).map(|state| state.leader), [Some(NodeId(2)), None]);
+        topics.change(&elect(ids[1])).unwrap();
+        let [first, second] = states(&topics);
+        assert!(Arc::ptr_eq(&first, &second));
+    }
 }
