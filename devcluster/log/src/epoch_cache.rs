@@ -56,6 +56,8 @@ impl EpochCache {
         while self.entries.last().is_some_and(|last| last.epoch >= epoch || last.start >= start) {
             self.entries.pop();
         }
+        // Most logs have one epoch, and `push` would allocate room for four.
+        self.entries.reserve_exact(usize::from(self.entries.is_empty()));
         self.entries.push(EpochStart { epoch, start });
         true
     }

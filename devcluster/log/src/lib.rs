@@ -21,6 +21,7 @@ mod disk;
 mod epoch_cache;
 mod error;
 mod index;
+mod lazy;
 mod log;
 mod piece;
 mod producer_state;

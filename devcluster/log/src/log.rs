@@ -24,6 +24,7 @@ use crate::dir::Dir;
 use crate::disk::{Disk, DiskFile};
 use crate::epoch_cache::EpochCache;
 use crate::error::LogError;
+use crate::lazy::Lazy;
 use crate::producer_state::ProducerState;
 use crate::segment::Segment;
 use crate::tail_cache::{Tail, TailCache};
@@ -177,14 +178,14 @@ pub struct FlushMark {
 pub struct Log {
     dir: Dir,
     topic_id: TopicId,
-    config: LogConfig,
+    config: Arc<LogConfig>,
     /// Segments ordered by base offset. There is at least one. All but the last are closed.
     segments: Vec<Segment>,
     start: Offset,
     end: Offset,
     epochs: EpochCache,
     epochs_file: EpochsFile,
-    producers: ProducerState,
+    producers: Lazy<ProducerState>,
     /// Latest known high watermark. The current one may be higher.
     high_watermark: Offset,
     /// Offsets of the producer snapshots on disk, in ascending order.
@@ -199,7 +200,7 @@ pub struct Log {
     names_synced: u64,
     recovery_point: Offset,
     truncations: u64,
-    cleaned: Cleaned,
+    cleaned: Lazy<Cleaned>,
     /// True if a cleaning reads the segments. No segment may be deleted then.
     is_being_cleaned: bool,
     /// Files of deleted segments that must be removed.
@@ -292,9 +293,9 @@ impl Log {
         self.producers.views()
     }
 
-    /// Replaces the configuration. It applies from the next append on.
-    pub fn set_config(&mut self, config: LogConfig) {
-        self.config = config;
+    /// Replaces the configuration. It applies from the next append on. Logs can share one configuration.
+    pub fn set_config(&mut self, config: impl Into<Arc<LogConfig>>) {
+        self.config = config.into();
     }
 
     /// Returns the configuration.

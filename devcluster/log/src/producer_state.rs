@@ -12,6 +12,7 @@ use kr_wire::ids::{Offset, ProducerId};
 use kr_wire::producer_snapshot::{LastBatch, ProducerEntry};
 
 use crate::error::AppendError;
+use crate::lazy::Empty;
 use crate::log::{AbortedTransaction, Origin, ProducerView};
 
 /// Number of batches per producer among which duplicates are detected. Clients have at most this many in flight.
@@ -30,6 +31,11 @@ pub(crate) struct ProducerState {
     /// Completed transactions whose markers are not known to be below the high watermark. Maps the offset of the marker
     /// to the first offset.
     ended: BTreeMap<Offset, Offset>,
+}
+
+impl Empty for ProducerState {
+    const EMPTY: &'static Self =
+        &Self { producers: BTreeMap::new(), open: BTreeMap::new(), ended: BTreeMap::new() };
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -18,6 +18,7 @@ use crate::disk::DiskFile;
 use crate::error::{IoContext, LogError};
 use crate::index::{Building, IndexedBatch, Sealed, transaction};
 use crate::layout::FileKind;
+use crate::lazy::Lazy;
 use crate::log::AbortedTransaction;
 
 /// Consecutive batches that start at a base offset.
@@ -42,9 +43,9 @@ pub(crate) struct Segment {
 
 #[derive(Debug)]
 enum Index {
-    Building(Building),
+    Building(Lazy<Building>),
     /// Index files, opened when needed.
-    Sealed(OnceLock<Sealed>),
+    Sealed(Box<OnceLock<Sealed>>),
 }
 
 /// Position and size of a batch.
@@ -81,7 +82,7 @@ impl Segment {
             size: 0,
             file: OnceLock::new(),
             torn: false,
-            index: Index::Building(Building::default()),
+            index: Index::Building(Lazy::default()),
             aborted: OnceLock::from(Vec::new()),
             first_timestamp: None,
             created_ms,
@@ -93,7 +94,7 @@ impl Segment {
         Self {
             next,
             size,
-            index: Index::Sealed(OnceLock::new()),
+            index: Index::Sealed(Box::default()),
             aborted: OnceLock::new(),
             ..Self::new(base, created_ms)
         }
@@ -259,7 +260,7 @@ impl Segment {
     pub(crate) fn seal(&mut self, dir: &Dir) -> Result<(), LogError> {
         self.remove_torn_write(dir)?;
         self.write_indexes(dir)?;
-        self.index = Index::Sealed(OnceLock::new());
+        self.index = Index::Sealed(Box::default());
         Ok(())
     }
 

@@ -1,6 +1,7 @@
 //! Indexes of the active segment, in memory.
 
 use super::{OFFSET_ENTRY, OffsetEntry, TIME_ENTRY, TimeEntry, parse_all};
+use crate::lazy::Empty;
 
 /// Offset index and time index of the active segment. Empty ones allocate no memory.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -11,6 +12,11 @@ pub(crate) struct Building {
     since_entry: u64,
     /// Largest timestamp of the segment, with the last offset of its batch.
     largest: Option<TimeEntry>,
+}
+
+impl Empty for Building {
+    const EMPTY: &'static Self =
+        &Self { offset_entries: Vec::new(), time_entries: Vec::new(), since_entry: 0, largest: None };
 }
 
 /// Properties of a batch that the indexes need.

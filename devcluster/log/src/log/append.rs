@@ -228,7 +228,7 @@ impl Log {
     /// Returns the age at which a segment is rolled. The random reduction is derived from the path and the base offset,
     /// so it is constant for each segment.
     fn segment_age(&self, base: Offset) -> Duration {
-        let LogConfig { segment_age, segment_jitter, .. } = self.config;
+        let LogConfig { segment_age, segment_jitter, .. } = *self.config;
         let most = segment_jitter.min(segment_age);
         if most.is_zero() {
             return segment_age;

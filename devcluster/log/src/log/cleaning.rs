@@ -8,6 +8,7 @@ use super::{DeletedFile, Log};
 use crate::cleaner::{CleanedSegment, CleanerLimits, Cleaning, CleaningId, CleaningInput, Source};
 use crate::error::{IoContext, LogError};
 use crate::layout::{FileKind, Leftover};
+use crate::lazy::Empty;
 use crate::segment::Segment;
 
 /// Part of a log that can be compacted.
@@ -42,6 +43,10 @@ pub(super) struct Cleaned {
     /// changes.
     durably_to: Option<Offset>,
     names: u64,
+}
+
+impl Empty for Cleaned {
+    const EMPTY: &'static Self = &Self { to: None, durably_to: None, names: 0 };
 }
 
 impl Cleaned {
@@ -137,7 +142,7 @@ impl Log {
             first_dirty: dirt.first_dirty,
             aborted: self.aborted_transactions(self.first_segment_base(), dirt.first_uncleanable)?,
             last_records: self.producers.last_records(),
-            config: self.config.clone(),
+            config: self.config().clone(),
             limits,
             seed,
             now_ms: now.wall_ms,

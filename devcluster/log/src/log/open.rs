@@ -20,6 +20,7 @@ use crate::dir::Dir;
 use crate::epoch_cache::{EpochCache, EpochStart};
 use crate::error::{IoContext, LogError, ReadError};
 use crate::layout::{FileKind, LEADER_EPOCH_CHECKPOINT, Leftover, parse_offset_file};
+use crate::lazy::Lazy;
 use crate::mutants::{self, Mutant};
 use crate::partition_metadata;
 use crate::producer_state::{ProducerEffect, ProducerState};
@@ -45,7 +46,8 @@ impl Log {
     }
 
     fn open_found(open: OpenLog, found: Option<DirContent>) -> Result<(Self, Recovered), LogError> {
-        let dir = Dir { disk: open.disk, path: open.dir };
+        let mut dir = Dir { disk: open.disk, path: open.dir };
+        dir.path.shrink_to_fit();
         let exists = found.is_some();
         let found = found.unwrap_or_default();
         let mut repaired = Vec::new();
@@ -53,13 +55,13 @@ impl Log {
         let mut log = Self {
             dir,
             topic_id: open.topic_id,
-            config: open.config,
-            segments: Vec::new(),
+            config: Arc::new(open.config),
+            segments: Vec::with_capacity(found.logs.len().max(1)),
             start: Offset::ZERO,
             end: Offset::ZERO,
             epochs_file: EpochsFile::found(&epochs),
             epochs,
-            producers: ProducerState::default(),
+            producers: Lazy::default(),
             high_watermark: open.high_watermark,
             snapshots: found.snapshots.iter().copied().collect(),
             tail: open.tail.join(),
@@ -291,7 +293,7 @@ impl Log {
     /// would get its records before the marker is replicated.
     pub(super) fn rebuild_producers(&mut self, at: Offset) -> Result<(), LogError> {
         let mut from = self.segments.first().map_or(at, |first| first.base);
-        self.producers = ProducerState::default();
+        self.producers = Lazy::default();
         for offset in self.snapshots.clone().into_iter().rev().filter(|offset| *offset <= at) {
             let content = self.dir.read(offset, FileKind::ProducerSnapshot)?.unwrap_or_default();
             if let Ok(entries) = producer_snapshot::decode(&content) {
@@ -300,7 +302,7 @@ impl Log {
                     continue;
                 }
                 let expiration = self.config.producer_expiration;
-                self.producers = ProducerState::restore(&entries, self.seen.wall_ms, expiration);
+                self.producers = ProducerState::restore(&entries, self.seen.wall_ms, expiration).into();
                 from = offset;
                 break;
             }

@@ -42,7 +42,7 @@ impl Segment {
         if leads_out {
             building = Building::default();
         }
-        self.index = Index::Building(building);
+        self.index = Index::Building(building.into());
         self.index_again(dir, interval_bytes)
     }
 
