@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 use std::path::PathBuf;
+use std::sync::Arc;
 
 use kr_log::{Log, LogConfig, OpenLog, Recovered};
 use kr_metadata::configs::Scope;
@@ -41,18 +42,10 @@ impl ReplicaDriver<'_> {
         if !change.after.replicas.contains(&self.env.config.node_id) {
             return self.delete_replica(key);
         }
-        let assignment = Assignment {
-            replicas: change.after.replicas.to_vec(),
-            isr: change.after.isr.to_vec(),
-            leader: change.after.leader,
-            leader_epoch: change.after.leader_epoch,
-            partition_epoch: change.after.partition_epoch,
-            recovering: change.after.recovering,
-        };
-        self.assign_replica(key, &change.topic, assignment);
+        self.assign_replica(key, &change.topic, Arc::clone(&change.after));
     }
 
-    fn assign_replica(&mut self, key: PartitionKey, topic: &str, assignment: Assignment) {
+    fn assign_replica(&mut self, key: PartitionKey, topic: &Arc<str>, assignment: Assignment) {
         if self.replicas.get(key).is_none() && !self.open_replica(key, topic) {
             return;
         }
@@ -83,7 +76,7 @@ impl ReplicaDriver<'_> {
         self.log_placed(key);
     }
 
-    fn open_replica(&mut self, key: PartitionKey, topic: &str) -> bool {
+    fn open_replica(&mut self, key: PartitionKey, topic: &Arc<str>) -> bool {
         let ahead = self.replicas.preload.take(key);
         let Some((mut log, high_watermark)) = ahead.or_else(|| self.open_log(key, topic)) else {
             return false;
@@ -92,7 +85,7 @@ impl ReplicaDriver<'_> {
         log.set_config(settings.log);
         let mut partition = Partition::new(
             self.env.config.node_id,
-            topic.to_owned(),
+            Arc::clone(topic),
             key,
             log,
             high_watermark,
@@ -111,7 +104,7 @@ impl ReplicaDriver<'_> {
     /// or the node stops.
     fn open_log(&mut self, key: PartitionKey, topic: &str) -> Option<OpenedLog> {
         let name = (topic.to_owned(), key.partition);
-        let config = self.partition_settings(topic).log;
+        let config = LogConfig::clone(&self.partition_settings(topic).log);
         let LogLocation { dir, is_new, is_stray } = self.locate_log(key, topic)?;
 
         // The checkpoints identify logs by topic name and describe the logs at startup. They must not be used for a
@@ -163,7 +156,7 @@ impl ReplicaDriver<'_> {
         recovery_point: Offset,
     ) -> OpenLog {
         OpenLog {
-            disk: std::sync::Arc::clone(&self.env.disk),
+            disk: Arc::clone(&self.env.disk),
             dir,
             topic_id: key.topic,
             config,
@@ -206,7 +199,7 @@ impl ReplicaDriver<'_> {
         let keys =
             topics.iter().flat_map(|topic| topic.partitions.keys().map(|index| key_of(topic.id, *index)));
         let hosted = keys.filter_map(|key| self.replicas.get(key));
-        let hit: Vec<(PartitionKey, String)> = hosted.map(|p| (p.key, p.topic.clone())).collect();
+        let hit: Vec<(PartitionKey, Arc<str>)> = hosted.map(|p| (p.key, p.topic.clone())).collect();
         for (key, topic) in hit {
             let settings = self.partition_settings(&topic);
             let Some(partition) = self.replicas.touch(key) else { continue };

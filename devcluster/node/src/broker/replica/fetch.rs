@@ -50,7 +50,7 @@ pub(crate) fn follower_progress(
         {
             continue;
         }
-        let Some(progress) = partition.leader().and_then(|l| l.followers.get(&replica.id)) else {
+        let Some(progress) = partition.leader().and_then(|l| l.followers.get(replica.id)) else {
             continue;
         };
         let moved = progress.log_end != Some(target.asked.fetch_offset)

@@ -10,8 +10,8 @@ use std::time::Duration;
 use bytes::Bytes;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::fetch::{
-    FetchPartition, FetchPartitionResponse, FetchReplica, FetchRequest, FetchResponse, FetchTopic,
-    ForgottenTopic, IsolationLevel,
+    FetchPartitionResponse, FetchReplica, FetchRequest, FetchResponse, FetchTopic, ForgottenTopic,
+    IsolationLevel,
 };
 use kr_wire::ids::{BrokerEpoch, NodeId, Offset};
 use kr_wire::message::StrBytes;
@@ -20,13 +20,13 @@ use kr_wire::topic_ref::TopicRef;
 
 use super::ReplicaDriver;
 use super::partition::{Partition, PartitionKey};
+use super::sessions::FetchPosition;
 use crate::network::links::{Call, CallBody, CallFailure, CallReply, CallTag, Purpose};
 
 /// Fetchers of a broker, one per leader.
 #[derive(Debug, Default)]
 pub(crate) struct Fetchers {
     by_leader: BTreeMap<NodeId, Fetcher>,
-    of_partition: BTreeMap<PartitionKey, NodeId>,
     next_generation: u64,
 }
 
@@ -35,7 +35,7 @@ pub(crate) struct Fetchers {
 struct Fetcher {
     partitions: BTreeMap<PartitionKey, State>,
     /// Partitions in the fetch session of the leader.
-    in_session: BTreeMap<PartitionKey, FetchPartition>,
+    in_session: BTreeMap<PartitionKey, FetchPosition>,
     /// Partitions whose entry in the session may be missing or outdated.
     changed: BTreeSet<PartitionKey>,
     /// Partitions that are paused after an error, by the end of the pause.
@@ -65,19 +65,16 @@ enum State {
 impl Fetchers {
     /// Starts to replicate a partition from a leader.
     pub(crate) fn follow(&mut self, key: PartitionKey, leader: NodeId) {
-        if self.of_partition.get(&key).is_some_and(|old| *old != leader) {
-            self.remove(key);
-        }
-        self.of_partition.insert(key, leader);
+        self.remove(key);
         let fetcher = self.by_leader.entry(leader).or_default();
         fetcher.partitions.insert(key, State::Fetching);
         fetcher.changed.insert(key);
     }
 
     /// Checks a partition again before the next request, because its log or its leader epoch may have changed.
-    pub(crate) fn check(&mut self, key: PartitionKey) {
-        if let Some(leader) = self.of_partition.get(&key)
-            && let Some(fetcher) = self.by_leader.get_mut(leader)
+    pub(crate) fn check(&mut self, key: PartitionKey, leader: NodeId) {
+        if let Some(fetcher) = self.by_leader.get_mut(&leader)
+            && fetcher.partitions.contains_key(&key)
         {
             fetcher.changed.insert(key);
         }
@@ -85,11 +82,10 @@ impl Fetchers {
 
     /// Stops the replication of a partition.
     pub(crate) fn remove(&mut self, key: PartitionKey) {
-        if let Some(leader) = self.of_partition.remove(&key)
-            && let Some(fetcher) = self.by_leader.get_mut(&leader)
-        {
-            fetcher.partitions.remove(&key);
-            fetcher.changed.insert(key);
+        for fetcher in self.by_leader.values_mut() {
+            if fetcher.partitions.remove(&key).is_some() {
+                fetcher.changed.insert(key);
+            }
         }
     }
 
@@ -175,6 +171,7 @@ fn changes(
         let wanted = position(partition, max_bytes);
         if fetcher.in_session.insert(key, wanted) != Some(wanted) {
             left -= 1;
+            let wanted = wanted.to_request(key.partition);
             match topics.last_mut().filter(|last| last.topic == topic) {
                 Some(last) => last.partitions.push(wanted),
                 None => topics.push(FetchTopic { topic, partitions: vec![wanted] }),
@@ -192,17 +189,14 @@ fn changes(
     }
 }
 
-/// Returns the entry of a partition in a request.
-fn position(partition: &Partition, max_bytes: i32) -> FetchPartition {
-    FetchPartition {
-        index: partition.key.partition,
+/// Returns the position from which to fetch a partition.
+fn position(partition: &Partition, max_bytes: i32) -> FetchPosition {
+    FetchPosition {
         current_leader_epoch: Some(partition.assignment.leader_epoch),
         fetch_offset: partition.log.end_offset(),
         last_fetched_epoch: partition.log.epochs().latest(),
         log_start_offset: Some(partition.log.start_offset()),
         max_bytes,
-        replica_directory: None,
-        high_watermark: None,
     }
 }
 

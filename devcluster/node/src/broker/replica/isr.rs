@@ -195,7 +195,7 @@ impl ReplicaDriver<'_> {
                     .replicas
                     .get(key)
                     .and_then(|p| p.leader())
-                    .map(|l| l.followers.keys().copied().collect())
+                    .map(|l| l.followers.iter().map(|(id, _)| *id).collect())
                     .unwrap_or_default();
                 for id in followers {
                     self.try_expand_isr(key, id);

@@ -1,5 +1,6 @@
 //! Conversion of topic configs to the configuration of a log.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use kr_log::{CleanupPolicy, Compression, LogConfig, TimestampType};
@@ -12,7 +13,7 @@ const MS_FOREVER: Duration = Duration::from_millis(i64::MAX.unsigned_abs());
 /// Settings of a partition, which are those of its topic.
 #[derive(Clone, Debug)]
 pub(crate) struct PartitionSettings {
-    pub(crate) log: LogConfig,
+    pub(crate) log: Arc<LogConfig>,
     /// `min.insync.replicas`, at least 1.
     pub(crate) min_isr: usize,
     /// `flush.ms`; `None` if there is no limit.
@@ -40,7 +41,7 @@ impl LastSettings {
             return settings.clone();
         }
         let settings = PartitionSettings {
-            log: of_topic(scope, topic),
+            log: Arc::new(of_topic(scope, topic)),
             min_isr: min_isr(scope, topic),
             flush_interval: flush_interval(scope, topic),
         };

@@ -37,6 +37,7 @@ pub(crate) mod fetch;
 pub(crate) mod fetch_waits;
 pub(crate) mod fetcher;
 mod flushes;
+mod followers;
 mod index;
 mod isr;
 pub(crate) mod log_config;
@@ -174,7 +175,9 @@ impl Replicas {
         let partition = self.partitions.get(&key).map(Box::as_ref);
         let decided = self.appends.decided(key, partition);
         self.index.update(key, partition);
-        self.fetchers.check(key);
+        if let Some(leader) = partition.and_then(|partition| partition.assignment.leader) {
+            self.fetchers.check(key, leader);
+        }
         decided
     }
 
@@ -242,7 +245,7 @@ impl Replicas {
 
     /// Returns an offset of each partition in a log directory, for a checkpoint.
     fn offsets_in(&self, dir: &Path, offset: impl Fn(&Partition) -> Option<Offset>) -> Offsets {
-        let name = |p: &Partition| (p.topic.clone(), p.key.partition);
+        let name = |p: &Partition| (p.topic.to_string(), p.key.partition);
         let known = self.written().filter_map(|p| Some((p, offset(p)?)));
         let in_dir = known.filter(|(p, _)| p.log.dir().parent() == Some(dir));
         in_dir.map(|(p, offset)| (name(p), offset)).collect()
@@ -250,7 +253,7 @@ impl Replicas {
 
     /// Returns the offsets up to which logs were cleaned.
     fn cleaned_offsets(&self, cleaned: impl Fn(&Log) -> Option<Offset>) -> Offsets {
-        let name = |p: &Partition| (p.topic.clone(), p.key.partition);
+        let name = |p: &Partition| (p.topic.to_string(), p.key.partition);
         let known = self.written().filter_map(|p| Some((p, cleaned(&p.log)?)));
         known.map(|(p, offset)| (name(p), offset)).collect()
     }

@@ -2,7 +2,8 @@
 
 use kr_wire::ids::{NodeId, Offset};
 
-use super::partition::{Partition, Progress};
+use super::followers::Progress;
+use super::partition::Partition;
 use crate::view::ClusterView;
 
 /// Returns the in-sync follower in `rack` with the most records, from which the consumer should read at `offset`.

@@ -3,7 +3,7 @@
 //! Contains the replication rules of Kafka's `Partition`, `Replica` and `AbstractFetcherThread`. Other modules decide
 //! when to send requests.
 
-use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::time::Duration;
 
 use kr_log::Log;
@@ -11,6 +11,7 @@ use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::{BrokerEpoch, LeaderEpoch, NodeId, Offset, PartitionId, TopicId};
 use kr_wire::time::{Mono, Now};
 
+use super::followers::Followers;
 use super::verified::{FirstWrite, VerifiedProducers};
 
 /// Topic id and index of a partition.
@@ -20,22 +21,13 @@ pub(crate) struct PartitionKey {
     pub(crate) partition: PartitionId,
 }
 
-/// State of a partition as decided by the controller.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Assignment {
-    pub(crate) replicas: Vec<NodeId>,
-    pub(crate) isr: Vec<NodeId>,
-    pub(crate) leader: Option<NodeId>,
-    pub(crate) leader_epoch: LeaderEpoch,
-    pub(crate) partition_epoch: i32,
-    /// True if the leader was elected uncleanly and has not confirmed its recovery.
-    pub(crate) recovering: bool,
-}
+/// State of a partition as decided by the controller. It is shared with the metadata image.
+pub(crate) type Assignment = Arc<kr_metadata::Partition>;
 
 /// Replica of a partition.
 #[derive(Debug)]
 pub(crate) struct Partition {
-    pub(crate) topic: String,
+    pub(crate) topic: Arc<str>,
     pub(crate) key: PartitionKey,
     pub(crate) log: Log,
     pub(crate) assignment: Assignment,
@@ -57,7 +49,7 @@ pub(crate) struct Partition {
 /// Role of a replica.
 #[derive(Debug)]
 pub(crate) enum Role {
-    Leader(Leader),
+    Leader(Box<Leader>),
     Follower,
     /// The partition has no leader.
     Leaderless,
@@ -68,23 +60,8 @@ pub(crate) enum Role {
 pub(crate) struct Leader {
     /// Log end offset at the start of this leader epoch.
     pub(crate) epoch_start: Offset,
-    pub(crate) followers: BTreeMap<NodeId, Progress>,
+    pub(crate) followers: Followers,
     pub(crate) change: Option<IsrChange>,
-}
-
-/// State of a follower, as known to the leader.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Progress {
-    /// Log end offset of the follower, which is the offset of its latest fetch.
-    pub(crate) log_end: Option<Offset>,
-    /// Log start offset of the follower in its latest fetch.
-    pub(crate) log_start: Option<Offset>,
-    /// Time at which the follower last had all records of the leader.
-    pub(crate) caught_up_at: Option<Mono>,
-    /// Time of the latest fetch, and the leader's log end offset at that time.
-    last_fetch: Option<(Mono, Offset)>,
-    /// Broker epoch in the follower's fetch, if it contained one (KIP-903).
-    pub(crate) broker_epoch: Option<BrokerEpoch>,
 }
 
 /// ISR change that the controller has not confirmed.
@@ -117,21 +94,18 @@ pub(crate) enum NotWritable {
 impl Partition {
     pub(crate) fn new(
         node_id: NodeId,
-        topic: String,
+        topic: Arc<str>,
         key: PartitionKey,
         log: Log,
         checkpointed_high_watermark: Offset,
         min_isr: usize,
     ) -> Self {
         let high_watermark = checkpointed_high_watermark.clamp(log.start_offset(), log.end_offset());
-        let assignment = Assignment {
-            replicas: Vec::new(),
-            isr: Vec::new(),
-            leader: None,
+        let assignment = Arc::new(kr_metadata::Partition {
             leader_epoch: LeaderEpoch(-1),
             partition_epoch: -1,
-            recovering: false,
-        };
+            ..Default::default()
+        });
         let segments_flushed = log.segment_count();
         Self {
             topic,
@@ -184,7 +158,7 @@ impl Partition {
             if let Role::Leader(leader) = &mut self.role {
                 // The new assignment confirms or replaces any pending ISR change.
                 leader.change = None;
-                leader.keep(&self.assignment.replicas, self.node_id);
+                leader.followers.set_replicas(&self.assignment.replicas, self.node_id);
             }
             return Ok(Turn::Stays);
         }
@@ -208,17 +182,12 @@ impl Partition {
         self.verified = VerifiedProducers::default();
         let epoch_start = self.log.end_offset();
         self.log.assign_epoch(self.assignment.leader_epoch, epoch_start)?;
-        let followers = self
-            .assignment
-            .replicas
-            .iter()
-            .filter(|id| **id != self.node_id)
-            .map(|id| {
-                let in_sync = self.assignment.isr.contains(id);
-                (*id, Progress { caught_up_at: in_sync.then_some(now.mono), ..Progress::default() })
-            })
-            .collect();
-        self.role = Role::Leader(Leader { epoch_start, followers, change: None });
+        let mut followers = Followers::default();
+        followers.set_replicas(&self.assignment.replicas, self.node_id);
+        for (id, progress) in followers.iter_mut() {
+            progress.caught_up_at = self.assignment.isr.contains(id).then_some(now.mono);
+        }
+        self.role = Role::Leader(Box::new(Leader { epoch_start, followers, change: None }));
         Ok(())
     }
 
@@ -273,7 +242,7 @@ impl Partition {
     ) {
         let end = self.log.end_offset();
         let Role::Leader(leader) = &mut self.role else { return };
-        let Some(progress) = leader.followers.get_mut(&id) else { return };
+        let Some(progress) = leader.followers.get_mut(id) else { return };
         if offset >= end {
             progress.caught_up_at = Some(now.mono);
         } else if let Some((at, end_then)) = progress.last_fetch
@@ -290,7 +259,7 @@ impl Partition {
     /// Records that a follower had all records at a time, which was that of its latest fetch.
     pub(crate) fn follower_was_caught_up(&mut self, id: NodeId, at: Mono) {
         let Role::Leader(leader) = &mut self.role else { return };
-        let Some(progress) = leader.followers.get_mut(&id) else { return };
+        let Some(progress) = leader.followers.get_mut(id) else { return };
         if let Some(end) = progress.log_end {
             progress.caught_up_at = progress.caught_up_at.max(Some(at));
             progress.last_fetch = Some((at, end));
@@ -300,7 +269,7 @@ impl Partition {
     /// Restarts the time that in-sync followers have for their first fetch.
     pub(crate) fn await_followers(&mut self, now: Now) {
         let Role::Leader(leader) = &mut self.role else { return };
-        for progress in leader.followers.values_mut().filter(|progress| progress.log_end.is_none()) {
+        for (_, progress) in leader.followers.iter_mut().filter(|(_, progress)| progress.log_end.is_none()) {
             progress.caught_up_at = progress.caught_up_at.map(|_| now.mono);
         }
     }
@@ -339,7 +308,7 @@ impl Partition {
             return false;
         }
         let mut candidate = self.log.end_offset();
-        for (id, progress) in &leader.followers {
+        for (id, progress) in leader.followers.iter() {
             let rejoining = || progress.keeps_up(lag_max, now) && eligible(*id, progress.broker_epoch);
             if self.maximal_isr_contains(*id) || rejoining() {
                 match progress.log_end {
@@ -369,7 +338,7 @@ impl Partition {
     ) -> bool {
         let high_watermark = self.high_watermark;
         let Role::Leader(leader) = &mut self.role else { return false };
-        let Some(progress) = leader.followers.get(&id) else { return false };
+        let Some(progress) = leader.followers.get(id) else { return false };
         let caught_up =
             progress.log_end.is_some_and(|end| end >= high_watermark && end >= leader.epoch_start);
         if leader.change.is_some()
@@ -380,7 +349,7 @@ impl Partition {
         {
             return false;
         }
-        let mut isr = self.assignment.isr.clone();
+        let mut isr = self.assignment.isr.to_vec();
         isr.push(id);
         leader.change = Some(IsrChange { isr, sent: false });
         true
@@ -398,7 +367,7 @@ impl Partition {
             *id == node_id
                 || leader
                     .followers
-                    .get(id)
+                    .get(*id)
                     .is_some_and(|p| p.log_end == Some(end) || p.keeps_up(lag_max, now))
         };
         let isr: Vec<NodeId> = self.assignment.isr.iter().copied().filter(in_sync).collect();
@@ -416,9 +385,10 @@ impl Partition {
         }
         let Role::Leader(leader) = &mut self.role else { return };
         leader.change = None;
-        self.assignment.isr = isr;
-        self.assignment.partition_epoch = partition_epoch;
-        self.assignment.recovering = false;
+        let assignment = Arc::make_mut(&mut self.assignment);
+        assignment.isr = isr.into();
+        assignment.partition_epoch = partition_epoch;
+        assignment.recovering = false;
     }
 
     /// Drops an ISR change that the controller has rejected permanently. The committed ISR stays valid.
@@ -430,7 +400,9 @@ impl Partition {
 
     /// Schedules an ISR change again after its request failed.
     pub(crate) fn isr_change_unsent(&mut self) {
-        if let Role::Leader(Leader { change: Some(change), .. }) = &mut self.role {
+        if let Role::Leader(leader) = &mut self.role
+            && let Some(change) = &mut leader.change
+        {
             change.sent = false;
         }
     }
@@ -490,19 +462,13 @@ impl Partition {
     }
 }
 
-impl Progress {
-    /// Returns true if the follower had all records at most `replica.lag.time.max.ms` ago.
-    fn keeps_up(&self, lag_max: Duration, now: Now) -> bool {
-        self.caught_up_at.is_some_and(|at| now.mono - at <= lag_max)
-    }
-}
+#[cfg(test)]
+mod tests {
+    use super::*;
 
-impl Leader {
-    /// Updates the followers after a change of the replicas within an epoch.
-    fn keep(&mut self, replicas: &[NodeId], node_id: NodeId) {
-        self.followers.retain(|id, _| replicas.contains(id));
-        for id in replicas.iter().filter(|id| **id != node_id) {
-            self.followers.entry(*id).or_default();
-        }
+    #[test]
+    fn replica_takes_at_most_160_bytes_besides_its_log() {
+        let size = size_of::<Partition>() - size_of::<Log>();
+        assert!(size <= 160, "{size}: a broker can have 100,000 replicas, so box what few of them need");
     }
 }

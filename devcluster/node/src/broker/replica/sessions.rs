@@ -11,7 +11,7 @@ use std::time::Duration;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::fetch::{FetchPartition, FetchPartitionResponse, FetchRequest};
 use kr_wire::frame::Piece;
-use kr_wire::ids::{NodeId, Offset, PartitionId};
+use kr_wire::ids::{LeaderEpoch, NodeId, Offset, PartitionId};
 use kr_wire::time::Mono;
 use kr_wire::topic_ref::TopicRef;
 use rand_chacha::ChaCha8Rng;
@@ -75,11 +75,49 @@ struct Session {
 /// Stored request and last response for a partition.
 #[derive(Clone, Copy, Debug)]
 struct Cached {
-    request: FetchPartition,
-    high_watermark: Option<Offset>,
-    last_stable_offset: Option<Offset>,
-    log_start_offset: Option<Offset>,
+    request: FetchPosition,
+    /// High watermark, last stable offset and log start offset. Unknown ones are -1, which takes half the memory of `None`.
+    offsets: [i64; 3],
     failed: bool,
+}
+
+/// Fields of a [`FetchPartition`] that a session stores. It omits the index, and the fields that only the quorum uses.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct FetchPosition {
+    pub(super) current_leader_epoch: Option<LeaderEpoch>,
+    pub(super) fetch_offset: Offset,
+    pub(super) last_fetched_epoch: Option<LeaderEpoch>,
+    pub(super) log_start_offset: Option<Offset>,
+    pub(super) max_bytes: i32,
+}
+
+impl FetchPosition {
+    fn of(request: FetchPartition) -> Self {
+        let FetchPartition {
+            current_leader_epoch,
+            fetch_offset,
+            last_fetched_epoch,
+            log_start_offset,
+            max_bytes,
+            ..
+        } = request;
+        Self { current_leader_epoch, fetch_offset, last_fetched_epoch, log_start_offset, max_bytes }
+    }
+
+    /// Returns the entry of a partition in a request.
+    pub(super) fn to_request(self, index: PartitionId) -> FetchPartition {
+        let Self { current_leader_epoch, fetch_offset, last_fetched_epoch, log_start_offset, max_bytes } =
+            self;
+        FetchPartition {
+            index,
+            current_leader_epoch,
+            fetch_offset,
+            last_fetched_epoch,
+            log_start_offset,
+            max_bytes,
+            ..FetchPartition::default()
+        }
+    }
 }
 
 impl FetchSessions {
@@ -215,7 +253,7 @@ impl FetchSessions {
                     session_id: *id,
                     follower,
                     fetched_at: session.last_used,
-                    asked: cached.request,
+                    asked: cached.request.to_request(partition),
                 });
             }
         }
@@ -242,17 +280,15 @@ impl FetchSessions {
         let key = (topic.clone(), answer.index);
         let has_records = answer.records.as_ref().is_some_and(|r| r.size() > 0);
         let Some(cached) = session.partitions.get_mut(&key) else { return true };
+        let offsets = [answer.high_watermark, answer.last_stable_offset, answer.log_start_offset];
+        let offsets = offsets.map(|offset| offset.map_or(-1, |offset| offset.0));
         let news = has_records
             || !answer.error.is_ok()
             || cached.failed
             || answer.diverging_epoch.is_some()
             || answer.preferred_read_replica.is_some()
-            || cached.high_watermark != answer.high_watermark
-            || cached.last_stable_offset != answer.last_stable_offset
-            || cached.log_start_offset != answer.log_start_offset;
-        cached.high_watermark = answer.high_watermark;
-        cached.last_stable_offset = answer.last_stable_offset;
-        cached.log_start_offset = answer.log_start_offset;
+            || cached.offsets != offsets;
+        cached.offsets = offsets;
         // An error is repeated in each response until the client reacts to it.
         cached.failed = !answer.error.is_ok();
         if has_records {
@@ -268,14 +304,17 @@ impl Session {
         if self.follower.is_some() {
             self.due.insert(key.clone());
         }
-        let cached = self.partitions.entry(key).or_insert_with(|| Cached::new(request));
+        let request = FetchPosition::of(request);
+        let cached =
+            self.partitions.entry(key).or_insert(Cached { request, offsets: [-1; 3], failed: false });
         cached.request = request;
     }
 
     /// Returns the partitions to read, starting after the one that was served last, so that each of them gets its turn.
     fn rotated(&self) -> Vec<(TopicRef, FetchPartition)> {
-        let all = || self.partitions.iter().map(|(key, cached)| (key.0.clone(), cached.request));
-        let due = |key: &Asked| Some((key.0.clone(), self.partitions.get(key)?.request));
+        let all =
+            || self.partitions.iter().map(|(key, cached)| (key.0.clone(), cached.request.to_request(key.1)));
+        let due = |key: &Asked| Some((key.0.clone(), self.partitions.get(key)?.request.to_request(key.1)));
         let mut partitions: Vec<(TopicRef, FetchPartition)> = match self.follower {
             Some(_) => self.due.iter().filter_map(due).collect(),
             None => all().collect(),
@@ -285,18 +324,6 @@ impl Session {
             partitions.rotate_left(served);
         }
         partitions
-    }
-}
-
-impl Cached {
-    fn new(request: FetchPartition) -> Self {
-        Self {
-            request,
-            high_watermark: None,
-            last_stable_offset: None,
-            log_start_offset: None,
-            failed: false,
-        }
     }
 }
 

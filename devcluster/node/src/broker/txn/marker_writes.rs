@@ -126,7 +126,7 @@ fn write_marker(
 ) -> Result<Appended, ErrorCode> {
     let partition = replicas.get(key).filter(|p| p.is_leader()).ok_or(ErrorCode::NOT_LEADER_OR_FOLLOWER)?;
     let epoch = partition.assignment.leader_epoch;
-    let ends_offsets = partition.topic == CONSUMER_OFFSETS;
+    let ends_offsets = &*partition.topic == CONSUMER_OFFSETS;
     if ends_offsets && !groups.loaded().any(|(led, _)| led == Leadership { key, epoch }) {
         return Err(ErrorCode::NOT_LEADER_OR_FOLLOWER);
     }

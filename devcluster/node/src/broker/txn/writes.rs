@@ -204,7 +204,7 @@ impl TxnDriver<'_> {
             .filter(|partition| partition.is_leader() && !partition.log.has_open_transaction(id, epoch))
             .map(|partition| {
                 let at =
-                    TopicPartition { topic: partition.topic.clone(), partition: partition.key.partition };
+                    TopicPartition { topic: partition.topic.to_string(), partition: partition.key.partition };
                 (at, partition.key)
             })
             .collect()
