@@ -2,7 +2,7 @@
 //!
 //! Followers and most consumers read the latest records. The cache returns them without a disk read, and without a copy
 //! if a single append contains all of them. The oldest appends of all logs are evicted first. Each log has a maximum
-//! share.
+//! share. Batches also expire, so that an idle node holds none.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -26,6 +26,10 @@ struct Shared {
     max_bytes_per_log: usize,
     bytes: usize,
     next_log: u64,
+    /// Number of calls of [`TailCache::expire`].
+    generation: u64,
+    /// Number of appends in this generation. Their ids are at the end of `order`.
+    appends: usize,
     logs: BTreeMap<u64, LogTail>,
     /// Log of each entry, in the order of the appends. If a log has already removed an entry, its id remains here. As a
     /// result, the log may lose another entry too early, which is harmless.
@@ -45,6 +49,8 @@ struct Entry {
     base: Offset,
     next: Offset,
     batches: Bytes,
+    /// Generation of the cache at the time of the append.
+    generation: u64,
 }
 
 /// Parameters of a read. It returns whole batches, starting with the one that contains `from`.
@@ -68,6 +74,8 @@ impl TailCache {
             max_bytes_per_log: max_bytes_per_log.min(max_bytes),
             bytes: 0,
             next_log: 0,
+            generation: 0,
+            appends: 0,
             logs: BTreeMap::new(),
             order: VecDeque::new(),
         };
@@ -77,6 +85,23 @@ impl TailCache {
     /// Returns the current size in bytes.
     pub fn bytes(&self) -> usize {
         self.shared().bytes
+    }
+
+    /// Removes the batches that were appended before the previous call.
+    pub fn expire(&self) {
+        let Shared { bytes, generation, appends, logs, order, .. } = &mut *self.shared();
+        logs.retain(|_, tail| {
+            let expired = tail.entries.partition_point(|entry| entry.generation < *generation);
+            let cost: usize =
+                tail.entries.drain(..expired).map(|entry| entry.batches.len() + ENTRY_OVERHEAD).sum();
+            tail.bytes -= cost;
+            *bytes -= cost;
+            !tail.entries.is_empty()
+        });
+        let remaining = std::mem::take(appends);
+        order.drain(..order.len().saturating_sub(remaining));
+        order.shrink_to(2 * remaining);
+        *generation += 1;
     }
 
     /// Adds a log to the cache.
@@ -117,10 +142,11 @@ impl Tail {
             return;
         }
         let tail = shared.logs.entry(self.log).or_default();
-        tail.entries.push_back(Entry { base, next, batches });
+        tail.entries.push_back(Entry { base, next, batches, generation: shared.generation });
         tail.bytes += cost;
         shared.bytes += cost;
         shared.order.push_back(self.log);
+        shared.appends += 1;
         while shared.logs.get(&self.log).is_some_and(|tail| tail.bytes > shared.max_bytes_per_log) {
             shared.drop_oldest(self.log);
         }
@@ -330,6 +356,22 @@ mod tests {
         assert!(b.read(span(0, 4, 1000, true)).is_some());
         drop(b);
         assert_eq!(cache.bytes(), one);
+    }
+
+    #[test]
+    fn batches_expire_at_the_second_call_after_their_append() {
+        let cache = TailCache::new(1 << 20, 1 << 20);
+        let tail = five(&cache);
+        cache.expire();
+        assert!(tail.read(span(0, 10, 1000, true)).is_some());
+        push(&tail, 10, 2);
+        cache.expire();
+        assert!(tail.read(span(8, 12, 1000, true)).is_none());
+        assert_eq!(bases(&tail.read(span(10, 12, 1000, true)).unwrap()), [10]);
+        assert_eq!(cache.bytes(), batch(10, 2).len() + ENTRY_OVERHEAD);
+        cache.expire();
+        assert_eq!(cache.bytes(), 0);
+        assert_eq!(cache.shared().order.capacity(), 0);
     }
 
     #[test]

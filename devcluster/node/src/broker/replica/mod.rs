@@ -101,6 +101,7 @@ pub(crate) struct Replicas {
     next_flush: Mono,
     next_retention: Mono,
     next_producer_expiration: Mono,
+    next_tail_expiration: Mono,
 }
 
 /// Replicas with the parts of the node that they use.
@@ -146,6 +147,7 @@ impl Replicas {
             next_flush: now.mono,
             next_retention: now.mono + settings.retention_check_interval,
             next_producer_expiration: now.mono + settings.producer_expiration_check_interval,
+            next_tail_expiration: now.mono,
         }
     }
 
@@ -232,6 +234,7 @@ impl Replicas {
             self.placements.next_deadline(),
             self.delayed_deletions.next_deadline(),
             self.cleaner.next_deadline(),
+            (self.tail.bytes() > 0).then_some(self.next_tail_expiration),
         ]
         .into_iter()
         .flatten()

@@ -8,9 +8,12 @@ use kr_wire::time::{Mono, Now};
 
 use super::{ReplicaDriver, Replicas, inner_start};
 
+/// Interval at which cached batches expire. They stay for one or two intervals; later reads use the files.
+const TAIL_EXPIRATION_INTERVAL: Duration = Duration::from_secs(1);
+
 impl ReplicaDriver<'_> {
     /// Runs periodic tasks: timeouts of fetches, ISR shrinks, checkpoints, flushes, retention and the expiration of
-    /// producers.
+    /// producers and cached batches.
     pub(crate) fn tick_replicas(&mut self) {
         let now = self.env.now;
         let shrink = due(&mut self.replicas.next_shrink, self.env.settings.replica_lag_max / 2, now);
@@ -29,6 +32,9 @@ impl ReplicaDriver<'_> {
         let interval = self.env.settings.producer_expiration_check_interval;
         if due(&mut self.replicas.next_producer_expiration, interval, now) {
             self.replicas.expire_producers(now);
+        }
+        if due(&mut self.replicas.next_tail_expiration, TAIL_EXPIRATION_INTERVAL, now) {
+            self.replicas.tail.expire();
         }
         if shrink {
             self.shrink_isrs();
