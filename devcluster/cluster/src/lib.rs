@@ -11,6 +11,8 @@ mod control;
 mod detach;
 mod dispatcher;
 mod error;
+#[cfg(all(target_os = "linux", target_env = "gnu"))]
+mod heap;
 mod holder;
 mod host;
 mod leftovers;

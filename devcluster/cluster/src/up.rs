@@ -223,6 +223,8 @@ async fn start(
     let inner = Arc::new(Inner { cluster_dir, state, commands, notices, started, lock, ended });
     tokio::spawn(control::serve(socket, Arc::downgrade(&inner)));
     tokio::spawn(cluster::watch_directory(Arc::downgrade(&inner)));
+    #[cfg(all(target_os = "linux", target_env = "gnu"))]
+    tokio::spawn(crate::heap::trim_when_idle(Arc::downgrade(&inner)));
     Ok(Cluster::new(inner))
 }
 
