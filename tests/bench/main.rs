@@ -14,6 +14,7 @@
 
 mod commands;
 mod compaction;
+mod footprint;
 mod latency;
 mod options;
 mod partitions;
@@ -78,6 +79,9 @@ async fn measure(
             table.add(system.name(), figure);
         }
     };
+    if options.wants(Part::Footprint) {
+        note(footprint::measure(system, options).await?);
+    }
     let (running, figures) = start::measure(system, options).await?;
     if options.wants(Part::Start) {
         note(figures);

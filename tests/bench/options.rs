@@ -8,8 +8,8 @@ pub const USAGE: &str = "\
 usage: kr-bench [--only PART,...] [--quick] [--gate] [--rounds N] [--profile fast|real] [--kr PATH] [--dir DIR]
                 [--no-kr] [--apache SCRIPT --apache-version VERSION] [--kcat PATH] [--kafka-topics COMMAND]
                 [--baseline PATH] [--runs N]
-parts: start, memory, latency, throughput, silence, rebalance, partitions; and compaction and commands, which only run
-when they are named";
+parts: start, memory, latency, throughput, silence, rebalance, partitions; and compaction, commands and footprint,
+which only run when they are named";
 
 /// A part of the benchmark.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -32,11 +32,13 @@ pub enum Part {
     Compaction,
     /// The command line, compared with other programs.
     Commands,
+    /// Memory of an idle cluster after a load, and with many partitions.
+    Footprint,
 }
 
 impl Part {
     /// All parts by name.
-    const ALL: [(&'static str, Self); 9] = [
+    const ALL: [(&'static str, Self); 10] = [
         ("start", Self::Start),
         ("memory", Self::Memory),
         ("latency", Self::Latency),
@@ -46,6 +48,7 @@ impl Part {
         ("partitions", Self::Partitions),
         ("compaction", Self::Compaction),
         ("commands", Self::Commands),
+        ("footprint", Self::Footprint),
     ];
 }
 
@@ -117,7 +120,7 @@ impl Options {
             only: Part::ALL
                 .map(|(_, part)| part)
                 .into_iter()
-                .filter(|part| !matches!(part, Part::Commands | Part::Compaction))
+                .filter(|part| !matches!(part, Part::Commands | Part::Compaction | Part::Footprint))
                 .collect(),
         };
         let (mut kr, mut profile, mut without_kr) = (sibling_program("kr"), "fast".to_owned(), false);

@@ -12,7 +12,7 @@ use crate::options::Options;
 use crate::table::Figure;
 
 /// Topics in all requests of either round.
-const TOPICS: usize = 1_000;
+pub const TOPICS: usize = 1_000;
 
 /// Interval between requests to a broker.
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
@@ -34,7 +34,13 @@ pub async fn measure(client: &Client, options: &Options) -> Result<Vec<Figure>, 
     Ok(figures)
 }
 
-async fn create(client: &Client, prefix: &str, partitions: i32, per_request: usize) -> Result<(), String> {
+/// Creates [`TOPICS`] topics with three replicas, `per_request` of them in each request.
+pub async fn create(
+    client: &Client,
+    prefix: &str,
+    partitions: i32,
+    per_request: usize,
+) -> Result<(), String> {
     let topics: Vec<NewTopic> = (0..TOPICS)
         .map(|number| NewTopic {
             name: format!("{prefix}{number}"),
@@ -53,7 +59,7 @@ async fn create(client: &Client, prefix: &str, partitions: i32, per_request: usi
 }
 
 /// Waits until every broker reports all partitions with three replicas in sync.
-async fn everywhere(client: &Client, prefix: &str, partitions: i32) -> Result<(), String> {
+pub async fn everywhere(client: &Client, prefix: &str, partitions: i32) -> Result<(), String> {
     let cluster = client.describe_cluster().await.map_err(|error| error.to_string())?;
     let wanted = TOPICS * usize::try_from(partitions).unwrap_or_default();
     let began = Instant::now();
