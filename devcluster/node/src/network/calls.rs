@@ -4,6 +4,7 @@
 //! never before the method has returned.
 
 use std::net::SocketAddr;
+use std::sync::Arc;
 use std::time::Duration;
 
 use kr_wire::header::RequestHeader;
@@ -11,6 +12,7 @@ use kr_wire::message::{RequestKind, ResponseKind};
 
 use super::conns::Origin;
 use super::links::{Call, CallBody, CallFailure, CallReply, CallTag, Purpose};
+use super::principal::Principal;
 use super::request::Sender;
 use crate::env::{Env, LocalEvent};
 use crate::event::{BROKER_LISTENER, Listener};
@@ -71,7 +73,7 @@ impl Env {
             Listener::Controller => self.config.controller_port,
         };
         let local = SocketAddr::from(([127, 0, 0, 1], port));
-        let sender = Sender { listener, client: local.ip(), local };
+        let sender = Sender { listener, client: local.ip(), local, principal: Arc::new(Principal::node()) };
         let ctx = self.conns.register(Origin::Local { call: tag }, header, sender);
         self.local_events.push_back(LocalEvent::Request(Box::new((ctx, request))));
     }

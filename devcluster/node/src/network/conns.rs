@@ -5,12 +5,14 @@
 
 use std::collections::{BTreeMap, VecDeque};
 use std::net::SocketAddr;
+use std::sync::Arc;
 
 use kr_log::Piece;
 use kr_wire::frame::Frame;
 use kr_wire::header::RequestHeader;
 use kr_wire::ids::NodeId;
 
+use super::principal::Principal;
 use super::rejected_items::RejectedItem;
 use super::request::{Context, Sender};
 use crate::event::{ConnId, Listener};
@@ -49,6 +51,7 @@ pub(crate) struct Conn {
     pub(crate) listener: Listener,
     pub(crate) local: SocketAddr,
     pub(crate) remote: SocketAddr,
+    pub(crate) principal: Arc<Principal>,
     /// Name and version of the client library, if the client has sent them (KIP-511).
     software: Option<String>,
     /// Broker that sends its heartbeats on this connection.
@@ -85,7 +88,9 @@ impl Conns {
         remote: SocketAddr,
     ) {
         let (software, peer, answers) = (None, None, VecDeque::new());
-        self.conns.insert(conn, Conn { listener, local, remote, software, peer, answers, first_position: 0 });
+        let principal = Arc::new(Principal::anonymous());
+        let state = Conn { listener, local, remote, principal, software, peer, answers, first_position: 0 };
+        self.conns.insert(conn, state);
     }
 
     /// Removes a connection. Later responses to its requests are dropped.
@@ -135,7 +140,12 @@ impl Conns {
         let state = self.conns.get_mut(&conn)?;
         let position = state.first_position + state.answers.len() as u64;
         state.answers.push_back(None);
-        let sender = Sender { listener: state.listener, client: state.remote.ip(), local: state.local };
+        let sender = Sender {
+            listener: state.listener,
+            client: state.remote.ip(),
+            local: state.local,
+            principal: state.principal.clone(),
+        };
         Some(self.register(Origin::Conn { conn, position }, header, sender))
     }
 
@@ -145,9 +155,19 @@ impl Conns {
         self.next_token += 1;
         let RequestHeader { api_key, api_version, correlation_id, client_id } = header;
         self.pending.insert(token, Pending { origin, api_key, api_version, correlation_id });
-        let Sender { listener, client, local } = sender;
+        let Sender { listener, client, local, principal } = sender;
         let client_id = client_id.unwrap_or_default();
-        Context { token, api_key, version: api_version, correlation_id, listener, client_id, client, local }
+        Context {
+            token,
+            api_key,
+            version: api_version,
+            correlation_id,
+            listener,
+            client_id,
+            client,
+            local,
+            principal,
+        }
     }
 
     /// Returns true if a client still waits for the response.

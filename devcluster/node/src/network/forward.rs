@@ -13,7 +13,6 @@ use kr_wire::frame::LENGTH_BYTES;
 use kr_wire::header;
 use kr_wire::message::{self, RequestKind, ResponseKind};
 use kr_wire::messages::EnvelopeRequest;
-use kr_wire::primitives::Writer;
 use kr_wire::time::Mono;
 
 use super::conns::Token;
@@ -104,7 +103,7 @@ impl ForwardDriver<'_> {
         forward.in_flight = true;
         let mut request = EnvelopeRequest::default();
         request.request_data = forward.whole.clone();
-        request.request_principal = Some(anonymous_principal());
+        request.request_principal = Some(forward.ctx.principal.encode());
         request.client_host_address = address_bytes(forward.ctx.client);
         let call = Call {
             tag: CallTag::Forward { token },
@@ -182,20 +181,6 @@ impl ForwardDriver<'_> {
             self.send_idle();
         }
     }
-}
-
-/// Version of the serialized principal (Kafka: `DefaultKafkaPrincipalBuilder`).
-pub(crate) const PRINCIPAL_VERSION: i16 = 0;
-
-/// Returns the serialized principal `User:ANONYMOUS` (Kafka: `DefaultPrincipalData`).
-fn anonymous_principal() -> Bytes {
-    let mut writer = Writer::new(true);
-    writer.i16(PRINCIPAL_VERSION);
-    writer.string("User");
-    writer.string("ANONYMOUS");
-    writer.bool(false);
-    writer.no_tags();
-    writer.into_vec().into()
 }
 
 /// Returns an IP address as four or sixteen bytes, as required in an envelope.

@@ -5,6 +5,7 @@ pub(crate) mod calls;
 pub(crate) mod conns;
 pub(crate) mod forward;
 pub(crate) mod links;
+pub(crate) mod principal;
 pub(crate) mod refusals;
 pub(crate) mod rejected_items;
 pub(crate) mod request;

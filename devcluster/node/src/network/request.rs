@@ -1,6 +1,7 @@
 //! Request as the handlers get it, and the result of a handler.
 
 use std::net::{IpAddr, SocketAddr};
+use std::sync::Arc;
 
 use kr_log::Piece;
 use kr_wire::frame::Frame;
@@ -8,6 +9,7 @@ use kr_wire::header::RequestHeader;
 use kr_wire::message::{EncodeError, ResponseKind};
 
 use super::conns::Token;
+use super::principal::Principal;
 use crate::event::Listener;
 
 /// Properties of a request, in addition to its body.
@@ -25,14 +27,17 @@ pub(crate) struct Context {
     pub(crate) client: IpAddr,
     /// Address that the client connected to.
     pub(crate) local: SocketAddr,
+    /// Identity of the client, even if the request was forwarded.
+    pub(crate) principal: Arc<Principal>,
 }
 
-/// Network addresses of a request. [`Context`] describes the fields.
-#[derive(Clone, Copy, Debug)]
+/// Identity and network addresses of the sender of a request. [`Context`] describes the fields.
+#[derive(Clone, Debug)]
 pub(crate) struct Sender {
     pub(crate) listener: Listener,
     pub(crate) client: IpAddr,
     pub(crate) local: SocketAddr,
+    pub(crate) principal: Arc<Principal>,
 }
 
 impl Context {
@@ -42,7 +47,13 @@ impl Context {
     }
 
     pub(crate) fn sender(&self) -> Sender {
-        Sender { listener: self.listener, client: self.client, local: self.local }
+        let Self { listener, client, local, .. } = *self;
+        Sender { listener, client, local, principal: self.principal.clone() }
+    }
+
+    /// Returns true if the sender has proved that it is a node. In an open cluster, only this node itself has.
+    pub(crate) fn is_node(&self) -> bool {
+        self.principal.is_node()
     }
 
     /// Returns the context in which this node, as the active controller, serves a request that came to its broker.

@@ -4,9 +4,10 @@
 //! behaviours: the inner request is processed as if the client had sent it to the controller; NOT_CONTROLLER is
 //! returned in the envelope as well, so that the broker finds the new controller
 //! kips: 590
-//! left out: principals: there is no authentication, so the principal is only parsed
+//! left out: custom principal builders
 
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
+use std::sync::Arc;
 
 use bytes::Bytes;
 use kr_wire::api;
@@ -14,12 +15,11 @@ use kr_wire::error_code::ErrorCode;
 use kr_wire::header::RequestHeader;
 use kr_wire::message::{self, RequestKind};
 use kr_wire::messages::EnvelopeRequest;
-use kr_wire::primitives::Reader;
 
 use crate::api::table;
 use crate::event::Listener;
 use crate::network::conns::{Conns, Origin};
-use crate::network::forward::PRINCIPAL_VERSION;
+use crate::network::principal::Principal;
 use crate::network::request::{Context, Sender};
 
 /// Checks an Envelope, and returns the request in it.
@@ -35,9 +35,11 @@ pub(crate) fn open(
     let Some(client) = address(&request.client_host_address) else {
         return Err(ErrorCode::INVALID_REQUEST);
     };
-    if request.request_principal.as_ref().is_none_or(|p| !is_principal(p)) {
+    let Some(principal) = request.request_principal.as_deref().and_then(Principal::decode) else {
         return Err(ErrorCode::PRINCIPAL_DESERIALIZATION_FAILURE);
-    }
+    };
+    // Only a node can vouch for the identity of a client.
+    let principal = if ctx.is_node() { Arc::new(principal) } else { ctx.principal.clone() };
     let data = &request.request_data;
     let Ok((header, length)) = RequestHeader::decode(data) else {
         return Err(ErrorCode::INVALID_REQUEST);
@@ -52,18 +54,8 @@ pub(crate) fn open(
     let Ok(inner) = message::decode_request(header.api_key, header.api_version, data.slice(length..)) else {
         return Err(ErrorCode::INVALID_REQUEST);
     };
-    let sender = Sender { listener: Listener::Controller, client, local: ctx.local };
+    let sender = Sender { listener: Listener::Controller, client, local: ctx.local, principal };
     Ok((conns.register(Origin::Envelope { outer: ctx.token }, header, sender), inner))
-}
-
-fn is_principal(bytes: &[u8]) -> bool {
-    let mut reader = Reader::new(bytes, true);
-    let read = reader.i16().is_ok_and(|version| version == PRINCIPAL_VERSION)
-        && reader.string().is_ok()
-        && reader.string().is_ok()
-        && reader.bool().is_ok()
-        && reader.skip_tags().is_ok();
-    read && reader.finish().is_ok()
 }
 
 fn address(bytes: &Bytes) -> Option<IpAddr> {
