@@ -11,9 +11,11 @@ use kr_client::journal::Journal;
 use kr_client::options::Deadline;
 use kr_client::safety::{Guard, Operation};
 use kr_client::{Client, Options, Route};
+use kr_migrate::source::properties::Properties;
 
 use crate::args::GlobalArgs;
 use crate::change::JournalEntry;
+use crate::config::controller_listener::ControllerListener;
 use crate::config::{Config, SecretResolver};
 use crate::environment::Environment;
 use crate::error::{CliError, Exit, Kind};
@@ -127,24 +129,33 @@ impl Context {
     }
 
     /// Returns a client for controllers with these addresses. `properties` is a file with settings for their listeners,
-    /// if these differ from those of the brokers. The client does not connect yet.
+    /// if these differ from those of the brokers: client properties, or the `server.properties` of a node. The client does
+    /// not connect yet.
     pub fn client_at(
         &mut self,
         controllers: &[String],
         properties: Option<&Path>,
     ) -> Result<Client, CliError> {
-        let mut options = match properties {
-            None => self.options_of(&self.config.clone())?,
-            Some(file) => {
+        // A pipe can be read only once, and is taken for client properties.
+        let node = properties.filter(|file| file.is_file()).and_then(|file| Properties::open(file).ok());
+        let listener = node.as_ref().and_then(|node| ControllerListener::of(node, &self.environment));
+        let config = match (properties, listener) {
+            (None, _) => self.config.clone(),
+            (Some(file), Some(listener)) => {
+                let mut config = self.config.clone();
+                listener.apply(&mut config, file);
+                config
+            }
+            (Some(file), None) => {
                 let global = GlobalArgs {
                     command_config: Some(file.to_owned()),
                     bootstrap_controllers: controllers.to_vec(),
                     ..self.global.clone()
                 };
-                let config = Config::load(&global, &self.environment)?;
-                self.options_of(&config)?
+                Config::load(&global, &self.environment)?
             }
         };
+        let mut options = self.options_of(&config)?;
         options.set_bootstrap(controllers).map_err(|error| {
             CliError::usage(error.to_string()).hint("the address was set by --controllers")
         })?;

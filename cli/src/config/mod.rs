@@ -25,6 +25,7 @@
 //! modifies the file, and [`property_file`] parses properties files.
 
 mod client_options;
+pub mod controller_listener;
 pub mod export;
 pub mod import;
 pub mod paths;

@@ -71,9 +71,10 @@ pub struct MetadataArgs {
     /// given
     #[arg(long, value_name = "CONTROLLERS", value_delimiter = ',')]
     controllers: Vec<String>,
-    /// File of client properties for the controller listener [default: --command-config]
+    /// Client properties for the controller listener, or the server.properties of a controller [default:
+    /// --command-config]
     #[arg(long = "controller-config", value_name = "FILE", requires = "controllers")]
-    controller_config: Option<PathBuf>,
+    pub(super) controller_config: Option<PathBuf>,
 }
 
 impl MetadataArgs {
