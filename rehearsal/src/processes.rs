@@ -11,6 +11,7 @@ use std::time::{Duration, Instant};
 
 use kr_migrate::config::{ConfigOptions, File, Files, files};
 use kr_migrate::model::Model;
+use kr_migrate::runbook::link_old_folders;
 use kr_migrate::secrets::Mask;
 use kr_migrate::source::properties::Properties;
 use kr_migrate::source::zk_files::write;
@@ -132,7 +133,8 @@ impl Processes {
     /// Writes the files of all phases.
     pub(crate) fn write_phase_files(&self, files: &Files) -> Result<(), Error> {
         let write = |file: &File| self.write(&format!("migration/{}", file.path()), &file.properties.text());
-        files.files.iter().try_for_each(write)
+        files.files.iter().try_for_each(write)?;
+        link_old_folders(&self.home.join("migration")).map_err(|error| failed(&self.home, error))
     }
 
     /// Writes a file that only its owner can read.

@@ -17,6 +17,7 @@ use crate::phase::Phase;
 use crate::source::properties::Listener;
 
 mod lost;
+mod old_folders;
 mod plan;
 mod playbook;
 mod post;
@@ -24,6 +25,7 @@ mod rollback;
 pub mod text;
 
 pub use lost::{Lost, only_in_kraft};
+pub use old_folders::{has_only_old_folders, link_old_folders};
 pub use plan::plan;
 pub use playbook::playbook;
 pub use post::{CleanupStep, left};

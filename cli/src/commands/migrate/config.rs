@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 
 use kr_migrate::config::{self, ConfigError, ConfigOptions, File, Files, Stage, Voter, files};
 use kr_migrate::model::Model;
+use kr_migrate::runbook::link_old_folders;
 use kr_migrate::secrets::Mask;
 
 use super::properties::PropertiesArgs;
@@ -23,6 +24,7 @@ The new directory contains the files with which nodes reach each phase:
   F-dual-write/broker-ID.properties        broker in KRaft mode
   G-final/controller-ID.properties         controller without ZooKeeper: no way back after this phase
   A-zookeeper/broker-ID.properties         broker back in ZooKeeper mode; from F-dual-write, go through C-brokers first
+The earlier names 1-controllers, 2-migrate, 3-kraft, 5-finalize and rollback are links to these folders.
 
 You can include files of planned controllers in --properties; missing settings are added. The files contain the secrets
 of the brokers and are readable only by you.";
@@ -238,5 +240,5 @@ pub(super) fn write_files(directory: &Path, made: &Files) -> Result<(), CliError
         fs::create_dir_all(parent).map_err(failed(parent))?;
         write_private(&path, file.properties.text()).map_err(failed(&path))?;
     }
-    Ok(())
+    link_old_folders(directory).map_err(failed(directory))
 }

@@ -1,7 +1,7 @@
 //! Files specified by names or patterns.
 
 use std::collections::BTreeSet;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use crate::error::{CliError, with_causes};
 
@@ -28,5 +28,12 @@ pub(super) fn expand(names: &[String]) -> Result<Vec<PathBuf>, CliError> {
             return Err(CliError::usage(format!("there is no file {name:?}")));
         }
     }
-    Ok(paths.into_iter().collect())
+    // `kr migrate config` links each folder under a second name. The real name comes first.
+    let is_linked = |path: &PathBuf| path.parent().is_some_and(Path::is_symlink);
+    let (linked, direct): (Vec<PathBuf>, Vec<PathBuf>) = paths.into_iter().partition(is_linked);
+    let mut seen = BTreeSet::new();
+    let is_new = |path: &PathBuf| seen.insert(path.canonicalize().unwrap_or_else(|_| path.clone()));
+    let mut paths: Vec<PathBuf> = direct.into_iter().chain(linked).filter(is_new).collect();
+    paths.sort();
+    Ok(paths)
 }
