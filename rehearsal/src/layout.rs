@@ -6,7 +6,6 @@
 use std::collections::BTreeMap;
 
 use kr_migrate::config::{Files, Stage, Voter};
-use kr_migrate::runbook::Runbook;
 use kr_text::shell::quoted;
 
 /// Number of controllers.
@@ -152,6 +151,9 @@ const WAIT_TIMEOUT: &str = "3m";
 /// Shell functions that run small nodes, each in its own directory.
 const FUNCTIONS: &str = r#"export KAFKA_HEAP_OPTS='-Xms64m -Xmx384m'
 export KAFKA_JVM_PERFORMANCE_OPTS='-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Djava.awt.headless=true'
+WAIT_MINUTES=3
+judge()   { :; }
+retire()  { :; }
 put()     { mkdir -p "$REHEARSAL/$1" && cp "$3" "$REHEARSAL/$1/server.properties"; }
 run()     {
   LOG_DIR="$REHEARSAL/$1/logs" "$KAFKA/bin/$2" "$3" >>"$REHEARSAL/$1/server.log" 2>&1 </dev/null &
@@ -174,24 +176,6 @@ format()  {
   "$KAFKA/bin/kafka-storage.sh" format --cluster-id="$3" --release-version "$4" -c "$REHEARSAL/$1/server.properties"
 }
 "#;
-
-/// Adapts a runbook for a rehearsal: removes the checks of `kr` and shortens the timeouts.
-pub fn rehearsed(runbook: &Runbook) -> Runbook {
-    let is_verdict = |command: &String| command.starts_with("gate ") || command.starts_with("migrate_zk ");
-    let hurried = |command: &str| {
-        let words = command.replace("--timeout 30m", "--timeout 5m");
-        words.replace("--timeout 5m", &format!("--timeout {WAIT_TIMEOUT}"))
-    };
-    let mut rehearsed = runbook.clone();
-    for step in &mut rehearsed.steps {
-        step.actions.retain(|action| !action.command.as_ref().is_some_and(is_verdict));
-        for command in step.actions.iter_mut().filter_map(|action| action.command.as_mut()) {
-            *command = hurried(command);
-        }
-        step.gate = step.gate.iter().map(|command| hurried(command)).collect();
-    }
-    rehearsed
-}
 
 #[cfg(test)]
 mod tests {

@@ -7,7 +7,7 @@ use std::time::Duration;
 use kr_migrate::config::Stage;
 use kr_migrate::convert::Settings;
 use kr_migrate::model::Model;
-use kr_migrate::runbook::{Cluster, plan, rollback, text};
+use kr_migrate::runbook::{Access, Cluster, plan, rollback, text};
 use kr_migrate::secrets::Mask;
 use kr_migrate::source::dump::Dump;
 use kr_migrate::source::metadata_log::MetadataLog;
@@ -15,7 +15,7 @@ use kr_migrate::verify::{Difference, compare};
 use tempfile::TempDir;
 
 use crate::error::Error;
-use crate::layout::{Layout, rehearsed};
+use crate::layout::Layout;
 use crate::log_errors::LogErrors;
 use crate::processes::{Distribution, Processes, StepResult, absolute, phase_files, temporary_directory};
 
@@ -197,13 +197,14 @@ fn write_files(layout: Layout, options: &Options<'_>) -> Result<Processes, Error
         blockers: &[],
         has_old_names: false,
         restart_seconds: None,
+        access: &Access::default(),
     };
     let back = rollback(&cluster, Stage::Kraft).map_err(Error::failed("there is no way back"))?;
     let scripts = [("plan.sh", plan(&cluster)), ("rollback.sh", back)];
     let processes = Processes::prepare(layout, &dump.tree, dump.zxid)?;
     processes.write_phase_files(&made)?;
     for (name, runbook) in scripts {
-        processes.write(name, &text::script(&rehearsed(&runbook)))?;
+        processes.write(name, &text::script(&runbook))?;
     }
     Ok(processes)
 }

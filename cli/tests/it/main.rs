@@ -19,6 +19,7 @@ mod groups;
 mod hostile;
 mod migrate;
 mod migrate_files;
+mod migrate_script;
 mod migrate_status;
 mod operations;
 mod output;

@@ -16,14 +16,17 @@ use crate::model::Model;
 use crate::phase::Phase;
 use crate::source::properties::Listener;
 
+mod access;
 mod lost;
 mod old_folders;
 mod plan;
 mod playbook;
 mod post;
 mod rollback;
+mod shell;
 pub mod text;
 
+pub use access::{Access, BrokerAccess, Variables, ZooKeeperAccess};
 pub use lost::{Lost, only_in_kraft};
 pub use old_folders::{has_only_old_folders, link_old_folders};
 pub use plan::plan;
@@ -43,8 +46,7 @@ const COPIED_PER_MINUTE: usize = 20_000;
 pub struct Instruction {
     /// Instruction or remark; null for commands.
     pub note: Option<String>,
-    /// A command. Its first word is `kr` or a function of the script: `put`, `start`, `stop`, `restart`, `format`,
-    /// `zk`, `migrate`, `migrate_zk`, `gate`, `to_mode`, `raise_epoch` or `active_last`.
+    /// A command. Its first word is a function of the script, such as `put`, `restart`, `gate` or `wait_in_sync`.
     pub command: Option<String>,
     /// Changes of the node's settings; secrets are masked.
     pub diff: Option<String>,
@@ -95,23 +97,12 @@ pub struct Runbook {
     pub notes: Vec<String>,
     /// True if the durations are based on measured restarts.
     pub is_measured: bool,
-    /// Addresses for the commands.
-    pub places: Places,
+    /// Addresses and credentials for the commands.
+    pub variables: Variables,
     /// The steps.
     pub steps: Vec<Step>,
-}
-
-/// Addresses of a cluster, in the form that commands accept.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Places {
-    /// `zookeeper.connect` of the brokers.
-    pub zookeeper: String,
-    /// The controllers, separated by commas.
-    pub controllers: String,
-    /// The brokers, separated by commas.
-    pub brokers: String,
-    /// A file with the secret that passwords in ZooKeeper are encoded with, where there is one.
-    pub secret: Option<String>,
+    /// Steps of release 0.1 that are no longer listed, each with the command that the script runs for it.
+    pub former_steps: &'static [(&'static str, &'static str)],
 }
 
 /// Description of the cluster for the runbooks.
@@ -129,23 +120,13 @@ pub struct Cluster<'a> {
     pub has_old_names: bool,
     /// Measured time of a broker's restart; `None` for an estimate.
     pub restart_seconds: Option<i64>,
+    /// Credentials and inputs to pass on to the commands.
+    pub access: &'a Access,
 }
 
 impl<'a> Cluster<'a> {
     fn of(&self, stage: Stage) -> impl Iterator<Item = &'a File> + use<'a> {
         self.files.files.iter().filter(move |file| file.stage == stage)
-    }
-
-    fn places(&self) -> Places {
-        let broker = self.of(Stage::Migrate).next();
-        let zookeeper = broker.and_then(|file| file.properties.get("zookeeper.connect"));
-        let has_secret = |file: &&File| file.properties.get("password.encoder.secret").is_some();
-        Places {
-            zookeeper: zookeeper.unwrap_or_default().to_owned(),
-            controllers: self.addresses(Stage::Controllers),
-            brokers: self.addresses(Stage::Migrate),
-            secret: self.of(Stage::Controllers).find(has_secret).map(|file| self.path(file)),
-        }
     }
 
     /// Addresses of the nodes of a phase, for `-b` and `--controllers`.
@@ -157,18 +138,23 @@ impl<'a> Cluster<'a> {
         self.of(stage).map(address).collect::<Vec<_>>().join(",")
     }
 
-    /// Address of a node: from its file, or from ZooKeeper if the file contains only a port. An unknown node is
-    /// represented by its name.
+    /// Returns the listeners of a node that have a specific host: from its file, then from ZooKeeper.
+    fn listeners<'f>(&'f self, file: &'f File) -> Vec<Listener<'f>> {
+        let own = ["advertised.listeners", "listeners"].map(|key| file.properties.listeners(key));
+        let model = self.model.filter(|_| !file.is_controller);
+        let broker = model.and_then(|model| model.brokers.get(&file.id.to_string())?.as_ref().ok());
+        let registered = broker.into_iter().flat_map(|broker| &broker.endpoints);
+        let registered = registered.filter_map(|endpoint| Listener::parse(endpoint));
+        let is_resolved =
+            |listener: &Listener<'_>| listener.is_one_address() && !listener.host.contains("${");
+        own.into_iter().flatten().chain(registered).filter(is_resolved).collect()
+    }
+
+    /// Returns the first address of a node. An unknown host is represented by the name of the node.
     fn address(&self, file: &File) -> (String, u16) {
-        let own = file.properties.address().map(|own| (own.host.to_owned(), own.port));
-        let id = file.id.to_string();
-        let registered = || {
-            let broker = self.model.filter(|_| !file.is_controller)?.brokers.get(&id)?.as_ref().ok()?;
-            let known = broker.endpoints.iter().filter_map(|endpoint| Listener::parse(endpoint));
-            known.into_iter().find(Listener::is_one_address).map(|known| (known.host.to_owned(), known.port))
-        };
+        let known = self.listeners(file).first().map(|listener| (listener.host.to_owned(), listener.port));
         let port = || file.properties.listeners("listeners").first().map_or(9092, |listener| listener.port);
-        own.or_else(registered).unwrap_or_else(|| (name(file), port()))
+        known.unwrap_or_else(|| (name(file), port()))
     }
 
     /// Returns the name and host of a node, as arguments for the script's functions.
@@ -187,11 +173,6 @@ impl<'a> Cluster<'a> {
         format!("{}/{folder}", self.directory.trim_end_matches('/'))
     }
 
-    /// The command that waits until every replica is in sync.
-    fn wait(&self) -> String {
-        format!("kr wait --for isr-full --timeout 30m -b {}", quoted(&self.addresses(Stage::Migrate)))
-    }
-
     fn put(&self, file: &File) -> Instruction {
         let command = format!("put {} {}", self.node(file), quoted(&self.path(file)));
         Instruction { diff: Some(file.diff.clone()), ..run(command) }
@@ -199,7 +180,7 @@ impl<'a> Cluster<'a> {
 
     /// Installs a broker's file, restarts the broker and waits until all replicas are in sync again.
     fn restart(&self, file: &File) -> [Instruction; 3] {
-        [self.put(file), run(format!("restart {}", self.node(file))), run(self.wait())]
+        [self.put(file), run(format!("restart {}", self.node(file))), run(WAIT_IN_SYNC)]
     }
 
     /// Minutes for a restart of each broker.
@@ -213,13 +194,15 @@ impl<'a> Cluster<'a> {
     }
 }
 
-/// The command that waits until the migration is in a phase, and fails on timeout.
-fn phase(phase: Phase, timeout: &str) -> String {
-    format!("migrate status --wait {} --timeout {timeout}", phase.name())
+/// Returns the command that waits until the migration is in a phase, and fails after some minutes.
+fn phase(phase: Phase, minutes: u32) -> String {
+    format!("wait_for_phase {} {minutes}", phase.name())
 }
 
-/// The command that fails unless ZooKeeper, the metadata log and the brokers match.
-const VERIFY: &str = "migrate verify";
+/// Command that waits until every replica is in sync.
+const WAIT_IN_SYNC: &str = "wait_in_sync";
+/// Command that fails unless ZooKeeper, the metadata log and the brokers match.
+const VERIFY: &str = "verify";
 
 /// Name of a node in the functions.
 fn name(file: &File) -> String {

@@ -3,7 +3,8 @@
 use kr_text::shell::{option, quoted};
 
 use super::{
-    COPIED_PER_MINUTE, Cluster, Instruction, RESTART_MINUTES, Runbook, Step, VERIFY, phase, remark, run,
+    COPIED_PER_MINUTE, Cluster, Instruction, RESTART_MINUTES, Runbook, Step, VERIFY, WAIT_IN_SYNC, phase,
+    remark, run,
 };
 use crate::checks;
 use crate::config::Stage;
@@ -20,9 +21,8 @@ pub fn plan(cluster: &Cluster<'_>) -> Runbook {
         ),
         format!("metadata.version of the controllers: {}, the brokers' protocol version", files.version),
     ];
-    if let Some(missing) = &files.missing {
-        notes.push(format!("to be added manually: {missing}"));
-    }
+    notes.extend(files.missing.iter().map(|missing| format!("to be added manually: {missing}")));
+    notes.extend(cluster.missing_credentials());
     if cluster.model.is_none() {
         notes.push("ZooKeeper was not read: specify it to get estimates and the cluster id".to_owned());
     }
@@ -57,8 +57,9 @@ pub fn plan(cluster: &Cluster<'_>) -> Runbook {
         title: "From ZooKeeper to KRaft".to_owned(),
         notes,
         is_measured,
-        places: cluster.places(),
+        variables: cluster.variables(),
         steps,
+        former_steps: &[("4", "gate finalize")],
     }
 }
 
@@ -77,8 +78,6 @@ fn step(to: Phase, number: &str, title: &str, minutes: Option<usize>, actions: V
 }
 
 fn prepare(cluster: &Cluster<'_>) -> Step {
-    let planned =
-        [Stage::Controllers, Stage::Migrate].map(|stage| quoted(&format!("{}/*", cluster.folder(stage))));
     let actions = vec![
         remark("all brokers run Kafka 3.9.2 or a newer 3.9, with the same inter.broker.protocol.version"),
         remark(
@@ -94,15 +93,16 @@ fn prepare(cluster: &Cluster<'_>) -> Step {
         remark(
             "set org.apache.kafka.metadata.migration=TRACE in the logging configuration of the controllers",
         ),
-        run(format!("migrate_zk check --properties {}", planned.join(" "))),
-        run("migrate_zk dry-run"),
+        run("judge check"),
+        run("judge dry-run"),
+        run("try_zk"),
     ];
     let signals = vec!["no blockers, and every replica in sync".to_owned()];
     let way_back = "not needed: nothing was changed".to_owned();
     let title = "Check the cluster, and back it up";
     Step {
         signals,
-        gate: vec![cluster.wait()],
+        gate: vec![WAIT_IN_SYNC.to_owned()],
         way_back,
         ..step(Phase::ZooKeeper, "0", title, None, actions)
     }
@@ -128,7 +128,7 @@ fn controllers(cluster: &Cluster<'_>) -> Step {
             "/migration exists, with -1 for every number".to_owned(),
             "the active controller logs \"No brokers are known to KRaft\"".to_owned(),
         ],
-        gate: vec![phase(Phase::Controllers, "5m")],
+        gate: vec![phase(Phase::Controllers, 5)],
         way_back: "stop the controllers, delete /migration: `kr migrate rollback plan --from controllers`"
             .to_owned(),
         ..step(Phase::Controllers, "1", "Set up the controllers", minutes, actions)
@@ -151,7 +151,7 @@ fn brokers(cluster: &Cluster<'_>) -> Step {
                 .to_owned(),
             "/controller names a KRaft controller, and the offset in /migration grows".to_owned(),
         ],
-        gate: vec![phase(Phase::Hybrid, "30m"), VERIFY.to_owned(), cluster.wait()],
+        gate: vec![phase(Phase::Hybrid, 30), VERIFY.to_owned(), WAIT_IN_SYNC.to_owned()],
         way_back:
             "possible, with a short time without a controller: `kr migrate rollback plan --from brokers`"
                 .to_owned(),
@@ -168,7 +168,7 @@ fn dual_write(cluster: &Cluster<'_>) -> Step {
             "each restarted broker disappears from /brokers/ids".to_owned(),
             "clients keep working: producers and consumers reconnect once per restart".to_owned(),
         ],
-        gate: vec![phase(Phase::DualWrite, "5m"), VERIFY.to_owned(), cluster.wait()],
+        gate: vec![phase(Phase::DualWrite, 5), VERIFY.to_owned(), WAIT_IN_SYNC.to_owned()],
         way_back: "possible, with two restarts of each broker: `kr migrate rollback plan --from dual-write`"
             .to_owned(),
         ..step(Phase::DualWrite, "3", "Restart brokers in KRaft mode", minutes, actions)
@@ -200,7 +200,7 @@ fn finalize(cluster: &Cluster<'_>) -> Step {
             "the active controller logs \"Completing the ZK migration\"".to_owned(),
             "the offset in /migration no longer changes".to_owned(),
         ],
-        gate: vec![phase(Phase::Final, "5m"), cluster.wait()],
+        gate: vec![phase(Phase::Final, 5), WAIT_IN_SYNC.to_owned()],
         way_back: "not possible: a backup of ZooKeeper does not contain later changes".to_owned(),
         ..step(Phase::Final, "5", "End the migration mode of the controllers", minutes, actions)
     }

@@ -5,8 +5,13 @@
 
 use std::fmt::Write as _;
 
-use super::text::functions;
+use super::shell::definitions;
 use super::{Runbook, Step};
+
+/// File next to the playbook that waits report to, because Ansible shows the output of a task only when it has failed.
+const PROGRESS_LOG: &str = "migration.log";
+/// Keys of a task that make Ansible print a line every five seconds. The commands have their own, shorter time limits.
+const POLLED: &str = "          async: 86400\n          poll: 5\n";
 
 /// The playbook: `ansible-playbook FILE --tags brokers` runs that step and stops at the first failure.
 pub fn playbook(runbook: &Runbook) -> String {
@@ -16,7 +21,7 @@ pub fn playbook(runbook: &Runbook) -> String {
         "- name: {}\n  hosts: localhost\n  connection: local\n  gather_facts: false\n  vars:\n    functions: !unsafe |\n",
         word(&runbook.title)
     );
-    for line in format!("set -eu\n{}", functions(&runbook.places)).lines() {
+    for line in format!("set -eu\nPROGRESS_LOG={PROGRESS_LOG}\n{}", definitions(&runbook.variables)).lines() {
         let _ = writeln!(text, "      {line}");
     }
     text.push_str("  tasks:\n");
@@ -49,9 +54,19 @@ fn message_task(words: &str) -> String {
 
 /// A task that runs a command.
 fn task(command: &str) -> String {
-    let name = command.split(' ').take(2).collect::<Vec<_>>().join(" ");
+    let words: Vec<&str> = command.split(' ').collect();
+    let awaited = match words[..] {
+        ["wait_in_sync"] => Some("Wait until all replicas are in sync".to_owned()),
+        ["wait_for_phase", phase, ..] => Some(format!("Wait for phase {phase}")),
+        ["active_last", ..] => Some("Restart each controller and wait for the quorum".to_owned()),
+        _ => None,
+    };
+    let (name, polled) = match awaited {
+        Some(name) => (format!("{name} (progress and alarms: tail -f {PROGRESS_LOG})"), POLLED),
+        None => (words[..words.len().min(2)].join(" "), ""),
+    };
     format!(
-        "        - name: {}\n          vars:\n            command: !unsafe {}\n          ansible.builtin.shell: \"{{{{ functions }}}}{{{{ command }}}}\"\n",
+        "        - name: {}\n          vars:\n            command: !unsafe {}\n          ansible.builtin.shell: \"{{{{ functions }}}}{{{{ command }}}}\"\n{polled}",
         word(&name),
         word(command)
     )

@@ -8,7 +8,7 @@
 
 use kr_text::shell::quoted;
 
-use super::{Cluster, Instruction, RESTART_MINUTES, Runbook, Step, VERIFY, phase, remark, run};
+use super::{Cluster, Instruction, RESTART_MINUTES, Runbook, Step, VERIFY, WAIT_IN_SYNC, phase, remark, run};
 use crate::config::{File, Stage};
 use crate::model::Model;
 use crate::phase::{LogFacts, Migration, Phase};
@@ -49,7 +49,7 @@ pub fn rollback(cluster: &Cluster<'_>, from: Stage) -> Result<Runbook, Impossibl
         // Release 0.1 named the steps with letters, which now denote phases.
         step.step = letter.to_string();
     }
-    let notes = vec![
+    let mut notes = vec![
         "save the content of /migration and /controller before you delete them".to_owned(),
         "with zookeeper.set.acl, only Kafka's own identity or ZooKeeper's super user may delete these nodes"
             .to_owned(),
@@ -59,8 +59,15 @@ pub fn rollback(cluster: &Cluster<'_>, from: Stage) -> Result<Runbook, Impossibl
         quotas of IPv6 addresses"
             .to_owned(),
     ];
-    let is_measured = cluster.restart_seconds.is_some();
-    Ok(Runbook { title: "Back to ZooKeeper".to_owned(), notes, is_measured, places: cluster.places(), steps })
+    notes.extend(cluster.missing_credentials());
+    Ok(Runbook {
+        title: "Back to ZooKeeper".to_owned(),
+        notes,
+        is_measured: cluster.restart_seconds.is_some(),
+        variables: cluster.variables(),
+        steps,
+        former_steps: &[],
+    })
 }
 
 fn step(title: &str, minutes: usize, actions: Vec<Instruction>) -> Step {
@@ -81,7 +88,7 @@ fn stop_controllers(cluster: &Cluster<'_>) -> impl Iterator<Item = Instruction> 
 fn roll(cluster: &Cluster<'_>, stage: Stage, mode: &str) -> Vec<Instruction> {
     let restart = |file: &File| {
         let command = format!("to_mode {mode} {} {}", cluster.node(file), quoted(&cluster.path(file)));
-        [Instruction { diff: Some(file.diff.clone()), ..run(command) }, run(cluster.wait())]
+        [Instruction { diff: Some(file.diff.clone()), ..run(command) }, run(WAIT_IN_SYNC)]
     };
     cluster.of(stage).flat_map(restart).collect()
 }
@@ -91,7 +98,7 @@ fn give_up(cluster: &Cluster<'_>) -> Step {
     let mut actions: Vec<Instruction> = stop_controllers(cluster).collect();
     actions.extend([run("zk get /migration"), run("zk delete /migration")]);
     let signals = vec!["a broker is the active controller, as before".to_owned()];
-    let gate = vec![phase(Phase::ZooKeeper, "5m")];
+    let gate = vec![phase(Phase::ZooKeeper, 5)];
     Step { signals, gate, ..step("Remove the controllers", 2, actions) }
 }
 
@@ -100,14 +107,14 @@ fn to_migration_mode(cluster: &Cluster<'_>) -> Step {
     let mut actions = vec![remark("the controllers keep running")];
     actions.extend(roll(cluster, Stage::Migrate, "migration"));
     let signals = vec!["every broker is in /brokers/ids again".to_owned()];
-    let gate = vec![phase(Phase::Hybrid, "5m"), VERIFY.to_owned(), cluster.wait()];
+    let gate = vec![phase(Phase::Hybrid, 5), VERIFY.to_owned(), WAIT_IN_SYNC.to_owned()];
     Step { signals, gate, ..step("Restart brokers in migration mode", cluster.roll_minutes(), actions) }
 }
 
 /// The controllers stop, and a broker becomes the controller.
 fn hand_over(cluster: &Cluster<'_>) -> Step {
     let mut actions = vec![
-        run(cluster.wait()),
+        run(WAIT_IN_SYNC),
         remark(
             "every broker must be in /brokers/ids: any other runs in KRaft mode and would be disconnected",
         ),
@@ -123,7 +130,7 @@ fn hand_over(cluster: &Cluster<'_>) -> Step {
     actions.extend([run("zk get /migration"), run("zk delete /migration")]);
     let signals =
         vec!["/controller names a broker within seconds, and /controller_epoch is one higher".to_owned()];
-    let gate = vec![phase(Phase::ZooKeeper, "5m"), cluster.wait()];
+    let gate = vec![phase(Phase::ZooKeeper, 5), WAIT_IN_SYNC.to_owned()];
     Step { signals, gate, ..step("Hand over to a broker without a pause", RESTART_MINUTES, actions) }
 }
 
@@ -141,14 +148,13 @@ pub fn needed_epoch(model: &Model) -> Option<i32> {
 
 fn to_zookeeper(cluster: &Cluster<'_>) -> Step {
     // With a KRaft controller in charge they would be cut off.
-    let mut actions = vec![run(phase(Phase::ZooKeeper, "5m"))];
+    let mut actions = vec![run(phase(Phase::ZooKeeper, 5))];
     actions.extend(roll(cluster, Stage::Rollback, "zookeeper"));
     actions.push(remark("below Kafka 3.7.1: delete __cluster_metadata-0 on each broker while it is stopped"));
-    actions.push(remark(
-        "delete the directories of the controllers: the next attempt must start with freshly formatted ones",
-    ));
+    actions.push(remark("the next attempt must start with freshly formatted controllers"));
+    actions.extend(cluster.of(Stage::Controllers).map(|file| retire(cluster, file)));
     let signals = vec!["the logs of the brokers no longer mention the migration".to_owned()];
-    let gate = vec![phase(Phase::ZooKeeper, "5m"), cluster.wait()];
+    let gate = vec![phase(Phase::ZooKeeper, 5), WAIT_IN_SYNC.to_owned()];
     let way_back = "not needed: this is the state before the migration".to_owned();
     Step {
         signals,
@@ -156,4 +162,11 @@ fn to_zookeeper(cluster: &Cluster<'_>) -> Step {
         way_back,
         ..step("Restart brokers in ZooKeeper mode", cluster.roll_minutes(), actions)
     }
+}
+
+/// Returns the command that moves the storage of a stopped controller out of the way.
+fn retire(cluster: &Cluster<'_>, file: &File) -> Instruction {
+    let directories = ["metadata.log.dir", "log.dirs", "log.dir"].map(|key| file.properties.list(key));
+    let directory = directories.iter().flatten().next().copied().unwrap_or("/tmp/kafka-logs");
+    run(format!("retire {} {}", cluster.node(file), quoted(directory.trim_end_matches('/'))))
 }

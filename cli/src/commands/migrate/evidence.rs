@@ -46,6 +46,26 @@ pub struct EvidenceArgs {
     kafka_release: Option<Release>,
 }
 
+impl EvidenceArgs {
+    /// Returns these options as words of a command line.
+    pub(super) fn words(&self) -> Vec<String> {
+        let disks: Vec<String> = self.disks.iter().map(|path| path.display().to_string()).collect();
+        let release: Vec<String> = self.kafka_release.iter().map(Release::to_string).collect();
+        let options = [
+            ("--fs", &disks),
+            ("--zk-servers", &self.zk_servers),
+            ("--logs", &self.logs),
+            ("--scan", &self.scan),
+            ("--certificates", &self.certificates),
+            ("--kafka-release", &release),
+        ];
+        options
+            .into_iter()
+            .flat_map(|(name, values)| values.iter().map(move |value| format!("{name}={value}")))
+            .collect()
+    }
+}
+
 /// Data for the checks.
 #[derive(Debug, Default)]
 pub(super) struct Evidence {

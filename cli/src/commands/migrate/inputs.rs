@@ -30,10 +30,10 @@ pub struct InputArgs {
     #[command(flatten)]
     pub(super) metadata: MetadataArgs,
     #[command(flatten)]
-    evidence: EvidenceArgs,
+    pub(super) evidence: EvidenceArgs,
     /// TOML file with accepted findings; see `kr migrate check --help`
     #[arg(long, value_name = "FILE", help_heading = HEADING)]
-    waivers: Option<PathBuf>,
+    pub(super) waivers: Option<PathBuf>,
 }
 
 /// Everything that was read for the checks.
@@ -57,8 +57,19 @@ impl InputArgs {
     ///
     /// Returns an error if no input was specified, or if one cannot be read.
     pub(super) async fn read(&self, context: &mut Context) -> Result<Inputs, CliError> {
-        let mut inputs = self.read_without_cluster_state(context).await?;
-        inputs.nodes = nodes::request_nodes(context).await?;
+        let nodes = nodes::request_nodes(context).await?;
+        self.read_with_nodes(nodes, context).await
+    }
+
+    /// Reads all inputs besides the given answers of the nodes.
+    ///
+    /// Returns the same errors as [`InputArgs::read`].
+    pub(super) async fn read_with_nodes(
+        &self,
+        nodes: Vec<KafkaNode>,
+        context: &mut Context,
+    ) -> Result<Inputs, CliError> {
+        let mut inputs = Inputs { nodes, ..self.read_without_cluster_state(context).await? };
         let has_others = self.metadata.is_given()
             || !inputs.properties.is_empty()
             || !inputs.evidence.is_empty()

@@ -1,6 +1,7 @@
 //! `kr migrate`: assists the migration from ZooKeeper to KRaft. One file per subcommand. Only reads, and never changes
 //! a cluster.
 
+mod access;
 mod brief;
 mod broker_data;
 mod check;

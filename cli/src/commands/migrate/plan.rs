@@ -2,26 +2,33 @@
 
 use kr_migrate::checks::{Facts, Step, Verdict};
 use kr_migrate::config::{Files, Stage};
-use kr_migrate::runbook::{Cluster, Runbook, plan};
+use kr_migrate::runbook::{Access, Cluster, Runbook, plan};
 use kr_migrate::secrets::Mask;
 use kr_migrate::source::logs::Logs;
 use kr_migrate::source::properties::Properties;
 
+use super::access::AccessArgs;
 use super::config::create_files;
 use super::inputs::{InputArgs, Inputs};
-use super::runbook::{RunbookArgs, ShowArgs, show};
+use super::nodes::request_nodes;
+use super::runbook::{RunbookArgs, ShowArgs, show, without_controllers};
 use crate::commands::prelude::*;
+use crate::error::with_causes;
 
 const EXAMPLES: &str = "Examples:
   kr migrate plan --properties 'brokers/*/server.properties' --zk-data /var/lib/zookeeper
   kr migrate plan --properties 'brokers/*' --voters 3001@c1:9093,3002@c2:9093,3003@c3:9093 --report plan.md
   kr migrate plan --properties 'brokers/*' --report plan.sh --report plan.yml
+  kr migrate plan --properties 'brokers/*' -c prod --zk-jaas jaas.conf --waivers waivers.toml --report plan.sh
+
+The script passes the context, the files with credentials, the waivers and the references to secrets on to its commands.
+It contains no secret.
 
 Exit code 3 means that a problem must be solved first.";
 
 /// Arguments of `kr migrate plan`.
 #[derive(Debug, Args)]
-#[command(after_help = EXAMPLES)]
+#[command(after_help = EXAMPLES, mut_arg("controller_config", without_controllers))]
 pub struct PlanArgs {
     #[command(flatten)]
     inputs: InputArgs,
@@ -33,7 +40,12 @@ pub struct PlanArgs {
 
 /// Runs `kr migrate plan`.
 pub async fn run(args: &PlanArgs, context: &mut Context) -> Result<Exit, CliError> {
-    let inputs = args.inputs.read(context).await?;
+    // The credentials may be meant only for the script, on a machine that reaches the brokers.
+    let nodes = request_nodes(context).await.unwrap_or_else(|error| {
+        context.warn(&format!("warning: the brokers were not checked: {}", with_causes(&error)));
+        Vec::new()
+    });
+    let inputs = args.inputs.read_with_nodes(nodes, context).await?;
     let runbook = planned(&args.inputs, &args.runbook, &inputs, context).await?;
     let exit = show(&runbook, &args.show, context)?;
     let is_blocked = runbook.steps.iter().any(|step| !step.blockers.is_empty());
@@ -47,9 +59,17 @@ pub(super) async fn planned(
     inputs: &Inputs,
     context: &mut Context,
 ) -> Result<Runbook, CliError> {
-    let InputArgs { properties, target, metadata, .. } = input_args;
+    let InputArgs { source, properties, target, metadata, evidence, waivers } = input_args;
     let (voters, mask) = (args.controllers(metadata, context).await?, Mask::default());
-    let files = create_files(properties, target, &args.layout, voters, inputs.model(), &mask)?;
+    let mut files = create_files(properties, target, &args.layout, voters, inputs.model(), &mask)?;
+    args.adopt_written(&mut files)?;
+    let mut check_options = evidence.words();
+    check_options.extend(target.words());
+    let access = Access {
+        waivers: waivers.as_ref().map(|path| path.display().to_string()),
+        check_options,
+        ..AccessArgs { source, target, metadata }.access(&files, context)
+    };
     let nodes = settings_of_copy(&files);
     let facts = Facts { properties: &nodes, ..inputs.facts() };
     let verdict = Verdict::of(&facts);
@@ -62,6 +82,7 @@ pub(super) async fn planned(
         blockers: &blockers,
         has_old_names: args.has_old_names(),
         restart_seconds: facts.logs.and_then(Logs::restart_seconds),
+        access: &access,
     };
     Ok(plan(&cluster))
 }

@@ -5,17 +5,18 @@ use kr_migrate::model::Model;
 use kr_migrate::runbook::{Cluster, Lost, needed_epoch, only_in_kraft, reached, rollback};
 use kr_migrate::secrets::Mask;
 
+use super::access::AccessArgs;
 use super::config::create_files;
 use super::evidence::logs;
 use super::metadata::MetadataArgs;
 use super::properties::PropertiesArgs;
-use super::runbook::{RunbookArgs, ShowArgs, show};
+use super::runbook::{RunbookArgs, ShowArgs, show, without_controllers};
 use super::source::{SourceArgs, TargetArgs};
 use crate::commands::prelude::*;
 
 const EXAMPLES: &str = "Examples:
   kr migrate rollback plan --properties 'before/*/server.properties' --zk-data /var/lib/zookeeper
-  kr migrate rollback plan --properties 'before/*' --from dual-write --report rollback.sh
+  kr migrate rollback plan --properties 'before/*' --from dual-write -c prod --report rollback.sh
 
 Use the files from before the migration. With access to ZooKeeper, the command detects the phase that the migration has
 reached.";
@@ -80,7 +81,7 @@ async fn epoch(args: &EpochArgs, context: &mut Context) -> Result<Exit, CliError
 
 /// Arguments of `kr migrate rollback plan`.
 #[derive(Debug, Args)]
-#[command(after_help = EXAMPLES)]
+#[command(after_help = EXAMPLES, mut_arg("controller_config", without_controllers))]
 pub struct RollbackArgs {
     /// Last phase that was started [default: detected from ZooKeeper]
     #[arg(long, value_enum, value_name = "PHASE")]
@@ -160,13 +161,16 @@ async fn plan(args: &RollbackArgs, context: &mut Context) -> Result<Exit, CliErr
         }
     };
     let (voters, mask) = (options.controllers(&args.metadata, context).await?, Mask::default());
-    let files = create_files(&args.properties, &args.target, &options.layout, voters, model.as_ref(), &mask)?;
+    let mut files =
+        create_files(&args.properties, &args.target, &options.layout, voters, model.as_ref(), &mask)?;
     if files.is_proposed && from != Stage::Finalize {
         return Err(CliError::usage("cannot determine the hosts of the controllers").hint(
             "specify them with --voters ID@HOST:PORT,..., the directory of their files with --files DIR, or running ones \
         with --controllers HOST:PORT",
         ));
     }
+    options.adopt_written(&mut files)?;
+    let access = AccessArgs { source: &args.source, target: &args.target, metadata: &args.metadata };
     let cluster = Cluster {
         files: &files,
         directory: &options.files,
@@ -174,6 +178,7 @@ async fn plan(args: &RollbackArgs, context: &mut Context) -> Result<Exit, CliErr
         blockers: &[],
         has_old_names: options.has_old_names(),
         restart_seconds: logs(&args.logs)?.and_then(|logs| logs.restart_seconds()),
+        access: &access.access(&files, context),
     };
     let mut runbook = rollback(&cluster, from).map_err(|impossible| {
         CliError::new(Kind::Condition, impossible.to_string())
@@ -182,16 +187,7 @@ async fn plan(args: &RollbackArgs, context: &mut Context) -> Result<Exit, CliErr
     match log.as_ref().zip(model.as_ref()) {
         Some((log, model)) => {
             let lost = only_in_kraft(log, model, &args.target.settings(&args.source, context)?);
-            let things = lost.things.iter();
-            runbook
-                .notes
-                .extend(things.map(|thing| format!("exists only in KRaft and would be lost: {thing}")));
-            runbook
-                .notes
-                .extend(lost.open.iter().map(|why| format!("not compared and possibly lost: {why}")));
-            if lost == Lost::default() {
-                runbook.notes.push("ZooKeeper contains everything that the metadata log contains".to_owned());
-            }
+            runbook.notes.extend(notes_on(&lost));
         }
         None => {
             let note = "not checked: metadata that exists only in KRaft and would be lost; specify ZooKeeper and --metadata-dir";
@@ -199,4 +195,13 @@ async fn plan(args: &RollbackArgs, context: &mut Context) -> Result<Exit, CliErr
         }
     }
     show(&runbook, shown, context)
+}
+
+/// Returns a note for everything that a rollback would lose or might lose.
+fn notes_on(lost: &Lost) -> Vec<String> {
+    if *lost == Lost::default() {
+        return vec!["ZooKeeper contains everything that the metadata log contains".to_owned()];
+    }
+    let things = lost.things.iter().map(|thing| format!("exists only in KRaft and would be lost: {thing}"));
+    things.chain(lost.open.iter().map(|why| format!("not compared and possibly lost: {why}"))).collect()
 }

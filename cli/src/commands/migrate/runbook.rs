@@ -1,10 +1,10 @@
 //! Output of `kr migrate plan` and `kr migrate rollback plan`.
 
 use std::fs;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
-use kr_migrate::config::{Stage, Voter};
-use kr_migrate::runbook::{Runbook, Step, playbook, text};
+use kr_migrate::config::{Files, Stage, Voter};
+use kr_migrate::runbook::{Runbook, Step, has_only_old_folders, playbook, text};
 use kr_migrate::source::properties::Properties;
 
 use super::config::ControllerLayoutArgs;
@@ -36,7 +36,28 @@ pub struct ShowArgs {
 impl RunbookArgs {
     /// Returns true if the files were written by release 0.1, which numbered the folders.
     pub(super) fn has_old_names(&self) -> bool {
-        Path::new(&self.files).join(Stage::Controllers.old_directory()).exists()
+        has_only_old_folders(Path::new(&self.files))
+    }
+
+    fn folder(&self, stage: Stage) -> PathBuf {
+        let name = if self.has_old_names() { stage.old_directory().to_owned() } else { stage.directory() };
+        Path::new(&self.files).join(name)
+    }
+
+    /// Replaces the generated settings by those in the directory, which the script installs. They may have been edited,
+    /// or written with other options.
+    ///
+    /// Returns an error if a file exists and cannot be read.
+    pub(super) fn adopt_written(&self, files: &mut Files) -> Result<(), CliError> {
+        for file in &mut files.files {
+            let path = self.folder(file.stage).join(file.name());
+            if path.exists() {
+                let failed =
+                    |error| CliError::failed("cannot read the files of the migration").caused_by(error);
+                file.properties = Properties::open(&path).map_err(failed)?;
+            }
+        }
+        Ok(())
     }
 
     /// Returns the specified controllers, or else those in the generated files, or else the running ones.
@@ -50,9 +71,7 @@ impl RunbookArgs {
         if !self.layout.voters.is_empty() {
             return Ok(self.layout.voters.clone());
         }
-        let stage = Stage::Controllers;
-        let folder = if self.has_old_names() { stage.old_directory().to_owned() } else { stage.directory() };
-        let files = fs::read_dir(Path::new(&self.files).join(folder))
+        let files = fs::read_dir(self.folder(Stage::Controllers))
             .into_iter()
             .flatten()
             .filter_map(|entry| Some(entry.ok()?.path()));
@@ -72,6 +91,11 @@ impl RunbookArgs {
         });
         Ok(running.collect())
     }
+}
+
+/// Lets `--controller-config` stand alone, because a runbook is written before the controllers run.
+pub(super) fn without_controllers(controller_config: clap::Arg) -> clap::Arg {
+    controller_config.requires(clap::builder::Resettable::<clap::Id>::Reset)
 }
 
 impl Item for Step {

@@ -17,6 +17,9 @@ use crate::commands::prelude::*;
 /// Heading of these options.
 pub const HEADING: &str = "Input";
 
+/// Default of `--target-mv`.
+const DEFAULT_TARGET: &str = "3.9";
+
 /// Maximum number of paths in a warning.
 const SHOWN: usize = 5;
 
@@ -25,7 +28,7 @@ const SHOWN: usize = 5;
 #[command(next_help_heading = HEADING)]
 pub struct SourceArgs {
     #[command(flatten)]
-    zookeeper: ZooKeeperArgs,
+    pub(super) zookeeper: ZooKeeperArgs,
     /// Data directory of a ZooKeeper server or a copy of it, and its log directory if that is separate. Of several
     /// servers, the newest data is used and compared with the others
     #[arg(long = "zk-data", value_name = "DIR")]
@@ -43,12 +46,12 @@ pub struct SourceArgs {
 #[command(next_help_heading = HEADING)]
 pub struct TargetArgs {
     /// Release or metadata.version to format the controllers with, such as 3.9 or 3.9-IV0
-    #[arg(long = "target-mv", value_name = "VERSION", default_value = "3.9")]
+    #[arg(long = "target-mv", value_name = "VERSION", default_value = DEFAULT_TARGET)]
     target: String,
     /// Reference to the controllers' password.encoder.secret, env:NAME or file:PATH; without it, passwords stay
     /// encrypted
     #[arg(long = "password-encoder-secret", value_name = "REFERENCE")]
-    password_secret: Option<String>,
+    pub(super) password_secret: Option<String>,
 }
 
 /// Cached data from the previous check.
@@ -242,6 +245,11 @@ impl TargetArgs {
     /// Returns the release or metadata.version as typed.
     pub fn name(&self) -> &str {
         &self.target
+    }
+
+    /// Returns `--target-mv` as a word of a command line, unless it has its default.
+    pub(super) fn words(&self) -> Option<String> {
+        (self.target != DEFAULT_TARGET).then(|| format!("--target-mv={}", self.target))
     }
 
     /// Planned setup of the migration.

@@ -6,6 +6,7 @@ use std::time::{Duration, Instant};
 use indicatif::{HumanCount, ProgressBar, ProgressStyle};
 use kr_client::options::security::Protocol;
 use kr_client::options::{Secret, jaas};
+use kr_migrate::runbook::ZooKeeperAccess;
 use kr_migrate::source::properties::Properties;
 use kr_migrate::source::zookeeper::{
     DigestLogin, IN_FLIGHT, Options, Progress, Reading, ZooKeeper, ZooKeeperError, parse_connect,
@@ -36,7 +37,7 @@ pub struct ZooKeeperArgs {
     zk_jaas: Option<PathBuf>,
     /// Authenticate with a scheme: digest:REFERENCE, where env:NAME or file:PATH holds user:password
     #[arg(long, value_name = "SCHEME:REFERENCE")]
-    zk_auth: Vec<String>,
+    pub(super) zk_auth: Vec<String>,
     /// Certificate authorities of the servers; enables TLS
     #[arg(long, value_name = "FILE")]
     zk_tls_ca: Option<PathBuf>,
@@ -55,6 +56,23 @@ impl ZooKeeperArgs {
     /// Returns true if an ensemble was specified.
     pub fn is_given(&self) -> bool {
         self.zookeeper.is_some() || self.zk_config.is_some()
+    }
+
+    /// Returns these options for a runbook, which uses one identity.
+    pub(super) fn access(&self) -> ZooKeeperAccess {
+        let text = |path: &Option<PathBuf>| path.as_ref().map(|path| path.display().to_string());
+        let has_reference = |auth: &&String| {
+            auth.split_once(':').is_some_and(|(_, rest)| SecretReference::parse(rest).is_some())
+        };
+        ZooKeeperAccess {
+            servers: self.zookeeper.clone(),
+            config: text(&self.zk_config),
+            jaas: text(&self.zk_jaas),
+            auth: self.zk_auth.iter().find(has_reference).cloned(),
+            tls_ca: text(&self.zk_tls_ca),
+            tls_cert: text(&self.zk_tls_cert),
+            tls_key: text(&self.zk_tls_key),
+        }
     }
 
     /// Returns the `password.encoder.secret` in the properties file, if there is one.

@@ -1,5 +1,7 @@
 //! Runbooks of a small cluster.
 
+use std::sync::LazyLock;
+
 use kr_wire::ids::{NodeId, Offset, TopicId, Uuid};
 use kr_wire::metadata_records::{
     AccessControlEntryRecord, ConfigRecord, MetadataRecord, PartitionRecord, TopicRecord,
@@ -12,6 +14,8 @@ use crate::secrets::Mask;
 use crate::source::metadata_log::MetadataLog;
 use crate::source::properties::Properties;
 use crate::tree::{Acl, Stat, Tree};
+
+mod script;
 
 fn made(text: &str) -> Files {
     let broker =
@@ -55,6 +59,20 @@ fn model(changes: &[(&str, &str)]) -> Model {
     Model::read(&tree)
 }
 
+fn cluster_of<'a>(files: &'a Files, model: Option<&'a Model>) -> Cluster<'a> {
+    static NO_ACCESS: LazyLock<Access> = LazyLock::new(Access::default);
+    let access = &NO_ACCESS;
+    Cluster {
+        files,
+        directory: "m",
+        model,
+        blockers: &[],
+        has_old_names: false,
+        restart_seconds: None,
+        access,
+    }
+}
+
 fn commands(runbook: &Runbook) -> Vec<&str> {
     let actions = runbook.steps.iter().flat_map(|step| &step.actions);
     actions.filter_map(|action| action.command.as_deref()).collect()
@@ -63,21 +81,13 @@ fn commands(runbook: &Runbook) -> Vec<&str> {
 #[test]
 fn a_rollback_raises_the_epoch_between_the_last_controller_and_the_next() {
     let (files, model) = (made(""), model(&[]));
-    let cluster = Cluster {
-        files: &files,
-        directory: "m",
-        model: Some(&model),
-        blockers: &[],
-        has_old_names: false,
-        restart_seconds: None,
-    };
+    let cluster = cluster_of(&files, Some(&model));
     assert_eq!(reached(&model, None), Some(Stage::Migrate));
     let runbook = rollback(&cluster, Stage::Migrate).expect("there is a way back");
-    let wait = "kr wait --for isr-full --timeout 30m -b north:9092";
     assert_eq!(
         commands(&runbook),
         [
-            wait,
+            "wait_in_sync",
             "zk get /brokers/ids/1",
             "stop controller-3001 north",
             "stop controller-3002 north",
@@ -87,9 +97,12 @@ fn a_rollback_raises_the_epoch_between_the_last_controller_and_the_next() {
             "zk delete /controller",
             "zk get /migration",
             "zk delete /migration",
-            "migrate status --wait zookeeper --timeout 5m",
+            "wait_for_phase zookeeper 5",
             "to_mode zookeeper broker-1 north m/A-zookeeper/broker-1.properties",
-            wait,
+            "wait_in_sync",
+            "retire controller-3001 north /tmp/kafka-logs-controller-3001",
+            "retire controller-3002 north /tmp/kafka-logs-controller-3002",
+            "retire controller-3003 north /tmp/kafka-logs-controller-3003",
         ]
     );
 }
@@ -116,14 +129,7 @@ fn rollback_checks_broker_modes_at_run_time() {
         migrate_zk() { :; }
     "#;
     let (files, model) = (made(""), model(&[]));
-    let cluster = Cluster {
-        files: &files,
-        directory: "m",
-        model: Some(&model),
-        blockers: &[],
-        has_old_names: false,
-        restart_seconds: None,
-    };
+    let cluster = cluster_of(&files, Some(&model));
     let script = text::script(&rollback(&cluster, Stage::Kraft).expect("there is a way back"));
     let directory = tempfile::tempdir().expect("a temporary directory");
     let site = directory.path().join("site.sh");
@@ -134,7 +140,11 @@ fn rollback_checks_broker_modes_at_run_time() {
         let ran = shell.output().expect("there is a shell");
         assert!(ran.status.success(), "{}", String::from_utf8_lossy(&ran.stderr));
         let output = String::from_utf8(ran.stdout).expect("text");
-        output.lines().filter(|line| !line.contains(": ")).map(str::to_owned).collect::<Vec<_>>()
+        output
+            .lines()
+            .filter(|line| line.starts_with("put ") || line.starts_with("restart "))
+            .map(str::to_owned)
+            .collect::<Vec<_>>()
     };
     assert_eq!(run("kraft"), ["put m/C-brokers/broker-1.properties", "restart broker-1"]);
     assert_eq!(run("migration"), [""; 0]);
@@ -162,14 +172,7 @@ fn step(runbook: &Runbook, number: &str) -> Runbook {
 #[test]
 fn every_step_begins_with_its_gate() {
     let files = made("");
-    let cluster = Cluster {
-        files: &files,
-        directory: "m",
-        model: None,
-        blockers: &[],
-        has_old_names: false,
-        restart_seconds: None,
-    };
+    let cluster = cluster_of(&files, None);
     for (step_name, gate) in [
         ("controllers", "gate controllers"),
         ("C", "gate brokers"),
@@ -180,7 +183,7 @@ fn every_step_begins_with_its_gate() {
     }
     let back = rollback(&cluster, Stage::Kraft).expect("there is a way back");
     assert_eq!(commands(&step(&back, "b"))[1..3], ["zk get /brokers/ids/1", "stop controller-3001 north"]);
-    assert_eq!(commands(&step(&back, "c"))[0], "migrate status --wait zookeeper --timeout 5m");
+    assert_eq!(commands(&step(&back, "c"))[0], "wait_for_phase zookeeper 5");
 }
 
 /// Runs step 5 in a shell while leadership moves between controllers. Three restarts without a wait in between would
@@ -191,17 +194,11 @@ fn controllers_leave_the_migration_one_by_one_and_the_active_one_last() {
         put() { :; }
         migrate() { [ "$GATE" = open ]; }
         restart() { echo "$1"; echo 3003 >"$LEADER"; }
-        kr() { case $1 in quorum) cat "$LEADER" ;; wait) echo wait ;; esac; }
+        kr() { cat "$LEADER"; }
+        wait_until() { case $1 in all*) echo wait ;; esac; }
     "#;
     let files = made("");
-    let plan = plan(&Cluster {
-        files: &files,
-        directory: "m",
-        model: None,
-        blockers: &[],
-        has_old_names: false,
-        restart_seconds: None,
-    });
+    let plan = plan(&cluster_of(&files, None));
     let script = text::script(&step(&plan, "5"));
     let (before, after) = script.split_once("\nstep_final()").expect("it has the step");
     let script = format!("{before}{SITE}\nstep_final(){after}");
@@ -213,7 +210,9 @@ fn controllers_leave_the_migration_one_by_one_and_the_active_one_last() {
         shell.args(["-c", &script, "sh", "5"]).env("LEADER", &leader).env("GATE", gate);
         let ran = shell.output().expect("there is a shell");
         let output = String::from_utf8(ran.stdout).expect("text");
-        let done = output.lines().filter(|line| line.starts_with("controller") || *line == "wait");
+        let done = output
+            .lines()
+            .filter(|line| line.starts_with("controller") && !line.contains(':') || *line == "wait");
         (ran.status.success(), done.map(str::to_owned).collect::<Vec<_>>())
     };
     assert_eq!(run("closed"), (false, vec![]));
@@ -231,17 +230,10 @@ fn a_broker_whose_file_names_no_host_is_found_in_zookeeper() {
     let files = files(&[broker], &options, &Mask::default()).expect("files");
     let model = model(&[]);
     let restart = |model| {
-        let cluster = Cluster {
-            files: &files,
-            directory: "m",
-            model,
-            blockers: &[],
-            has_old_names: false,
-            restart_seconds: None,
-        };
+        let cluster = cluster_of(&files, model);
         let runbook = plan(&cluster);
         let found = commands(&runbook).into_iter().find(|command| command.starts_with("restart broker"));
-        (found.map(str::to_owned), runbook.places.brokers)
+        (found.map(str::to_owned), runbook.variables.brokers)
     };
     assert_eq!(restart(Some(&model)), (Some("restart broker-1 north".to_owned()), "north:9092".to_owned()));
     assert_eq!(restart(None), (Some("restart broker-1 broker-1".to_owned()), "broker-1:9092".to_owned()));
@@ -250,28 +242,14 @@ fn a_broker_whose_file_names_no_host_is_found_in_zookeeper() {
 #[test]
 fn rollback_is_impossible_after_finalizing() {
     let files = made("");
-    let cluster = Cluster {
-        files: &files,
-        directory: "m",
-        model: None,
-        blockers: &[],
-        has_old_names: false,
-        restart_seconds: None,
-    };
+    let cluster = cluster_of(&files, None);
     assert_eq!(rollback(&cluster, Stage::Finalize), Err(Impossible));
 }
 
 #[test]
 fn script_quotes_names_as_single_words() {
     let files = made("advertised.listeners=PLAINTEXT://$(reboot):9092\n");
-    let cluster = Cluster {
-        files: &files,
-        directory: "it's here",
-        model: None,
-        blockers: &[],
-        has_old_names: false,
-        restart_seconds: None,
-    };
+    let cluster = Cluster { directory: "it's here", ..cluster_of(&files, None) };
     let script = text::script(&plan(&cluster));
     assert!(
         script.contains(r"put broker-1 '$(reboot)' 'it'\''s here/F-dual-write/broker-1.properties'"),
@@ -285,14 +263,7 @@ fn script_quotes_names_as_single_words() {
 #[test]
 fn a_plan_has_every_file_with_its_changes_and_no_secret() {
     let files = made("password.encoder.secret=hidden\n");
-    let plan = plan(&Cluster {
-        files: &files,
-        directory: "m",
-        model: None,
-        blockers: &[],
-        has_old_names: false,
-        restart_seconds: None,
-    });
+    let plan = plan(&cluster_of(&files, None));
     let text = text::markdown(&plan);
     for file in files.files.iter().filter(|file| file.stage != Stage::Rollback) {
         assert!(text.contains(&format!("m/{}`", file.path())), "{}", file.path());
@@ -343,13 +314,6 @@ fn metadata_missing_from_zookeeper_is_reported_as_lost() {
 #[test]
 fn files_of_release_0_1_keep_their_folders() {
     let files = made("");
-    let plan = plan(&Cluster {
-        files: &files,
-        directory: "m",
-        model: None,
-        blockers: &[],
-        has_old_names: true,
-        restart_seconds: None,
-    });
+    let plan = plan(&Cluster { has_old_names: true, ..cluster_of(&files, None) });
     assert!(commands(&plan).contains(&"put broker-1 north m/2-migrate/broker-1.properties"));
 }

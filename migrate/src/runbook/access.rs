@@ -1,0 +1,164 @@
+//! Addresses, credentials and inputs that the commands of a runbook use. Credentials are names of contexts, paths and
+//! references, never secrets.
+
+use super::Cluster;
+use crate::config::{File, Stage};
+use crate::source::properties::Listener;
+
+const ENCODER_SECRET: &str = "password.encoder.secret";
+
+/// Options of the command that creates a runbook, as typed. The runbook passes them on.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Access {
+    /// Access to the brokers.
+    pub brokers: BrokerAccess,
+    /// File with the settings for the controller listener.
+    pub controller_config: Option<String>,
+    /// Access to ZooKeeper.
+    pub zookeeper: ZooKeeperAccess,
+    /// Reference to `password.encoder.secret`.
+    pub encoder_secret: Option<String>,
+    /// File of waivers.
+    pub waivers: Option<String>,
+    /// Further words for the checks and gates.
+    pub check_options: Vec<String>,
+}
+
+/// Options for connections to the brokers.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct BrokerAccess {
+    /// Name of a context.
+    pub context: Option<String>,
+    /// File of client properties.
+    pub command_config: Option<String>,
+    /// Further words, such as `-X KEY=VALUE`.
+    pub options: Vec<String>,
+    /// Addresses that the credentials are meant for.
+    pub bootstrap: Vec<String>,
+    /// `security.protocol` of the credentials.
+    pub protocol: Option<String>,
+}
+
+/// Options for connections to ZooKeeper, named after those of the command line.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct ZooKeeperAccess {
+    /// Servers and chroot.
+    pub servers: Option<String>,
+    /// File with `zookeeper.ssl.*`.
+    pub config: Option<String>,
+    /// JAAS file.
+    pub jaas: Option<String>,
+    /// Scheme and reference of an identity.
+    pub auth: Option<String>,
+    /// File of certificate authorities.
+    pub tls_ca: Option<String>,
+    /// File of the client certificate.
+    pub tls_cert: Option<String>,
+    /// File of the client key.
+    pub tls_key: Option<String>,
+}
+
+/// Values of the variables at the top of a script.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Variables {
+    /// Servers and chroot of ZooKeeper.
+    pub zookeeper: String,
+    /// Addresses of the controllers, separated by commas.
+    pub controllers: String,
+    /// Addresses of the brokers, separated by commas.
+    pub brokers: String,
+    /// Folder with the files of the controllers during the migration.
+    pub controller_files: String,
+    /// Folder with the files of the brokers in migration mode.
+    pub migration_files: String,
+    /// Folder with the files of the brokers in KRaft mode.
+    pub kraft_files: String,
+    /// Options as typed, completed from the generated files.
+    pub access: Access,
+}
+
+impl Cluster<'_> {
+    pub(super) fn variables(&self) -> Variables {
+        let broker = self.of(Stage::Migrate).next();
+        let configured = broker.and_then(|file| file.properties.get("zookeeper.connect"));
+        let zookeeper = self.access.zookeeper.servers.as_deref().or(configured);
+        Variables {
+            zookeeper: zookeeper.unwrap_or_default().to_owned(),
+            controllers: self.addresses(Stage::Controllers),
+            brokers: self.bootstrap(),
+            controller_files: self.folder(Stage::Controllers),
+            migration_files: self.folder(Stage::Migrate),
+            kraft_files: self.folder(Stage::Kraft),
+            access: self.completed_access(),
+        }
+    }
+
+    /// Returns the options, with the file of a controller in place of missing ones. It has everything that is needed to
+    /// connect to the other controllers and to ZooKeeper.
+    fn completed_access(&self) -> Access {
+        let mut access = self.access.clone();
+        let Some(controller) = self.of(Stage::Controllers).next() else { return access };
+        let path = self.path(controller);
+        let secret = controller.properties.get(ENCODER_SECRET);
+        // Servers from the command line were reached without this file, perhaps at a port without TLS.
+        let is_usable = match controller.properties.is_true("zookeeper.ssl.client.enable") {
+            true => access.zookeeper.servers.is_none(),
+            false => secret.is_some(),
+        };
+        if access.zookeeper.config.is_none() && is_usable {
+            access.zookeeper.config = Some(path.clone());
+        } else if secret.is_some_and(|secret| !secret.contains("${")) {
+            access.encoder_secret.get_or_insert_with(|| format!("file:{path}#{ENCODER_SECRET}"));
+        }
+        access.controller_config.get_or_insert(path);
+        access
+    }
+
+    /// Returns the addresses of all brokers on the listener that the credentials are meant for.
+    fn bootstrap(&self) -> String {
+        let given = &self.access.brokers.bootstrap;
+        let on_listener = |name: &str| {
+            let address = |file| self.listeners(file).into_iter().find(|listener| listener.name == name);
+            let addresses = self.of(Stage::Migrate).map(|file| address(file).as_ref().map(host_and_port));
+            addresses.collect::<Option<Vec<_>>>().map(|addresses| addresses.join(","))
+        };
+        match self.client_listener().and_then(on_listener) {
+            Some(addresses) => addresses,
+            None if given.is_empty() => self.addresses(Stage::Migrate),
+            None => given.join(","),
+        }
+    }
+
+    /// Returns the listener of the given addresses, or without addresses the first with the protocol of the credentials.
+    fn client_listener(&self) -> Option<&str> {
+        let BrokerAccess { bootstrap, protocol, .. } = &self.access.brokers;
+        let fits = |file: &File, listener: &Listener<'_>| match protocol {
+            _ if !bootstrap.is_empty() => bootstrap.contains(&host_and_port(listener)),
+            Some(wanted) => {
+                file.properties.protocol(listener.name).is_some_and(|own| own.eq_ignore_ascii_case(wanted))
+            }
+            None => false,
+        };
+        let mut brokers = self.of(Stage::Migrate);
+        brokers.find_map(|file| Some(self.listeners(file).into_iter().find(|own| fits(file, own))?.name))
+    }
+
+    /// Returns a note if the runbook has no credentials for the listener that it connects to.
+    pub(super) fn missing_credentials(&self) -> Option<String> {
+        let broker = self.of(Stage::Migrate).next()?;
+        let listeners = self.listeners(broker);
+        let name = self.client_listener().or(listeners.first().map(|listener| listener.name))?;
+        let protocol = broker.properties.protocol(name).filter(|protocol| *protocol != "PLAINTEXT")?;
+        let given = &self.access.brokers;
+        [&given.protocol, &given.context, &given.command_config].into_iter().all(Option::is_none).then(|| {
+            format!(
+                "listener {name} uses {protocol}, but no credentials were specified: create this plan with -c CONTEXT \
+                 or --command-config FILE, or set CLIENT_CONTEXT or COMMAND_CONFIG when you run the script"
+            )
+        })
+    }
+}
+
+fn host_and_port(listener: &Listener<'_>) -> String {
+    format!("{}:{}", listener.host, listener.port)
+}

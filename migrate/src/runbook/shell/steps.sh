@@ -1,0 +1,95 @@
+# shellcheck shell=sh
+# Runs a command that judges the cluster, with the files that the nodes use next, the secret and the waivers.
+judge() {                                                             # check, dry-run or gate PHASE
+  case "$*" in 'gate dual-write'* | 'gate final'*) broker_files=$KRAFT_FILES ;; *) broker_files=$MIGRATION_FILES ;; esac
+  case $1 in gate) set -- migrate "$@" ;; *) set -- migrate_zk "$@" ;; esac
+  set -- "$@" --properties "$CONTROLLER_FILES"/*.properties "$broker_files"/*.properties
+  # shellcheck disable=SC2086 # LOGS is a list of patterns.
+  with_check_options with_secret "$@" ${WAIVERS:+--waivers "$WAIVERS"} ${LOGS:+--logs $LOGS}
+}
+with_secret() { "$@" ${ENCODER_SECRET:+--password-encoder-secret "$ENCODER_SECRET"}; }
+# Stops unless the migration can proceed to a phase.
+gate()    { judge gate "$@"; }                                        # PHASE
+# Stops unless ZooKeeper, the metadata log and the brokers match.
+verify()  { with_secret migrate verify; }
+
+# Repeats a command that waits, and reports every 20 seconds what is missing. Exit code 3 of the command means "not yet".
+wait_until() {                                                        # WHAT MINUTES ADVICE COMMAND...
+  what=$1 limit=$((${WAIT_MINUTES:-$2} * 60)) advice=$3 waited=0 alarms=0
+  shift 3
+  progress "waiting until $what, for up to $((limit / 60)) min"
+  while :; do
+    code=0
+    seen=$("$@" --timeout 20s 2>&1) || code=$?
+    if [ "$code" = 0 ]; then progress "done: $what"; return; fi
+    waited=$((waited + 20))
+    # A failover can raise an alarm for a moment, so only the second one in a row ends the wait.
+    if printf '%s\n' "$seen" | grep '^ALARM' >/dev/null; then alarms=$((alarms + 1)); else alarms=0; fi
+    if [ "$code" != 3 ] || [ "$waited" -ge "$limit" ] || [ "$alarms" = 2 ]; then break; fi
+    progress "still waiting after $waited s until $what"
+    progress "  $(printf '%s\n' "$seen" | grep -E '^(phase [^ ]|isr-full:|quorum:)' | tail -n 1)"
+    # This reads all of ZooKeeper, so it runs only once a minute.
+    [ $((waited % 60)) != 20 ] || show_problems
+  done
+  progress "$(printf '%s\n' "$seen" | grep -vE '^(error: .* (within|after) 20s|hint: wait longer)')"
+  case $code in
+    3) [ "$alarms" != 0 ] || show_problems; advice="$advice; set WAIT_MINUTES to wait longer" ;;
+    *) advice="check the addresses and credentials at the top of the script" ;;
+  esac
+  progress "error: stopped waiting until $what" >&2
+  progress "hint: $advice" >&2
+  return "$code"
+}
+progress() { printf '%s\n' "$1"; [ -z "${PROGRESS_LOG:-}" ] || printf '%s\n' "$1" >>"$PROGRESS_LOG"; }
+show_problems() {
+  problems=$(with_secret migrate status ${WAIVERS:+--waivers "$WAIVERS"} 2>/dev/null | grep -A 1 -E '^(ALARM|STUCK)') || return 0
+  progress "$problems"
+}
+wait_in_sync() {
+  wait_until 'all replicas are in sync' 30 \
+    'do not restart another broker; read the logs of the last restarted broker and of the active controller' \
+    kr_brokers wait --for isr-full
+}
+wait_for_quorum() {
+  wait_until 'all controllers follow their leader' 10 \
+    'do not restart another controller; read the log of the last restarted one' kr_brokers wait --for quorum
+}
+wait_for_phase() {                                                    # PHASE MINUTES
+  wait_until "the migration is in phase $1" "$2" \
+    'solve the problems above, and read the logs of the controllers; or roll back' migrate status --wait "$1"
+}
+
+cluster_id() { zk get /cluster/id | sed -n 's/.*"id":"\([^"]*\)".*/\1/p'; }
+# Warns early if the ZooKeeper shell does not work, because a rollback needs it.
+try_zk() {
+  zk get /cluster/id >/dev/null ||
+    echo 'warning: the function zk cannot read ZooKeeper: a rollback needs it, so fix it before you continue' >&2
+}
+# Prints the mode of a broker: zookeeper, migration or kraft.
+mode() {                                                              # NODE
+  kr_brokers migrate status -o json | tr -d ' \n' |
+    sed -n "s/.*{\"id\":${1#broker-},\"address\":\"[^\"]*\",\"mode\":\"\([a-z]*\)\".*/\1/p"
+}
+# Restarts a broker with a file, unless it runs in that mode already.
+to_mode() {                                                           # MODE NODE HOST FILE
+  [ "$(mode "$2")" = "$1" ] || { echo "$2: restarting" && put "$2" "$3" "$4" && restart "$2" "$3"; }
+}
+# Increases /controller_epoch if partitions have a higher one.
+raise_epoch() {
+  epoch=$(migrate_zk rollback epoch -o name) || return
+  [ -z "$epoch" ] || zk set /controller_epoch "$epoch"
+}
+# Moves the storage of a controller out of the way: the next attempt must not start with its metadata log.
+retire() {                                                            # NODE HOST DIRECTORY
+  archive "$@" || echo "warning: before the next attempt, delete the storage of $1 on $2 ($3)" >&2
+}
+# Restarts controllers one after the other, the active one last.
+active_last() {                                                       # NODE HOST NODE HOST ...
+  while [ $# -gt 0 ]; do
+    leader=$(kr_brokers quorum status -o name) || return
+    if [ "$1" = "controller-$leader" ]; then set -- "$@" "$1" "$2"; shift 2; fi
+    echo "$1: restarting"
+    restart "$1" "$2" && wait_for_quorum || return
+    shift 2
+  done
+}

@@ -1,0 +1,218 @@
+//! Generated scripts in a shell, with programs that only record how they were called.
+
+use std::fs;
+use std::process::Command;
+
+use super::*;
+
+const SECURED: &str = "advertised.listeners=IN://north:9092,OUT://outside:9094\ninter.broker.listener.name=IN\n\
+    listener.security.protocol.map=IN:SSL,OUT:SASL_SSL\npassword.encoder.secret=hidden\n";
+
+/// Replacements that write each call of a program to the file `calls`.
+const RECORDERS: &str = r#"
+    kr() { echo "kr $*" >>calls; case $1 in quorum) echo 3001 ;; esac; }
+    ssh() { :; }
+    scp() { :; }
+"#;
+
+/// Result of a step.
+struct StepRun {
+    code: Option<i32>,
+    output: String,
+    calls: Vec<String>,
+}
+
+/// Runs a step in a new directory with these files. `functions` are defined after those of the script.
+fn run_step(runbook: &Runbook, step: &str, functions: &str, files: &[(&str, &str)]) -> StepRun {
+    let directory = tempfile::tempdir().expect("a temporary directory");
+    // A function cannot have this name, and a file that was just written may be busy, so a link to `sh` stands in for the
+    // program. It runs the file that is named like its first argument, the address of ZooKeeper.
+    std::os::unix::fs::symlink("/bin/sh", directory.path().join("zookeeper-shell.sh")).expect("a link");
+    let shell =
+        r#"echo "zk $* ${KAFKA_OPTS:-}" >>calls; [ "${1:-}" != -zk-tls-config-file ] || cat "$2"; cat"#;
+    fs::create_dir(directory.path().join("zk:2181")).expect("a directory");
+    let script = format!(
+        "exec 2>&1\n{}",
+        text::script(runbook).replace("case ${1:-} in", &format!("{RECORDERS}{functions}\ncase $1 in"))
+    );
+    for (name, text) in [("zk:2181/kafka", shell), ("calls", "")].iter().chain(files) {
+        fs::write(directory.path().join(name), text).expect("it is writable");
+    }
+    let mut shell = Command::new("/bin/sh");
+    shell.args(["-c", &script, "sh", step]).current_dir(&directory).env_clear();
+    let ran = shell.env("PATH", ".:/usr/bin:/bin").output().expect("there is a shell");
+    let calls = fs::read_to_string(directory.path().join("calls")).expect("it was written above");
+    StepRun {
+        code: ran.status.code(),
+        output: String::from_utf8_lossy(&ran.stdout).into_owned(),
+        calls: calls.lines().map(str::to_owned).collect(),
+    }
+}
+
+fn some(text: &str) -> Option<String> {
+    Some(text.to_owned())
+}
+
+fn credentials() -> Access {
+    Access {
+        brokers: BrokerAccess {
+            context: some("my prod"),
+            command_config: some("admin.properties"),
+            options: vec!["-X".to_owned(), "sasl.password=env:PASSWORD".to_owned()],
+            bootstrap: vec!["outside:9094".to_owned()],
+            protocol: some("SASL_SSL"),
+        },
+        zookeeper: ZooKeeperAccess { jaas: some("zk.jaas"), ..ZooKeeperAccess::default() },
+        encoder_secret: some("env:ENCODER"),
+        waivers: some("waivers.toml"),
+        check_options: vec!["--kafka-release=3.9.2".to_owned()],
+        controller_config: None,
+    }
+}
+
+#[test]
+fn every_command_of_every_step_gets_the_credentials() {
+    let (files, access) = (made(SECURED), credentials());
+    let cluster = Cluster { access: &access, ..cluster_of(&files, None) };
+    for runbook in [plan(&cluster), rollback(&cluster, Stage::Kraft).expect("there is a way back")] {
+        assert!(!text::script(&runbook).contains("hidden") && !playbook(&runbook).contains("hidden"));
+        for step in &runbook.steps {
+            let ran = run_step(&runbook, &step.name, "", &[]);
+            assert!(ran.code == Some(0) && !ran.calls.is_empty(), "{}: {}", step.name, ran.output);
+            for call in &ran.calls {
+                let mut wanted = match call.starts_with("zk ") {
+                    true => vec!["-Djava.security.auth.login.config=zk.jaas"],
+                    false => vec![
+                        "-b outside:9094 --context my prod --command-config admin.properties",
+                        "-X sasl.password=env:PASSWORD",
+                    ],
+                };
+                wanted.extend(call.contains("--zookeeper").then_some("--zk-jaas zk.jaas"));
+                let controller = "--controller-config m/B-controllers/controller-3001.properties";
+                wanted.extend(call.contains("--controllers").then_some(controller));
+                wanted.iter().for_each(|part| assert!(call.contains(part), "{part} in {call}"));
+            }
+        }
+    }
+}
+
+#[test]
+fn checks_and_gates_get_the_files_the_secret_and_the_waivers() {
+    let (files, access) = (made(SECURED), credentials());
+    let runbook = plan(&Cluster { access: &access, ..cluster_of(&files, None) });
+    for (step, command, brokers) in [
+        ("zookeeper", "check", "C-brokers"),
+        ("zookeeper", "dry-run", "C-brokers"),
+        ("controllers", "gate controllers", "C-brokers"),
+        ("brokers", "gate brokers", "C-brokers"),
+        ("dual-write", "gate dual-write", "F-dual-write"),
+        ("final", "gate finalize", "F-dual-write"),
+        // Release 0.1 had this step.
+        ("4", "gate finalize", "F-dual-write"),
+    ] {
+        let wanted = format!(
+            "kr migrate {command} --properties m/B-controllers/*.properties m/{brokers}/*.properties \
+             --waivers waivers.toml --kafka-release=3.9.2 --password-encoder-secret env:ENCODER "
+        );
+        let calls = run_step(&runbook, step, "", &[]).calls;
+        assert!(calls.iter().any(|call| call.starts_with(&wanted)), "{wanted} in {calls:#?}");
+    }
+}
+
+#[test]
+fn brokers_are_reached_on_the_listener_of_the_credentials() {
+    let files = made(SECURED);
+    let chosen = |bootstrap: &[&str], protocol: Option<&str>| {
+        let bootstrap = bootstrap.iter().map(|address| (*address).to_owned()).collect();
+        let brokers =
+            BrokerAccess { bootstrap, protocol: protocol.and_then(some), ..BrokerAccess::default() };
+        let access = Access { brokers, ..Access::default() };
+        let runbook = plan(&Cluster { access: &access, ..cluster_of(&files, None) });
+        (runbook.variables.brokers, runbook.notes.iter().any(|note| note.contains("no credentials")))
+    };
+    assert_eq!(chosen(&[], Some("sasl_ssl")), ("outside:9094".to_owned(), false));
+    assert_eq!(chosen(&["balancer:443"], Some("SASL_SSL")), ("balancer:443".to_owned(), false));
+    assert_eq!(chosen(&["outside:9094", "other:1"], None), ("outside:9094".to_owned(), true));
+    assert_eq!(chosen(&[], None), ("north:9092".to_owned(), true));
+}
+
+#[test]
+fn zookeeper_shell_gets_its_secrets_through_pipes() {
+    let zookeeper = ZooKeeperAccess {
+        config: some("server.properties"),
+        auth: some("digest:file:login"),
+        ..ZooKeeperAccess::default()
+    };
+    let (files, access) = (made(""), Access { zookeeper, ..Access::default() });
+    let config = "zookeeper.ssl.client.enable=true\nzookeeper.ssl.keystore.password=${file:secrets:store}\n\
+        zookeeper.ssl.truststore.password = ${directory:.:trust}";
+    let secrets = [
+        ("server.properties", config),
+        ("secrets", "store=a\\=b\n"),
+        ("trust", "c\\d"),
+        ("login", "super:e f\n"),
+    ];
+    let ran =
+        run_step(&plan(&Cluster { access: &access, ..cluster_of(&files, None) }), "clean-up", "", &secrets);
+    let read = "zookeeper.ssl.keystore.password=a=b\nzookeeper.ssl.truststore.password=c\\\\d\n\
+        addauth digest \"super:e f\"\ndelete /migration\n";
+    assert!(ran.output.contains(read), "{}", ran.output);
+    assert_eq!(ran.calls, ["zk -zk-tls-config-file /dev/fd/3 "; 2]);
+}
+
+/// Runs the step `brokers` while `kr` behaves as the branches of a `case` say.
+fn wait_with(branches: &str) -> StepRun {
+    let kr = format!("WAIT_MINUTES=1\nkr() {{ echo \"$*\" >>calls; case \"$*\" in {branches} esac; }}");
+    run_step(&plan(&cluster_of(&made(""), None)), "brokers", &kr, &[])
+}
+
+#[test]
+fn wait_repeats_what_is_missing_shows_alarms_and_ends_with_advice() {
+    let ran = wait_with(
+        r"wait*) echo 'isr-full: 6 of 8 partitions are under-replicated' >&2; return 3 ;;
+          'migrate status'*) printf 'phase  E\nALARM M04: no dual write\n  check ZooKeeper\nSeen\n'; return 3 ;;",
+    );
+    assert_eq!(ran.code, Some(3), "{}", ran.output);
+    for part in [
+        "waiting until all replicas are in sync, for up to 1 min\n",
+        "after 20 s until all replicas are in sync\n  isr-full: 6 of 8 partitions are under-replicated\n\
+         ALARM M04: no dual write\n  check ZooKeeper\nstill waiting after 40 s",
+        "error: stopped waiting until all replicas are in sync\nhint: do not restart another broker",
+    ] {
+        assert!(ran.output.contains(part), "{part} in {}", ran.output);
+    }
+    assert_eq!(ran.calls.iter().filter(|call| call.starts_with("wait")).count(), 3);
+}
+
+#[test]
+fn wait_ends_early_on_a_lasting_alarm_or_a_refused_login() {
+    let waits = |ran: &StepRun| ran.calls.iter().filter(|call| call.contains("--timeout")).count();
+    let alarm = wait_with("*--wait*) echo 'ALARM M01: stop every controller'; return 3 ;;");
+    // The first wait is for the replicas.
+    assert_eq!((alarm.code, waits(&alarm)), (Some(3), 3), "{}", alarm.output);
+    assert!(alarm.output.contains("ALARM M01"), "{}", alarm.output);
+    let refused = wait_with("wait*) echo 'error: cannot authenticate' >&2; return 5 ;;");
+    assert_eq!((refused.code, waits(&refused)), (Some(5), 1), "{}", refused.output);
+    assert!(refused.output.contains("cannot authenticate") && refused.output.contains("credentials"));
+}
+
+#[test]
+fn rollback_renames_only_the_storage_of_the_right_controller() {
+    let storage = tempfile::tempdir().expect("a temporary directory");
+    for (name, id) in [("it's-3001", 3001), ("it's-3002", 1)] {
+        fs::create_dir(storage.path().join(name)).expect("a directory");
+        fs::write(storage.path().join(name).join("meta.properties"), format!("node.id={id}\n"))
+            .expect("a file");
+    }
+    let mut files = made("");
+    for file in files.files.iter_mut().filter(|file| file.is_controller) {
+        let text = format!("log.dirs={}/it's-{}\n", storage.path().display(), file.id);
+        file.properties = Properties::parse("controller", text.as_bytes());
+    }
+    let runbook = rollback(&cluster_of(&files, None), Stage::Kraft).expect("there is a way back");
+    let ran = run_step(&runbook, "3", r#"ssh() { shift 2; [ "$1" = sudo ] || sh -c "$*"; }"#, &[]);
+    assert_eq!(ran.code, Some(0), "{}", ran.output);
+    assert!(!storage.path().join("it's-3001").exists() && storage.path().join("it's-3002").exists());
+    assert_eq!(fs::read_dir(&storage).expect("it exists").count(), 2);
+    assert!(ran.output.contains("delete the storage of controller-3002"), "{}", ran.output);
+}
