@@ -65,6 +65,7 @@ class ApacheCluster:
         self.home = pathlib.Path(tempfile.mkdtemp(prefix=f"kr-{name}-"))
         self.tools = KafkaTools(version, self.home)
         self.nodes = {}
+        self._jvm_options = []
         self._settings = [f"{name}={value}" for name, value in (settings or {}).items()]
         # Position in each node's log file at which its current process started.
         self._began = {}
@@ -161,7 +162,7 @@ class ApacheCluster:
         return "\n".join([f"{self.version} {self.mode} at {self.bootstrap}", *logs])
 
     def _start(self, node, main, properties):
-        command = [*java(self.version, *_HEAP, *_QUICK, "-Dkr.level=INFO"), main, properties]
+        command = [*java(self.version, *_HEAP, *_QUICK, *self._jvm_options, "-Dkr.level=INFO"), main, properties]
         with open(self.home / f"{node}.log", "ab") as log:
             self._began[node] = log.tell()
             self.nodes[node] = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=log, stderr=log)

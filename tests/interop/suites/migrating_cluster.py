@@ -24,9 +24,9 @@ PASSWORD_SECRET = "a secret of all nodes"
 class MigratingCluster(ApacheCluster):
     """Cluster that starts as three brokers with ZooKeeper. The test drives the migration."""
 
-    def __init__(self, name):
-        super().__init__(name, ZOOKEEPER, mode="zookeeper")
-        listens = [self._ports[node][2] for node in NODES]
+    def __init__(self, name, brokers=NODES):
+        super().__init__(name, ZOOKEEPER, mode="zookeeper", nodes=brokers)
+        listens = [self._ports[node][2] for node in brokers]
         self.voters = ",".join(f"{id}@localhost:{port}" for id, port in zip(CONTROLLERS, listens))
         self.zookeeper = f"localhost:{self._zookeeper}{CHROOT}"
         self.zookeeper_data = self.home / "zookeeper"
@@ -71,8 +71,7 @@ class MigratingCluster(ApacheCluster):
         shutil.copy(file, path)
 
     def format(self, node, cluster_id, version):
-        """Deletes the storage of a controller and formats it again."""
-        shutil.rmtree(self.home / f"node-{node}" / "data", ignore_errors=True)
+        """Formats the storage of a controller."""
         words = ("-c", self.properties(node), "--release-version", version)
         self.tools.call("kafka-storage", "format", f"--cluster-id={cluster_id}", *words)
 
@@ -92,9 +91,10 @@ class MigratingCluster(ApacheCluster):
         self.wait_for_start(node)
 
     def forget_controllers(self):
-        """Removes the stopped controllers from the list of nodes."""
+        """Removes the stopped controllers from the list of nodes, and deletes their storage."""
         for id in CONTROLLERS:
             self.nodes.pop(id).wait(60)
+            shutil.rmtree(self.home / f"node-{id}" / "data")
 
     def zookeeper_shell(self, *lines):
         """Runs commands in the ZooKeeper shell, relative to the chroot."""

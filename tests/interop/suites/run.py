@@ -20,6 +20,7 @@ LONG = {
     "group_members",
     "groups",
     "migration",
+    "migration_secure",
     "partial_rights",
     "recovery",
     "share_groups",

@@ -1,14 +1,19 @@
 """Runs the scripts that `kr migrate plan` and `kr migrate rollback plan` write, as an operator does.
 
-Only the site-specific shell functions are replaced. They call back into this process, which manages the nodes.
+Either the site-specific shell functions are replaced, or only `ssh` and `scp`. The replacements call back into this
+process, which manages the nodes.
 """
 
 import json
 import os
 import pathlib
+import shlex
 import socket
 import subprocess
 import sys
+
+from kafka_tools import java
+from waiting import run
 
 # Replacements for the site-specific functions.
 _FUNCTIONS = """
@@ -33,18 +38,26 @@ class Operator:
         functions = cluster.home / "site.sh"
         functions.write_text(_FUNCTIONS)
         # The scripts call `kr` by its name.
-        programs = cluster.home / "bin"
-        programs.mkdir()
-        (programs / "kr").symlink_to(cluster.command()[0])
+        self.programs = cluster.home / "bin"
+        self.programs.mkdir()
+        self.commands = cluster.home / "commands.log"
+        self.install("kr", shlex.quote(str(cluster.command()[0])))
         self.socket = str(cluster.home / "operator")
         self.env = cluster.env | {
-            "PATH": f"{programs}:{os.environ['PATH']}",
+            "PATH": f"{self.programs}:{os.environ['PATH']}",
             "FUNCTIONS": str(functions),
             "LOGS": "",
             "PYTHON": sys.executable,
             "CALLBACK": str(pathlib.Path(__file__)),
             "OPERATOR": self.socket,
+            "KR_INTEROP_CACHE": os.environ["KR_INTEROP_CACHE"],
         }
+
+    def install(self, name, command):
+        """Installs a program that appends its arguments to `self.commands` and passes them to a command."""
+        program = self.programs / name
+        program.write_text(f'#!/bin/sh\necho "{name} $*" >>{shlex.quote(str(self.commands))}\nexec {command} "$@"\n')
+        program.chmod(0o755)
 
     def follow(self, script, step):
         """Runs a step to completion. Yields each restarted node once its replicas are in sync again."""
@@ -107,6 +120,52 @@ class Operator:
             case _:
                 return 2, f"unknown operation: {words}"
         return 0, ""
+
+
+class SshOperator(Operator):
+    """Runs scripts with their own functions. `machines` maps a host and a role to the id of a node."""
+
+    def __init__(self, cluster, machines):
+        super().__init__(cluster)
+        self.machines = machines
+        del self.env["FUNCTIONS"]
+        for name in ("ssh", "scp"):
+            self.install(name, f'"$PYTHON" "$CALLBACK" {name}')
+        # As in Kafka's distribution, $KAFKA_OPTS has options for the JVM.
+        jvm, *options = java(cluster.version)
+        main = "org.apache.zookeeper.ZooKeeperMainWithTlsSupportForKafka"
+        self.install("zookeeper-shell.sh", f"{jvm} $KAFKA_OPTS {shlex.join(options)} {main} -server")
+
+    def _perform(self, words):
+        match words:
+            case ["scp", "--", file, target]:
+                self.cluster.put(self._node(*target.split(":")), file)
+            case ["ssh", "--", host, *line]:
+                return self._run_on(host, " ".join(line))
+            case _:
+                return 2, f"unknown operation: {words}"
+        return 0, ""
+
+    def _run_on(self, host, line):
+        """Runs the command line of `ssh`. Like systemd, it does not wait until a started node is ready."""
+        match shlex.split(line):
+            case ["sudo", "systemctl", verb, service]:
+                if verb in ("stop", "restart"):
+                    self.cluster.stop(self._node(host, service))
+                if verb in ("start", "restart"):
+                    self.cluster.start(self._node(host, service))
+            case ["kafka-storage.sh", *words, "-c", file]:
+                file = self.cluster.properties(self._node(host, file))
+                done = self.cluster.tools.call("kafka-storage", *words, "-c", file, check=False)
+                return int(done.status != "0"), done.out + done.err
+            case _:
+                done = run(["sh", "-c", line], check=False)
+                return done.returncode, (done.stdout + done.stderr).decode()
+        return 0, ""
+
+    def _node(self, host, name):
+        """Id of the node on a host that a service or a properties file belongs to."""
+        return self.machines[host, "controller" if "controller" in name else "broker"]
 
 
 def _id(node):

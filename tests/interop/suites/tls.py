@@ -9,16 +9,21 @@ def make(home):
     """Writes ca.pem, broker.p12 and trust.p12 into the directory."""
     ca = ["-keyout", home / "ca.key", "-out", home / "ca.pem", "-subj", "/CN=interop CA"]
     run(["openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-days", "30", *ca])
-    names = home / "names"
-    names.write_text("subjectAltName=DNS:localhost,IP:127.0.0.1\n")
-    key, request, certificate = home / "broker.key", home / "broker.csr", home / "broker.pem"
-    run(["openssl", "req", "-newkey", "rsa:2048", "-nodes", "-keyout", key, "-out", request, "-subj", "/CN=localhost"])
-    signed = ["-CA", home / "ca.pem", "-CAkey", home / "ca.key", "-CAcreateserial", "-extfile", names, "-days", "30"]
-    run(["openssl", "x509", "-req", "-in", request, *signed, "-out", certificate])
-    chain = ["-in", certificate, "-inkey", key, "-certfile", home / "ca.pem", "-name", "broker"]
-    run(["openssl", "pkcs12", "-export", *chain, "-passout", f"pass:{PASSWORD}", "-out", home / "broker.p12"])
+    make_keystore(home, "broker", "localhost", "DNS:localhost,IP:127.0.0.1", PASSWORD)
     trust = ["-keystore", home / "trust.p12", "-storetype", "PKCS12", "-storepass", PASSWORD]
     run(["keytool", "-importcert", "-noprompt", "-alias", "ca", "-file", home / "ca.pem", *trust])
+
+
+def make_keystore(home, name, common_name, alternative_names, password):
+    """Writes NAME.key, NAME.pem and NAME.p12, signed by the CA in the directory."""
+    names = home / "names"
+    names.write_text(f"subjectAltName={alternative_names}\n")
+    key, request, certificate, store = (home / f"{name}.{ending}" for ending in ("key", "csr", "pem", "p12"))
+    run(["openssl", "req", "-newkey", "rsa:2048", "-nodes", "-keyout", key, "-out", request, "-subj", f"/CN={common_name}"])
+    signed = ["-CA", home / "ca.pem", "-CAkey", home / "ca.key", "-CAcreateserial", "-extfile", names, "-days", "30"]
+    run(["openssl", "x509", "-req", "-in", request, *signed, "-out", certificate])
+    chain = ["-in", certificate, "-inkey", key, "-certfile", home / "ca.pem", "-name", name]
+    run(["openssl", "pkcs12", "-export", *chain, "-passout", f"pass:{password}", "-out", store])
 
 
 def broker_properties(home):
