@@ -3,12 +3,14 @@
 import base64
 import hashlib
 import json
+import os
 import pathlib
 import re
 import subprocess
 import tempfile
 import unittest
 
+import distribution
 import tls
 from apache_cluster import KR, free_ports
 from kafka_tools import java
@@ -122,3 +124,23 @@ class ZookeeperSuite(unittest.TestCase):
     def test_missing_tls_options_are_named_in_the_error(self):
         self.assertIn("--zk-tls-ca", self.nodes("open", secure=True, code=4))
         self.assertIn("--zk-tls-key", self.nodes("open", "--zk-tls-ca", self.home / "ca.pem", secure=True, code=5))
+
+    def test_the_script_gives_its_credentials_to_the_zookeeper_shell(self):
+        home = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(dir=self.home)))
+        (home / "server.properties").write_text("broker.id=1\nlisteners=PLAINTEXT://localhost:1\nzookeeper.connect=localhost:2\n")
+        (home / "login").write_text(f"{USER}:{PASSWORD}")
+        (home / "key.pem").write_text((self.home / "broker.key").read_text() + (self.home / "broker.pem").read_text())
+        (home / "list.sh").write_text("zk ls /brokers; exit")
+        programs = distribution.make(ZOOKEEPER, home) / "bin"
+        env = os.environ | {"PATH": f"{programs}:{os.environ['PATH']}", "FUNCTIONS": str(home / "list.sh")}
+        env["KAFKA_JVM_PERFORMANCE_OPTS"] = "-XX:+UseSerialGC -XX:TieredStopAtLevel=1"
+        for port, chroot, options in [
+            (self.plain, "digest", ["--zk-auth", f"digest:file:{home}/login"]),
+            (self.plain, "sasl", ["--zk-jaas", self.jaas]),
+            (self.secure, "x509", ["--zk-tls-ca", self.home / "ca.pem", "--zk-tls-key", home / "key.pem"]),
+        ]:
+            with self.subTest(chroot):
+                plan = [KR, "migrate", "rollback", "plan", "--from", "brokers", "--voters", "7@localhost:3"]
+                plan += ["--properties", home / "server.properties", "--report", home / "rollback.sh"]
+                run([*plan, "--zookeeper", f"localhost:{port}/{chroot}", *options])
+                self.assertIn("[ids, topics]", run(["sh", home / "rollback.sh"], env=env).stdout.decode())
