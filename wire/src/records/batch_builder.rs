@@ -144,25 +144,28 @@ impl BatchBuilder {
             Err(_) => (Codec::None, Cow::Borrowed(self.records.as_slice())),
         };
         let attributes = self.attributes.with_codec(codec);
-        let mut covered = Writer::with_capacity(HEADER_BYTES + records.len(), false);
-        covered.i16(attributes.0);
-        covered.i32(self.count - 1);
-        covered.i64(self.base_timestamp);
-        covered.i64(self.append_time_ms.unwrap_or(self.max_timestamp));
-        covered.i64(ProducerId::to_wire(self.producer_id));
-        covered.i16(self.producer_epoch);
-        covered.i32(self.base_sequence.unwrap_or(-1));
-        covered.i32(self.count);
-        covered.raw(&records);
-
         let mut batch = Writer::with_capacity(HEADER_BYTES + records.len(), false);
         batch.i64(self.base_offset.0);
         batch.i32(length(HEADER_BYTES - LENGTH_END + records.len()));
         batch.i32(LeaderEpoch::to_wire(self.leader_epoch));
         batch.i8(MAGIC);
-        batch.u32(crc32c::crc32c(covered.as_slice()));
-        batch.raw(covered.as_slice());
-        Bytes::from(batch.into_vec())
+        let crc_start = batch.len();
+        batch.u32(0);
+        let crc_end = batch.len();
+        batch.i16(attributes.0);
+        batch.i32(self.count - 1);
+        batch.i64(self.base_timestamp);
+        batch.i64(self.append_time_ms.unwrap_or(self.max_timestamp));
+        batch.i64(ProducerId::to_wire(self.producer_id));
+        batch.i16(self.producer_epoch);
+        batch.i32(self.base_sequence.unwrap_or(-1));
+        batch.i32(self.count);
+        batch.raw(&records);
+
+        let mut batch = batch.into_vec();
+        let crc = crc32c::crc32c(&batch[crc_end..]);
+        batch[crc_start..crc_end].copy_from_slice(&crc.to_be_bytes());
+        Bytes::from(batch)
     }
 }
 
@@ -174,20 +177,35 @@ pub(super) fn write_record(
     value: Option<&[u8]>,
     headers: &[Header<'_>],
 ) {
-    let mut body =
-        Writer::with_capacity(16 + key.map_or(0, <[u8]>::len) + value.map_or(0, <[u8]>::len), false);
-    body.i8(0);
-    body.varlong(timestamp_delta);
-    body.varint(offset_delta);
-    write_nullable(&mut body, key);
-    write_nullable(&mut body, value);
-    body.varint(length(headers.len()));
+    let header_size = |(key, value): &Header<'_>| nullable_size(Some(key.as_bytes())) + nullable_size(*value);
+    let numbers = [timestamp_delta, offset_delta.into(), length(headers.len()).into()];
+    // The first byte has the attributes.
+    let size = 1
+        + numbers.into_iter().map(varint_size).sum::<usize>()
+        + nullable_size(key)
+        + nullable_size(value)
+        + headers.iter().map(header_size).sum::<usize>();
+    records.varint(length(size));
+    records.i8(0);
+    records.varlong(timestamp_delta);
+    records.varint(offset_delta);
+    write_nullable(records, key);
+    write_nullable(records, value);
+    records.varint(length(headers.len()));
     for (key, value) in headers {
-        write_nullable(&mut body, Some(key.as_bytes()));
-        write_nullable(&mut body, *value);
+        write_nullable(records, Some(key.as_bytes()));
+        write_nullable(records, *value);
     }
-    records.varint(length(body.len()));
-    records.raw(body.as_slice());
+}
+
+/// Returns the number of bytes of a zigzag varint, which has seven bits in each.
+fn varint_size(value: i64) -> usize {
+    let zigzag = (value << 1 ^ value >> 63).cast_unsigned();
+    (zigzag | 1).ilog2() as usize / 7 + 1
+}
+
+fn nullable_size(bytes: Option<&[u8]>) -> usize {
+    bytes.map_or(1, |bytes| varint_size(length(bytes.len()).into()) + bytes.len())
 }
 
 fn length(bytes: usize) -> i32 {
