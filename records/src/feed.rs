@@ -1,6 +1,4 @@
 //! Passes the input of `kr produce` to a producer. [`crate::deliveries`] collects the results.
-//!
-//! The loops return boxed futures. An `async fn` would be compiled in `cli`, which release builds do not optimise.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

@@ -12,6 +12,7 @@ use std::io::{self, Read};
 use std::path::PathBuf;
 use std::sync::Arc;
 
+use bytes::BytesMut;
 use kr_client::NewRecord;
 use kr_text::stream::TextStream;
 use tokio::sync::mpsc;
@@ -187,7 +188,7 @@ fn read_source(
     let has_returns = is_text && matches!(cut, Cut::Delimiter(delimiter) if delimiter == b"\n");
     let mut splitter = Splitter {
         cut,
-        recipe,
+        recipe: recipe.clone(),
         has_returns,
         is_utf8_so_far: is_text,
         limit,
@@ -195,6 +196,7 @@ fn read_source(
         reparse_at: 0,
         file,
         buffer: Vec::new(),
+        copies: BytesMut::with_capacity(READ_BYTES),
         start: 0,
         searched: 0,
         number: 0,
@@ -204,6 +206,7 @@ fn read_source(
             let name = splitter.file.as_deref().unwrap_or("standard input").to_owned();
             Unreadable { name, source }
         })?;
+        splitter.copy_names();
         let mut batch = Vec::new();
         while let Some(input) = splitter.next(is_all) {
             // Invalid input ends the command, and a file that is too long has no further record.
@@ -230,7 +233,7 @@ fn read_source(
 /// Input that has been read but not yet split.
 struct Splitter<'a> {
     cut: &'a Cut,
-    recipe: &'a Recipe,
+    recipe: Recipe,
     /// True if lines may end in CRLF.
     has_returns: bool,
     /// True if the input is text and has looked like UTF-8 so far.
@@ -242,6 +245,8 @@ struct Splitter<'a> {
     reparse_at: usize,
     file: Option<Arc<str>>,
     buffer: Vec<u8>,
+    /// Memory that the keys and values of consecutive records share, which saves an allocation for each.
+    copies: BytesMut,
     /// Start of the next record in the buffer.
     start: usize,
     /// Position up to which the buffer contains no delimiter.
@@ -265,6 +270,13 @@ impl Splitter<'_> {
         };
         self.buffer.truncate(filled + *count.as_ref().unwrap_or(&0));
         count.map(|count| count == 0)
+    }
+
+    /// Gives the next records their own copies of the names. The producer's thread still uses the earlier ones, and a
+    /// reference count that two threads change for each record is slow.
+    fn copy_names(&mut self) {
+        self.file = self.file.as_deref().map(Arc::from);
+        self.recipe.topic = self.recipe.topic.as_deref().map(Arc::from);
     }
 
     /// Returns the next complete record. Blank lines that cannot be records are only counted.
@@ -342,7 +354,11 @@ impl Splitter<'_> {
     /// Splits off a record or a blank line, and returns its length in bytes.
     fn cut(&mut self, is_all: bool) -> Option<(Option<Result<NewRecord, String>>, usize)> {
         let rest = &self.buffer[self.start..];
-        let record = |line: &[u8]| (!self.recipe.skips(line)).then(|| self.recipe.record(line));
+        let mut copy = |bytes: &[u8]| {
+            self.copies.extend_from_slice(bytes);
+            self.copies.split().freeze()
+        };
+        let mut record = |line: &[u8]| (!self.recipe.skips(line)).then(|| self.recipe.record(copy(line)));
         Some(match self.cut {
             Cut::Delimiter(delimiter) => {
                 let from = self.searched.max(self.start);
@@ -369,7 +385,7 @@ impl Splitter<'_> {
                 if self.number > 0 {
                     return None;
                 }
-                (Some(self.recipe.record(rest)), rest.len())
+                (Some(self.recipe.record(copy(rest))), rest.len())
             }
             Cut::File => return None,
             Cut::Format(_) if rest.is_empty() => return None,
@@ -401,8 +417,8 @@ fn has_inner_return(line: &[u8]) -> bool {
 /// Returns the position of the first delimiter.
 pub(crate) fn find(bytes: &[u8], delimiter: &[u8]) -> Option<usize> {
     match delimiter {
-        [one] => bytes.iter().position(|byte| byte == one),
-        many => bytes.windows(many.len()).position(|window| window == many),
+        [one] => memchr::memchr(*one, bytes),
+        many => memchr::memmem::find(bytes, many),
     }
 }
 

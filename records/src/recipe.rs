@@ -61,20 +61,20 @@ impl Recipe {
     }
 
     /// Converts a line or another piece of input to a record.
-    pub fn record(&self, line: &[u8]) -> Result<NewRecord, String> {
+    pub fn record(&self, line: Bytes) -> Result<NewRecord, String> {
         if self.is_json {
-            return json::read(line, self.topic.as_ref()).map(|record| self.finish(record));
+            return json::read(&line, self.topic.as_ref()).map(|record| self.finish(record));
         }
         let (key, value) = match &self.key_delimiter {
             None => (None, line),
             Some(delimiter) => {
-                let at = find(line, delimiter).ok_or_else(|| {
+                let at = find(&line, delimiter).ok_or_else(|| {
                     format!("it has no \"{}\" between key and value", delimiter.escape_ascii())
                 })?;
-                (Some(Bytes::copy_from_slice(&line[..at])), &line[at + delimiter.len()..])
+                (Some(line.slice(..at)), line.slice(at + delimiter.len()..))
             }
         };
-        self.of_fields(Fields { key, value: Some(Bytes::copy_from_slice(value)), ..Fields::default() })
+        self.of_fields(Fields { key, value: Some(value), ..Fields::default() })
     }
 
     /// Converts the fields of formatted input to a record.
@@ -121,16 +121,16 @@ mod tests {
     #[test]
     fn line_is_split_at_the_first_delimiter() {
         let recipe = Recipe { key_delimiter: Some(b":".to_vec()), ..Recipe::plain("t") };
-        let made = recipe.record(b"k:v:w").unwrap();
+        let made = recipe.record("k:v:w".into()).unwrap();
         assert_eq!((made.key.as_deref(), made.value.as_deref()), (Some(&b"k"[..]), Some(&b"v:w"[..])));
-        assert!(recipe.record(b"no key").is_err());
+        assert!(recipe.record("no key".into()).is_err());
     }
 
     #[test]
     fn empty_values_are_null_only_on_request() {
-        assert_eq!(Recipe::plain("t").record(b"").unwrap().value.as_deref(), Some(&b""[..]));
+        assert_eq!(Recipe::plain("t").record("".into()).unwrap().value.as_deref(), Some(&b""[..]));
         let recipe = Recipe { empty_is_null: true, key_delimiter: Some(b":".to_vec()), ..Recipe::plain("t") };
-        let made = recipe.record(b":").unwrap();
+        let made = recipe.record(":".into()).unwrap();
         assert_eq!((made.key, made.value), (None, None));
     }
 
@@ -144,11 +144,12 @@ mod tests {
             headers: vec![header("b")],
             ..Recipe::plain("t")
         };
-        let made = recipe.record(line).unwrap();
+        let made = recipe.record(Bytes::from_static(line)).unwrap();
         assert_eq!((&*made.topic, made.partition, made.timestamp_ms), ("t", Some(PartitionId(3)), Some(5)));
         assert_eq!(made.headers.iter().map(|header| &*header.key).collect::<Vec<_>>(), [b"a", b"b"]);
         let ignored = vec![Ignored::Partition, Ignored::Timestamp, Ignored::Headers];
-        let made = Recipe { is_json: true, ignored, ..Recipe::default() }.record(line).unwrap();
+        let made =
+            Recipe { is_json: true, ignored, ..Recipe::default() }.record(Bytes::from_static(line)).unwrap();
         assert_eq!(
             (&*made.topic, made.partition, made.timestamp_ms, made.headers.len()),
             ("u", None, None, 0)
