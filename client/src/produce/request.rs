@@ -110,10 +110,10 @@ pub(super) async fn identify(
 /// Sends batches to a leader, without retries.
 pub(super) async fn produce(
     client: &Client,
-    (leader, lane): LeaderConnection,
+    (leader, usage): LeaderConnection,
     attempt: &ProduceAttempt<'_>,
 ) -> Result<ProduceResults, FailedAttempt> {
-    let reached = timeout_at(attempt.until, client.reach(Route::Broker(leader), lane)).await;
+    let reached = timeout_at(attempt.until, client.reach(Route::Broker(leader), usage)).await;
     let over = |_| Err(Error::broker(format!("reach broker {leader}"), ErrorCode::REQUEST_TIMED_OUT, None));
     let connection = reached.unwrap_or_else(over).map_err(FailedAttempt::before_sending)?;
     send(client, &connection, attempt).await.map_err(FailedAttempt::of_request)
@@ -132,15 +132,15 @@ async fn send(
     let ids: BTreeMap<Arc<str>, kr_wire::ids::TopicId> = {
         let view = client.view();
         let id = |topic: &Arc<str>| Some((Arc::clone(topic), view.topic(topic)?.id?));
-        batches.iter().filter_map(|(place, _)| id(&place.topic)).collect()
+        batches.iter().filter_map(|(key, _)| id(&key.topic)).collect()
     };
-    if version >= BY_ID && batches.iter().any(|(place, _)| !ids.contains_key(&place.topic)) {
+    if version >= BY_ID && batches.iter().any(|(key, _)| !ids.contains_key(&key.topic)) {
         version = BY_ID - 1;
     }
     let mut topics: BTreeMap<&Arc<str>, Vec<ProducePartition>> = BTreeMap::new();
-    for (place, bytes) in batches {
-        let partition = ProducePartition { index: place.partition, records: Some(bytes.clone()) };
-        topics.entry(&place.topic).or_default().push(partition);
+    for (key, bytes) in batches {
+        let partition = ProducePartition { index: key.partition, records: Some(bytes.clone()) };
+        topics.entry(&key.topic).or_default().push(partition);
     }
     let reference = |topic: &Arc<str>| match ids.get(topic) {
         Some(id) if version >= BY_ID => TopicRef::Id(*id),

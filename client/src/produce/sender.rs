@@ -53,7 +53,7 @@ enum RequestResult {
 /// State of a topic.
 struct TopicState {
     /// Records that wait until the number of partitions is known.
-    unplaced: Vec<PendingRecord>,
+    unassigned: Vec<PendingRecord>,
     /// Number of failed attempts to get the metadata.
     attempts: u32,
     /// Selects partitions for records without a key.
@@ -62,7 +62,7 @@ struct TopicState {
 
 impl Default for TopicState {
     fn default() -> Self {
-        Self { unplaced: Vec::new(), attempts: 0, spread: KeylessPartitioner::beginning_at(rand::random()) }
+        Self { unassigned: Vec::new(), attempts: 0, spread: KeylessPartitioner::beginning_at(rand::random()) }
     }
 }
 
@@ -128,7 +128,8 @@ pub(super) async fn run(
                 if count == 0 {
                     return;
                 }
-                intake.drain(..).for_each(|command| sender.handle_command(command));
+                let now = Instant::now();
+                intake.drain(..).for_each(|command| sender.handle_command(command, now));
             }
             Some(landed) = sender.flights.join_next() => match landed {
                 Ok(completed) => sender.handle_result(completed),
@@ -141,9 +142,9 @@ pub(super) async fn run(
 }
 
 impl Sender {
-    fn handle_command(&mut self, command: Command) {
+    fn handle_command(&mut self, command: Command, now: Instant) {
         match command {
-            Command::Send(pending) => self.place(pending),
+            Command::Send(pending) => self.enqueue(pending, now),
             Command::Flush(done) => self.flushers.push(done),
             Command::Abandon(done) => {
                 self.fail_permanently(&Arc::new(Error::Closed("the producer")));
@@ -153,16 +154,19 @@ impl Sender {
     }
 
     /// Adds a record to the queue of its partition, or lets it wait for the metadata of the topic.
-    fn place(&mut self, pending: PendingRecord) {
+    fn enqueue(&mut self, pending: PendingRecord, now: Instant) {
         if let Some(error) = &self.broken {
             let _ = pending.ticket.reply.send(Err(Arc::clone(error)));
             return;
         }
         let name = Arc::clone(&pending.record.topic);
         let count = self.client.view().topic(&name).map(|topic| topic.partitions.len());
-        let topic = self.topics.entry(Arc::clone(&name)).or_default();
+        let topic = match self.topics.get_mut(&name) {
+            Some(topic) => topic,
+            None => self.topics.entry(Arc::clone(&name)).or_default(),
+        };
         let Some(count) = count.and_then(|count| i32::try_from(count).ok()).filter(|count| *count > 0) else {
-            topic.unplaced.push(pending);
+            topic.unassigned.push(pending);
             self.want_metadata(name, Duration::ZERO);
             return;
         };
@@ -171,7 +175,7 @@ impl Sender {
             (None, key) => {
                 let of_key = key.as_ref().and_then(|key| self.options.partitioner.by_key(key, count));
                 let has_leader = |id| self.client.view().leader(&name, id).is_some();
-                of_key.unwrap_or_else(|| topic.spread.place(pending.record.size(), count, has_leader))
+                of_key.unwrap_or_else(|| topic.spread.select(pending.record.size(), count, has_leader))
             }
         };
         if !(0..count).contains(&partition.0) {
@@ -180,10 +184,7 @@ impl Sender {
             let _ = pending.ticket.reply.send(Err(Arc::new(error)));
             return;
         }
-        self.partitions
-            .entry(TopicPartition::new(name, partition))
-            .or_default()
-            .push(pending, Instant::now());
+        self.partitions.entry(TopicPartition::new(name, partition)).or_default().push(pending, now);
     }
 
     /// Fails expired records and sends batches that are ready. Returns the time of the next action.
@@ -229,9 +230,9 @@ impl Sender {
                         continue;
                     }
                     // A batch that is being retried must not delay other partitions.
-                    let lane =
+                    let usage =
                         if queue.head().is_some() { ConnectionUse::Repeated } else { ConnectionUse::Produce };
-                    by_connection.entry((leader, lane)).or_default().push(key.clone());
+                    by_connection.entry((leader, usage)).or_default().push(key.clone());
                 }
                 None => {
                     self.stale.insert(Arc::clone(&key.topic));
@@ -335,7 +336,7 @@ impl Sender {
         for queue in self.partitions.values_mut() {
             queue.fail_waiting(error);
         }
-        for pending in self.topics.values_mut().flat_map(|topic| std::mem::take(&mut topic.unplaced)) {
+        for pending in self.topics.values_mut().flat_map(|topic| std::mem::take(&mut topic.unassigned)) {
             let _ = pending.ticket.reply.send(Err(Arc::clone(error)));
         }
         self.end_flushes();
@@ -362,8 +363,8 @@ impl Sender {
 
     /// Fails all records that are not in a pending request, or only those of one topic.
     fn fail_all(&mut self, error: &Arc<Error>, topic: Option<&Arc<str>>) {
-        for (place, queue) in &mut self.partitions {
-            let is_wanted = topic.is_none_or(|topic| place.topic == *topic);
+        for (key, queue) in &mut self.partitions {
+            let is_wanted = topic.is_none_or(|topic| key.topic == *topic);
             if is_wanted && queue.ready_at(Duration::ZERO, 0).is_some() {
                 queue.fail(error);
                 queue.fail_waiting(error);
@@ -373,7 +374,7 @@ impl Sender {
 
     fn end_flushes(&mut self) {
         let is_idle = self.partitions.values().all(PartitionQueue::is_idle)
-            && self.topics.values().all(|topic| topic.unplaced.is_empty());
+            && self.topics.values().all(|topic| topic.unassigned.is_empty());
         if is_idle {
             for done in self.flushers.drain(..) {
                 let _ = done.send(());
@@ -428,8 +429,8 @@ impl Sender {
             let is_known = self.client.view().topic(name).is_some();
             if is_known {
                 topic.attempts = 0;
-                for pending in std::mem::take(&mut topic.unplaced) {
-                    self.place(pending);
+                for pending in std::mem::take(&mut topic.unassigned) {
+                    self.enqueue(pending, Instant::now());
                 }
                 continue;
             }
@@ -451,7 +452,7 @@ impl Sender {
 
     fn give_up_topic(&mut self, name: &Arc<str>, error: &Arc<Error>) {
         if let Some(topic) = self.topics.remove(name) {
-            for pending in topic.unplaced {
+            for pending in topic.unassigned {
                 let _ = pending.ticket.reply.send(Err(Arc::clone(error)));
             }
         }

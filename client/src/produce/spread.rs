@@ -27,7 +27,7 @@ impl KeylessPartitioner {
     }
 
     /// Returns the partition for a record of this size. Partitions without a leader are skipped.
-    pub fn place(
+    pub fn select(
         &mut self,
         size: usize,
         count: i32,
@@ -56,10 +56,10 @@ fn index(at: u32) -> PartitionId {
 mod tests {
     use super::*;
 
-    fn placed(spread: &mut KeylessPartitioner, records: usize, size: usize, count: i32) -> Vec<usize> {
+    fn shares_of(spread: &mut KeylessPartitioner, records: usize, size: usize, count: i32) -> Vec<usize> {
         let mut shares = vec![0; count as usize];
         for _ in 0..records {
-            shares[spread.place(size, count, |_| true).0 as usize] += 1;
+            shares[spread.select(size, count, |_| true).0 as usize] += 1;
         }
         shares
     }
@@ -67,42 +67,43 @@ mod tests {
     #[test]
     fn a_few_records_are_distributed_one_by_one() {
         for seed in [0, 7, u32::MAX] {
-            assert_eq!(placed(&mut KeylessPartitioner::beginning_at(seed), 30, 10, 3), [10, 10, 10]);
+            assert_eq!(shares_of(&mut KeylessPartitioner::beginning_at(seed), 30, 10, 3), [10, 10, 10]);
         }
     }
 
     #[test]
     fn many_records_are_distributed_evenly_in_large_batches() {
         let mut spread = KeylessPartitioner::beginning_at(0);
-        placed(&mut spread, ROUND_ROBIN_RECORDS as usize, 100, 4);
-        let first = spread.place(100, 4, |_| true);
+        shares_of(&mut spread, ROUND_ROBIN_RECORDS as usize, 100, 4);
+        let first = spread.select(100, 4, |_| true);
         let turn = TURN_BYTES.div_ceil(100);
-        let stays = (1..).take_while(|_| spread.place(100, 4, |_| true) == first).count() + 1;
+        let stays = (1..).take_while(|_| spread.select(100, 4, |_| true) == first).count() + 1;
         assert_eq!(stays, turn - 1, "the last record dealt has begun the turn");
-        let shares = placed(&mut spread, 4 * 10 * turn, 100, 4);
+        let shares = shares_of(&mut spread, 4 * 10 * turn, 100, 4);
         assert!(shares.iter().all(|share| share.abs_diff(10 * turn) <= turn), "{shares:?}");
     }
 
     #[test]
     fn runs_with_one_record_use_different_partitions() {
-        let places = [0, 1, 2, 5].map(|seed| KeylessPartitioner::beginning_at(seed).place(1, 3, |_| true).0);
-        assert_eq!(places, [1, 2, 0, 0]);
+        let partitions =
+            [0, 1, 2, 5].map(|seed| KeylessPartitioner::beginning_at(seed).select(1, 3, |_| true).0);
+        assert_eq!(partitions, [1, 2, 0, 0]);
     }
 
     #[test]
     fn partitions_without_a_leader_are_skipped_if_possible() {
         let mut spread = KeylessPartitioner::beginning_at(0);
-        let places: Vec<i32> = (0..4).map(|_| spread.place(1, 3, |id| id.0 != 1).0).collect();
-        assert_eq!(places, [2, 0, 2, 0]);
-        assert_eq!(spread.place(1, 3, |_| false).0, 1);
+        let partitions: Vec<i32> = (0..4).map(|_| spread.select(1, 3, |id| id.0 != 1).0).collect();
+        assert_eq!(partitions, [2, 0, 2, 0]);
+        assert_eq!(spread.select(1, 3, |_| false).0, 1);
     }
 
     #[test]
     fn partition_stays_valid_when_the_number_of_partitions_changes() {
         let mut spread = KeylessPartitioner::beginning_at(90);
-        placed(&mut spread, ROUND_ROBIN_RECORDS as usize, 1, 100);
+        shares_of(&mut spread, ROUND_ROBIN_RECORDS as usize, 1, 100);
         for count in [100, 3, 1] {
-            assert!((0..count).contains(&spread.place(1, count, |_| true).0));
+            assert!((0..count).contains(&spread.select(1, count, |_| true).0));
         }
     }
 }

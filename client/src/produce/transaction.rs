@@ -109,7 +109,7 @@ pub(super) async fn add_partitions(
     keys: &[TopicPartition],
 ) -> Result<(), Error> {
     let what = format!("add partitions to the transaction of \"{}\"", scope.id);
-    let topics = topics_of(keys.iter().map(|place| (place, place.partition.0)), |name, partitions| {
+    let topics = topics_of(keys.iter().map(|key| (key, key.partition.0)), |name, partitions| {
         AddPartitionsToTxnTopic::default().with_name(name).with_partitions(partitions)
     });
     let build = |_| {

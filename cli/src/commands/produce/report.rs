@@ -51,9 +51,9 @@ pub async fn report(deliveries: &Deliveries, limits: &mut SizeLimits) -> Report<
             failures.push(Failure { kind, ..Failure::new("MORE", "", message) });
         }
     }
-    let items = deliveries.written.iter().map(|(place, written)| WrittenRecords {
-        topic: place.topic.to_string(),
-        partition: place.partition.0,
+    let items = deliveries.written.iter().map(|(key, written)| WrittenRecords {
+        topic: key.topic.to_string(),
+        partition: key.partition.0,
         records: written.records,
         first_offset: written.first_offset.map(|offset| offset.0),
         last_offset: written.last_offset.map(|offset| offset.0),

@@ -14,21 +14,22 @@ impl Sender {
     pub(super) fn next_expiry(&self) -> Option<Instant> {
         let limit = self.options.delivery_timeout;
         let queued = self.partitions.values().filter_map(|queue| queue.expires_at(limit));
-        let unplaced = self.topics.values().filter_map(|topic| Some(topic.unplaced.first()?.since + limit));
-        queued.chain(unplaced).min()
+        let unassigned =
+            self.topics.values().filter_map(|topic| Some(topic.unassigned.first()?.since + limit));
+        queued.chain(unassigned).min()
     }
 
     /// Fails expired records that are not in a pending request.
     pub(super) fn expire(&mut self, now: Instant) {
         let limit = self.options.delivery_timeout;
         let mut last = None;
-        for (place, queue) in &mut self.partitions {
+        for (key, queue) in &mut self.partitions {
             if queue.expires_at(limit).is_none_or(|at| at > now) {
                 continue;
             }
-            let what = format!("write to {place}");
-            let reach = format!("reach the leader of {place}");
-            let has_leader = self.client.view().leader(&place.topic, place.partition).is_some();
+            let what = format!("write to {key}");
+            let reach = format!("reach the leader of {key}");
+            let has_leader = self.client.view().leader(&key.topic, key.partition).is_some();
             let failure = queue.head().and_then(|head| head.failure.clone());
             let source = || match &failure {
                 Some(error) if has_leader => {
@@ -53,8 +54,8 @@ impl Sender {
         }
         for (name, topic) in &mut self.topics {
             let is_over = |pending: &PendingRecord| pending.since + limit <= now;
-            let count = topic.unplaced.iter().take_while(|pending| is_over(pending)).count();
-            for pending in topic.unplaced.drain(..count) {
+            let count = topic.unassigned.iter().take_while(|pending| is_over(pending)).count();
+            for pending in topic.unassigned.drain(..count) {
                 let what = format!("find the leaders of topic \"{name}\"");
                 let source = Box::new(Error::broker(what.clone(), ErrorCode::REQUEST_TIMED_OUT, None));
                 let error = Error::NotSent(Box::new(Error::TimedOut { what, after: limit, source }));
