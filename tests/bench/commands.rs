@@ -40,13 +40,14 @@ struct Program {
     name: &'static str,
     line: Vec<String>,
     took: Vec<Duration>,
+    cpu_times: Vec<Duration>,
 }
 
 impl Program {
     /// Creates a program from arguments that are separated by spaces.
     fn new(name: &'static str, program: &str, args: &str) -> Self {
         let line = program.split(' ').chain(args.split(' ')).filter(|word| !word.is_empty());
-        Self { name, line: line.map(str::to_owned).collect(), took: Vec::new() }
+        Self { name, line: line.map(str::to_owned).collect(), took: Vec::new(), cpu_times: Vec::new() }
     }
 
     fn command(&self) -> Command {
@@ -56,15 +57,26 @@ impl Program {
     }
 
     fn run(&mut self) -> Result<(), String> {
+        let cpu_before = cpu_time_of_children()?;
         let began = Instant::now();
         let status = self.command().status().map_err(|error| format!("{}: {error}", self.line[0]))?;
         self.took.push(began.elapsed());
+        self.cpu_times.push(cpu_time_of_children()? - cpu_before);
         if status.success() { Ok(()) } else { Err(format!("{} ended: {status}", self.line.join(" "))) }
     }
 
     fn fastest(&self) -> Duration {
         self.took.iter().min().copied().unwrap_or_default()
     }
+}
+
+/// Returns the CPU time of all child processes that have ended.
+fn cpu_time_of_children() -> Result<Duration, String> {
+    let stat = std::fs::read_to_string("/proc/self/stat").map_err(|error| error.to_string())?;
+    // `cutime` and `cstime` are the 14th and 15th field after the name, in hundredths of a second.
+    let fields = stat.rsplit_once(") ").ok_or("/proc/self/stat has no name")?.1.split(' ');
+    let ticks: Result<u64, _> = fields.skip(13).take(2).map(str::parse::<u64>).sum();
+    Ok(Duration::from_millis(10 * ticks.map_err(|error| error.to_string())?))
 }
 
 /// Runs each program once per round.
@@ -196,6 +208,11 @@ impl Bench<'_> {
         let name = format!("write {count} records of {VALUE_BYTES} bytes");
         for program in &programs {
             note(program.name, Figure::millis(&name, program.fastest()));
+        }
+        let limit = programs.get_mut(1).map(|kcat| median(&mut kcat.cpu_times).as_secs_f64() * 1e3 * 0.7);
+        for program in &mut programs {
+            let figure = Figure::millis("CPU time to write them", median(&mut program.cpu_times));
+            note(program.name, limit.into_iter().fold(figure, |figure, limit| figure.at_most(limit.round())));
         }
         Ok(())
     }
