@@ -272,13 +272,13 @@ async fn write_records(client: &Client, count: u64) -> Result<(), String> {
         drop(producer.send(record).await.map_err(|error| error.to_string())?);
     }
     producer.flush().await.map_err(|error| error.to_string())?;
-    let places: Vec<_> = (0..3)
+    let partitions: Vec<_> = (0..3)
         .map(|index| {
             (TopicPartition::new("records", PartitionId(index)), kr_client::admin::OffsetSpec::Latest)
         })
         .collect();
     let mut written = 0;
-    for (_, found) in client.offsets(&places, kr_wire::fetch::IsolationLevel::ReadUncommitted).await {
+    for (_, found) in client.offsets(&partitions, kr_wire::fetch::IsolationLevel::ReadUncommitted).await {
         written += found.map_err(|error| error.to_string())?.offset.map_or(0, |offset| offset.0);
     }
     if written == count as i64 { Ok(()) } else { Err(format!("{written} of {count} records were written")) }

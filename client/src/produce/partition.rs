@@ -344,7 +344,7 @@ impl PartitionQueue {
 /// Decodes the records of a batch that was built here.
 fn records_of(bytes: &Bytes) -> Result<Vec<NewRecord>, BatchError> {
     let batch = kr_wire::batch::Batch::parse(bytes)?;
-    let payload = batch.payload(Limit { max_bytes: usize::MAX, ..Limit::default() })?;
+    let payload = batch.payload(Limit { max_bytes: usize::MAX })?;
     let copy = |record: Record<'_>| NewRecord {
         key: record.key.map(Bytes::copy_from_slice),
         value: record.value.map(Bytes::copy_from_slice),
