@@ -124,13 +124,13 @@ pub fn hidden_failure(hidden: &Hidden) -> Failure {
 
 /// Returns the partitions that have a leader which answers.
 pub fn led_by_answering(topics: &[Topic], answers: impl Fn(NodeId) -> bool) -> Vec<TopicPartition> {
-    let mut places = Vec::new();
+    let mut partitions = Vec::new();
     for topic in topics {
         let name: Arc<str> = topic.name.as_str().into();
         let led = topic.partitions.iter().filter(|partition| partition.leader.is_some_and(&answers));
-        places.extend(led.map(|partition| TopicPartition::new(Arc::clone(&name), partition.id)));
+        partitions.extend(led.map(|partition| TopicPartition::new(Arc::clone(&name), partition.id)));
     }
-    places
+    partitions
 }
 
 #[cfg(test)]

@@ -201,10 +201,10 @@ fn lag_below(positions: &Positions, below: i64) -> (bool, String) {
     }
     let total: TotalLag = positions.values().collect();
     let unknown = positions.iter().find(|(_, position)| position.unread().is_none());
-    let why = unknown.map_or_else(String::new, |(place, position)| match position.committed {
-        _ if position.log.end.is_none() => format!(": the log end offset of {place} is unknown"),
-        None => format!(": it has no committed offset for {place}"),
-        Some(_) => format!(": its committed offset for {place} is beyond the end of the log"),
+    let why = unknown.map_or_else(String::new, |(partition, position)| match position.committed {
+        _ if position.log.end.is_none() => format!(": the log end offset of {partition} is unknown"),
+        None => format!(": it has no committed offset for {partition}"),
+        Some(_) => format!(": its committed offset for {partition} is beyond the end of the log"),
     });
     let is_below = total.exact().is_some_and(|lag| lag < below);
     (is_below, format!("its lag is {total}{why}"))

@@ -121,8 +121,8 @@ pub async fn run(args: &ExplainArgs, context: &mut Context) -> Result<Exit, CliE
         let topics: Vec<Topic> = again.into_iter().map(|(_, topic)| topic).collect();
         let now = observe::replicas(&client, &topics, &named.partitions, silent).await;
         let between = began.elapsed();
-        for place in &named.partitions {
-            report.items.extend(row(place, &before, &now, &cluster, between));
+        for partition in &named.partitions {
+            report.items.extend(row(partition, &before, &now, &cluster, between));
         }
     }
     context.show(&report)
@@ -136,9 +136,9 @@ async fn blocking_transactions(
     context: &mut Context,
 ) -> BTreeMap<TopicPartition, Vec<BlockingTransaction>> {
     let selected: BTreeSet<&TopicPartition> = named.partitions.iter().collect();
-    let mut places = led_by_answering(&named.topics, |leader| !silent.contains(&leader));
-    places.retain(|place| selected.contains(place));
-    let survey = client.blocking_transactions(places).await;
+    let mut partitions = led_by_answering(&named.topics, |leader| !silent.contains(&leader));
+    partitions.retain(|partition| selected.contains(partition));
+    let survey = client.blocking_transactions(partitions).await;
     if let Some((_, error)) = survey.unread.first() {
         context.warn(&format!("warning: hanging transactions are unknown: {}", with_causes(error)));
     }
@@ -164,9 +164,9 @@ fn unhealthy_partitions(
             let has_silent_replica = partition.isr.iter().any(|node| silent.contains(node));
             partition.leader.is_none() || replication.is_under_replicated() || has_silent_replica
         });
-        let places = is_ill.map(|partition| TopicPartition::new(topic.name.as_str(), partition.id));
+        let partitions = is_ill.map(|partition| TopicPartition::new(topic.name.as_str(), partition.id));
         let before = named.partitions.len();
-        named.partitions.extend(places);
+        named.partitions.extend(partitions);
         if named.partitions.len() > before {
             named.topics.push(topic.clone());
         }
@@ -177,46 +177,48 @@ fn unhealthy_partitions(
             named.partitions.len()
         ));
         named.partitions.truncate(EXPLAINED_MAX);
-        named.topics.retain(|topic| named.partitions.iter().any(|place| *place.topic == *topic.name));
+        named.topics.retain(|topic| {
+            named.partitions.iter().any(|topic_partition| *topic_partition.topic == *topic.name)
+        });
     }
     named
 }
 
 fn row(
-    place: &TopicPartition,
+    topic_partition: &TopicPartition,
     before: &Replicas,
     now: &Replicas,
     cluster: &Cluster,
     between: Duration,
 ) -> Option<PartitionExplanation> {
-    let now = now.get(place)?;
+    let now = now.get(topic_partition)?;
     let end_before = |broker: i32| {
-        let replicas = before.get(place)?;
+        let replicas = before.get(topic_partition)?;
         replicas.iter().find(|replica| replica.broker == broker)?.end_offset
     };
     let twice = |replica: &ReplicaRow| ReplicaObservations {
         now: replica.clone(),
         end_before: end_before(replica.broker),
-        throttle: cluster.throttle(place, replica.broker),
+        throttle: cluster.throttle(topic_partition, replica.broker),
     };
-    let settings = cluster.settings.get(&*place.topic);
+    let settings = cluster.settings.get(&*topic_partition.topic);
     let facts = Facts {
         replicas: now.iter().map(twice).collect(),
         between,
         min_isr: settings
             .and_then(|settings| settings.min_isr)
             .map(|configured| MinIsr { configured, is_capped: cluster.caps_min_isr }),
-        eligible: cluster.eligible.get(place).cloned(),
-        adding: cluster.adding.get(place).cloned().unwrap_or_default(),
+        eligible: cluster.eligible.get(topic_partition).cloned(),
+        adding: cluster.adding.get(topic_partition).cloned().unwrap_or_default(),
         sick: cluster.sick,
         common: cluster.common.clone(),
         is_controller_silent: cluster.is_controller_silent,
         is_adding_unknown: cluster.is_adding_unknown,
-        transactions: cluster.transactions.get(place).cloned().unwrap_or_default(),
+        transactions: cluster.transactions.get(topic_partition).cloned().unwrap_or_default(),
     };
     Some(PartitionExplanation {
-        topic: place.topic.to_string(),
-        partition: place.partition.0,
+        topic: topic_partition.topic.to_string(),
+        partition: topic_partition.partition.0,
         state: facts.state(),
         evidence: facts.evidence(),
         replica_states: now.clone(),
@@ -273,8 +275,8 @@ impl Cluster {
         Self {
             settings,
             rates,
-            eligible: eligible.filter_map(|(place, e)| Some((place, e.eligible?))).collect(),
-            adding: adding.map(|(place, reassignment)| (place, reassignment.adding)).collect(),
+            eligible: eligible.filter_map(|(partition, e)| Some((partition, e.eligible?))).collect(),
+            adding: adding.map(|(partition, reassignment)| (partition, reassignment.adding)).collect(),
             sick,
             common,
             is_controller_silent: is_controller_silent && !silent.is_empty(),
@@ -288,9 +290,9 @@ impl Cluster {
     }
 
     /// Returns the throttle of a follower, if it has one.
-    fn throttle(&self, place: &TopicPartition, broker: i32) -> Option<u64> {
-        let throttled = &self.settings.get(&*place.topic)?.throttled;
-        let own = format!("{}:{broker}", place.partition);
+    fn throttle(&self, topic_partition: &TopicPartition, broker: i32) -> Option<u64> {
+        let throttled = &self.settings.get(&*topic_partition.topic)?.throttled;
+        let own = format!("{}:{broker}", topic_partition.partition);
         let is_throttled = throttled.split(',').map(str::trim).any(|entry| entry == "*" || entry == own);
         self.rates.get(&broker).copied().filter(|_| is_throttled)
     }
@@ -373,13 +375,13 @@ mod tests {
         let mut cluster = Cluster::default();
         cluster.rates.insert(2, 1000);
         let settings = |throttled: &str| Settings { throttled: throttled.to_owned(), ..Settings::default() };
-        let place = TopicPartition::new("t", PartitionId(4));
+        let partition = TopicPartition::new("t", PartitionId(4));
         for (throttled, rate) in
             [("4:2", Some(1000)), ("0:2, 4:2", Some(1000)), ("*", Some(1000)), ("4:1", None), ("", None)]
         {
             cluster.settings.insert("t".to_owned(), settings(throttled));
-            assert_eq!(cluster.throttle(&place, 2), rate, "{throttled}");
+            assert_eq!(cluster.throttle(&partition, 2), rate, "{throttled}");
         }
-        assert_eq!(cluster.throttle(&place, 3), None);
+        assert_eq!(cluster.throttle(&partition, 3), None);
     }
 }
