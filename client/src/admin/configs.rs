@@ -5,6 +5,7 @@ use std::fmt;
 
 use kafka_protocol::messages::DescribeConfigsRequest;
 use kafka_protocol::messages::describe_configs_request::DescribeConfigsResource;
+use kr_security::wire_enum;
 use kr_wire::ids::NodeId;
 use kr_wire::message::StrBytes;
 use kr_wire::messages::DescribeConfigsResponse;
@@ -12,7 +13,6 @@ use kr_wire::messages::describe_configs_response::{
     DescribeConfigsResourceResult, DescribeConfigsResult, DescribeConfigsSynonym,
 };
 
-use super::wire_enum::wire_enum;
 use super::{check_code, wire_text};
 use crate::Client;
 use crate::attempt::Attempt;

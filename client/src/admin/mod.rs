@@ -1,9 +1,6 @@
 //! Administration of a cluster, with one file per kind of object. Each method sends one request or makes one change,
 //! and has typed arguments and results. Errors of individual items are part of the result.
 
-mod acl_host;
-mod acl_mistakes;
-mod acl_rules;
 mod acls;
 mod alter_configs;
 mod authorized;
@@ -27,7 +24,6 @@ mod offsets;
 mod partitions;
 mod producers;
 mod quorum;
-mod quota_rules;
 mod quotas;
 mod reassignments;
 mod record_times;
@@ -40,14 +36,8 @@ mod transactions;
 mod users;
 mod visibility;
 mod voters;
-mod wire_enum;
 
-pub use acl_host::address_in_acls;
-pub use acl_rules::{AclIndex, AclQuestion, AclVerdict, preceding_check};
-pub use acls::{
-    Acl, AclFilter, AclOperation, AclResults, CLUSTER_NAME, PatternFilter, PatternType, Permission,
-    ResourceType,
-};
+pub use acls::{AclFilter, AclResults, PatternFilter};
 pub use alter_configs::{AlteredConfigs, ConfigEdit, ConfigOp, list_items};
 pub use authorized::AuthorizedOperations;
 pub use cluster::{ClusterInfo, ClusterNode};
@@ -64,6 +54,13 @@ pub use groups::{
     Subtopology, TaskId, Tasks, TopicPartition, Topology, TotalLag,
 };
 pub use hanging::{HangReason, OpenTransaction, OpenTransactions, TransactionVerdict};
+pub use kr_security::acl::{
+    Acl, AclIndex, AclOperation, AclQuestion, AclVerdict, CLUSTER_NAME, LEARNING_AUTHORIZER, PatternType,
+    Permission, ResourceType, address_in_acls, preceding_check,
+};
+pub use kr_security::quota::{
+    CLIENT_KEYS, EffectiveQuota, IP_KEY, QuotaEntity, QuotaSubject, QuotaValues, effective,
+};
 pub use log_dirs::{LogDir, LogDirReplica, LogDirs};
 pub use metadata::MetadataBytes;
 pub use metadata_copy::{MetadataCopy, MetadataLeader};
@@ -76,8 +73,7 @@ pub use offsets::{FoundOffset, OffsetSpec};
 pub use partitions::{Election, PartitionResult};
 pub use producers::ActiveProducer;
 pub use quorum::{QuorumNode, QuorumReplica, QuorumStatus};
-pub use quota_rules::{CLIENT_KEYS, EffectiveQuota, IP_KEY, QuotaSubject, effective};
-pub use quotas::{QuotaEdits, QuotaEntity, QuotaValues};
+pub use quotas::QuotaEdits;
 pub use reassignments::Reassignment;
 pub use record_times::{RecordTime, RecordTimes};
 pub use replica_log::{ReplicaLogPart, ReplicaLogRequest};

@@ -1,36 +1,15 @@
-//! Client quotas: list and change (KIP-546; Kafka 2.6 and newer). `quota_rules` determines which one applies.
+//! Client quotas: list and change (KIP-546; Kafka 2.6 and newer). `kr_security::quota` selects the one that applies.
 
 use std::collections::BTreeMap;
 
 use kafka_protocol::messages::alter_client_quotas_request::{EntityData, EntryData, OpData};
 use kafka_protocol::messages::{AlterClientQuotasRequest, DescribeClientQuotasRequest};
+use kr_security::quota::{QuotaEntity, QuotaValues};
 
 use super::{check_code, fail_if_temporary, wire_text};
 use crate::Client;
 use crate::error::Error;
 use crate::routing::Route;
-
-/// Entity that a quota applies to: names by type (`user`, `client-id`, `ip`). `None` means the default for all entities
-/// without their own quota.
-#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub struct QuotaEntity(pub BTreeMap<String, Option<String>>);
-
-impl std::fmt::Display for QuotaEntity {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        for (index, (kind, name)) in self.0.iter().rev().enumerate() {
-            let separator = if index > 0 { ", " } else { "" };
-            match name {
-                Some(name) => write!(f, "{separator}{kind} \"{name}\"")?,
-                None => write!(f, "{separator}default {kind}")?,
-            }
-        }
-        Ok(())
-    }
-}
-
-/// Quota values by key: `producer_byte_rate` and `consumer_byte_rate` in bytes per second and broker,
-/// `request_percentage`, `controller_mutation_rate`, `connection_creation_rate`.
-pub type QuotaValues = BTreeMap<String, f64>;
 
 /// Quota values to set; `None` removes the quota.
 pub type QuotaEdits = BTreeMap<String, Option<f64>>;

@@ -10,10 +10,10 @@ use kafka_protocol::messages::alter_user_scram_credentials_request::{
 };
 use kafka_protocol::messages::describe_user_scram_credentials_request::UserName;
 use kafka_protocol::messages::{AlterUserScramCredentialsRequest, DescribeUserScramCredentialsRequest};
+use kr_security::wire_enum;
 use kr_wire::error_code::ErrorCode;
 use ring::pbkdf2;
 
-use super::wire_enum::wire_enum;
 use super::{check_code, fail_if_temporary, wire_text};
 use crate::Client;
 use crate::error::Error;

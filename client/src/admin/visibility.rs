@@ -17,14 +17,13 @@ use kafka_protocol::messages::{DescribeTransactionsRequest, TransactionalId};
 use kr_wire::error_code::ErrorCode;
 use tokio::time::Instant;
 
-use super::acls::{Acl, AclFilter, AclOperation, PatternType, Permission, ResourceType};
-use super::wire_text;
+use super::{Acl, AclFilter, AclOperation, PatternType, Permission, ResourceType, wire_text};
 use crate::error::Error;
 use crate::routing::{Route, Topics, metadata_request};
 use crate::{BoxFuture, Client};
 
 /// Name that stands for all names without ACLs of their own. It appears in the authorizer's log if it is denied.
-const PROBE_NAME: &str = "0-kr-visibility-check";
+const PROBE_NAME: &str = kr_security::acl::VISIBILITY_PROBE;
 
 /// Maximum number of names in one request.
 const NAMES_PER_REQUEST: usize = 4096;
@@ -305,8 +304,21 @@ fn probes(kind: ResourceType, acls: &[Acl]) -> Vec<Probe> {
 
 #[cfg(test)]
 mod tests {
-    use super::super::acl_rules::tests::acl;
     use super::*;
+
+    /// Parses `permission principal operation topic host`. A prefix ends with three dots.
+    fn acl(rule: &str) -> Acl {
+        let words: Vec<&str> = rule.split(' ').collect();
+        Acl {
+            resource_type: ResourceType::Topic,
+            resource_name: words[3].trim_end_matches("...").to_owned(),
+            pattern: if words[3].ends_with("...") { PatternType::Prefixed } else { PatternType::Literal },
+            principal: format!("User:{}", words[1]),
+            host: words[4].to_owned(),
+            operation: words[2].parse().unwrap(),
+            permission: words[0].parse().unwrap(),
+        }
+    }
 
     fn names(rules: &[&str]) -> Vec<String> {
         let acls: Vec<Acl> = rules.iter().map(|rule| acl(rule)).collect();

@@ -7,8 +7,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use crate::tree;
 
 /// Deterministic crates, which the simulator runs unchanged.
-const PURE: [&str; 6] = [
+const PURE: [&str; 7] = [
     "wire",
+    "security",
     "devcluster/log",
     "devcluster/raft",
     "devcluster/metadata",

@@ -125,7 +125,7 @@ pub async fn run(args: &CanArgs, context: &mut Context) -> Result<Exit, CliError
 
 /// Returns the decision about a question. It may follow from an ACL about something else, which brokers check before.
 pub fn verdict<'a>(
-    acls: &AclIndex<'a>,
+    acls: &'a AclIndex,
     question: &AclQuestion<'_>,
     allow_everyone: Option<bool>,
 ) -> AclVerdict<'a> {
@@ -134,7 +134,7 @@ pub fn verdict<'a>(
     allowed.unwrap_or_else(|| acls.decide(question))
 }
 
-fn check_access(acls: &AclIndex<'_>, question: &AclQuestion<'_>, authorizer: Authorizer) -> AclCheckRow {
+fn check_access(acls: &AclIndex, question: &AclQuestion<'_>, authorizer: Authorizer) -> AclCheckRow {
     let verdict = verdict(acls, question, authorizer.allow_everyone);
     let (reason, acl) = match verdict {
         AclVerdict::Allowed(acl) | AclVerdict::Denied(acl) => ("acl", Some(AclRow::of(acl))),

@@ -80,7 +80,7 @@ pub async fn run(args: &WhoCanArgs, context: &mut Context) -> Result<Exit, CliEr
 /// Returns a row for each principal and host that an ACL names. A row is omitted if a more general one has the same
 /// reason.
 fn rows(
-    acls: &AclIndex<'_>,
+    acls: &AclIndex,
     operation: AclOperation,
     resource: &Resource,
     knows_subnets: bool,

@@ -5,14 +5,14 @@
 use std::net::IpAddr;
 
 /// Parsed host of an ACL or a request.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Host<'a> {
+#[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Host {
     /// All addresses.
     Any,
     /// Subnet or single address.
     Network(Network),
     /// Text that is neither.
-    Text(&'a str),
+    Text(String),
 }
 
 /// Addresses with the same leading bits.
@@ -51,9 +51,9 @@ impl Network {
     }
 }
 
-impl<'a> Host<'a> {
+impl Host {
     /// Parses a host as a broker reads it.
-    pub(super) fn parse(text: &'a str, knows_subnets: bool) -> Self {
+    pub(super) fn parse(text: &str, knows_subnets: bool) -> Self {
         let network = match text.parse() {
             Ok(address) => (address_in_acls(address) == text).then(|| Network::of(address)),
             Err(_) => Network::parse(text).filter(|_| knows_subnets),
@@ -61,7 +61,7 @@ impl<'a> Host<'a> {
         match network {
             Some(network) => Self::Network(network),
             None if text == "*" => Self::Any,
-            None => Self::Text(text),
+            None => Self::Text(text.to_owned()),
         }
     }
 }

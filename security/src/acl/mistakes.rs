@@ -1,9 +1,9 @@
-//! Finds ACLs that Kafka stores without complaint, but that do not match what they seem to match. Pure.
+//! Finds ACLs that Kafka stores without complaint, but that do not match what they seem to match.
 //!
 //! The rules are those of Kafka's StandardAuthorizer. Another authorizer may understand more.
 
-use super::acl_host::{Host, Network, address_in_acls};
-use super::acls::{Acl, AclOperation, CLUSTER_NAME, PatternType, ResourceType};
+use super::host::{Host, Network, address_in_acls};
+use super::types::{Acl, AclOperation, CLUSTER_NAME, PatternType, ResourceType};
 
 /// Maximum length of a topic name.
 const TOPIC_NAME_MAX: usize = 249;
@@ -23,7 +23,7 @@ impl Acl {
     }
 
     /// Returns true if a resource can have a name that the ACL matches.
-    pub(super) fn has_possible_name(&self) -> bool {
+    pub fn has_possible_name(&self) -> bool {
         let name = &self.resource_name;
         let is_prefix_of = |whole: &str| self.pattern == PatternType::Prefixed && whole.starts_with(name);
         match self.resource_type {
@@ -101,7 +101,7 @@ fn host_mistake(host: &str, knows_subnets: bool) -> Option<String> {
 
 #[cfg(test)]
 mod tests {
-    use super::super::acl_rules::tests::acl;
+    use super::super::index::tests::acl;
     use super::*;
 
     #[test]

@@ -2,6 +2,7 @@
 
 /// Declares an enumeration of Kafka with its numbers in the protocol and its names in output. The last entry is the
 /// name of unknown numbers. With a noun for error messages, names can also be parsed.
+#[macro_export]
 macro_rules! wire_enum {
     ($(#[$doc:meta])* $name:ident $(: $noun:literal)? {
         $($(#[$variant_doc:meta])* $variant:ident = $number:literal $text:literal;)*
@@ -67,5 +68,3 @@ macro_rules! wire_enum {
         )?
     };
 }
-
-pub(super) use wire_enum;

@@ -1,17 +1,14 @@
-//! Evaluates ACLs like Kafka's StandardAuthorizer. Pure functions.
+//! Evaluates ACLs like Kafka's StandardAuthorizer.
 //!
-//! A client does not know the super users (`super.users`). They may do everything, whatever these functions return.
+//! Super users (`super.users`) are left to the caller. They may do everything, whatever these functions return.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::acl_host::Host;
-use super::acls::{Acl, AclOperation, CLUSTER_NAME, PatternType, Permission, ResourceType};
+use super::host::Host;
+use super::types::{ALL, Acl, AclOperation, CLUSTER_NAME, PatternType, Permission, ResourceType};
 
 /// Principal that matches all users.
 const WILDCARD_PRINCIPAL: &str = "User:*";
-
-/// Resource name or host that matches all.
-const ALL: &str = "*";
 
 /// Access to check against the ACLs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -54,67 +51,24 @@ impl AclVerdict<'_> {
     }
 }
 
-impl ResourceType {
-    /// Returns the operations that exist for this type, except "all" (Kafka's `AclEntry.supportedOperations`).
-    pub fn operations(self) -> &'static [AclOperation] {
-        use AclOperation::{
-            Alter, AlterConfigs, ClusterAction, Create, CreateTokens, Delete, Describe, DescribeConfigs,
-            DescribeTokens, IdempotentWrite, Read, TwoPhaseCommit, Write,
-        };
-        match self {
-            Self::Topic => &[Read, Write, Create, Delete, Alter, Describe, DescribeConfigs, AlterConfigs],
-            Self::Group => &[Read, Describe, Delete, DescribeConfigs, AlterConfigs],
-            Self::Cluster => {
-                &[Create, ClusterAction, DescribeConfigs, AlterConfigs, IdempotentWrite, Alter, Describe]
-            }
-            Self::TransactionalId => &[Describe, Write, TwoPhaseCommit],
-            Self::DelegationToken => &[Describe],
-            Self::User => &[CreateTokens, DescribeTokens],
-            Self::Other(_) => &[],
-        }
-    }
-}
-
-impl Acl {
-    /// Returns true if the ACL applies to all resources of its type.
-    pub fn has_wildcard_name(&self) -> bool {
-        self.pattern == PatternType::Literal && self.resource_name == ALL
-    }
-
-    /// Returns true if the ACL applies to an operation. If it allows READ, WRITE, DELETE or ALTER, it also allows
-    /// DESCRIBE, and ALTER_CONFIGS also allows DESCRIBE_CONFIGS. A denied operation implies no other.
-    pub fn applies_to_operation(&self, operation: AclOperation) -> bool {
-        use AclOperation::{All, Alter, AlterConfigs, Delete, Describe, DescribeConfigs, Read, Write};
-        if self.operation == All || self.operation == operation {
-            return true;
-        }
-        self.permission == Permission::Allow
-            && match operation {
-                Describe => matches!(self.operation, Read | Write | Delete | Alter),
-                DescribeConfigs => self.operation == AlterConfigs,
-                _ => false,
-            }
-    }
-}
-
 /// Positions of the ACLs of one resource pattern, by principal and host.
-type Entries<'a> = BTreeMap<(&'a str, Host<'a>), Vec<usize>>;
+type Entries = BTreeMap<String, BTreeMap<Host, Vec<usize>>>;
 
 /// ACLs of a cluster, arranged so that a question does not depend on their number. Results keep their order.
 #[derive(Debug)]
-pub struct AclIndex<'a> {
-    acls: &'a [Acl],
+pub struct AclIndex {
+    acls: Vec<Acl>,
     knows_subnets: bool,
-    patterns: BTreeMap<(ResourceType, PatternType), BTreeMap<&'a str, Entries<'a>>>,
+    patterns: BTreeMap<(ResourceType, PatternType), BTreeMap<String, Entries>>,
     prefix_lengths: BTreeSet<usize>,
     subnet_sizes: BTreeSet<u32>,
 }
 
-impl<'a> AclIndex<'a> {
+impl AclIndex {
     /// Creates the index. Without `knows_subnets`, a subnet is just a text that no address equals.
-    pub fn new(acls: &'a [Acl], knows_subnets: bool) -> Self {
+    pub fn new(acls: &[Acl], knows_subnets: bool) -> Self {
         let mut index = Self {
-            acls,
+            acls: acls.to_vec(),
             knows_subnets,
             patterns: BTreeMap::new(),
             prefix_lengths: BTreeSet::new(),
@@ -129,8 +83,8 @@ impl<'a> AclIndex<'a> {
                 index.prefix_lengths.insert(acl.resource_name.len());
             }
             let names = index.patterns.entry((acl.resource_type, acl.pattern)).or_default();
-            let entries = names.entry(acl.resource_name.as_str()).or_default();
-            entries.entry((acl.principal.as_str(), host)).or_default().push(position);
+            let entries = names.entry(acl.resource_name.clone()).or_default();
+            entries.entry(acl.principal.clone()).or_default().entry(host).or_default().push(position);
         }
         index
     }
@@ -141,13 +95,21 @@ impl<'a> AclIndex<'a> {
     }
 
     /// Returns the ACLs that apply to a resource.
-    pub fn about(&self, kind: ResourceType, name: &str) -> Vec<&'a Acl> {
+    pub fn about(&self, kind: ResourceType, name: &str) -> Vec<&Acl> {
         let entries = self.entries(kind, name, PatternType::Literal);
-        self.in_order(entries.into_iter().flat_map(BTreeMap::values).flatten().copied().collect())
+        self.in_order(
+            entries
+                .into_iter()
+                .flat_map(BTreeMap::values)
+                .flat_map(BTreeMap::values)
+                .flatten()
+                .copied()
+                .collect(),
+        )
     }
 
     /// Returns the ACLs that apply to every request that this one applies to, including itself.
-    pub fn covering(&self, acl: &Acl) -> Vec<&'a Acl> {
+    pub fn covering(&self, acl: &Acl) -> Vec<&Acl> {
         let entries = self.entries(acl.resource_type, &acl.resource_name, acl.pattern);
         let mut found = self.of_client(&entries, &acl.principal, &acl.host);
         found.retain(|wider| wider.applies_to_operation(acl.operation));
@@ -155,7 +117,7 @@ impl<'a> AclIndex<'a> {
     }
 
     /// Evaluates the ACLs.
-    pub fn decide(&self, question: &AclQuestion<'_>) -> AclVerdict<'a> {
+    pub fn decide(&self, question: &AclQuestion<'_>) -> AclVerdict<'_> {
         let entries = self.entries(question.resource_type, question.resource_name, PatternType::Literal);
         let found = self.of_client(&entries, question.principal, question.host);
         let first = |permission| {
@@ -171,8 +133,24 @@ impl<'a> AclIndex<'a> {
         }
     }
 
+    /// Returns true if an ACL allows an operation on some resource of a type, and no other denies it for the same
+    /// names (Kafka: `Authorizer.authorizeByResourceType`). The name in the question is ignored.
+    pub fn allows_some_resource(&self, question: &AclQuestion<'_>) -> bool {
+        let AclQuestion { principal, host, operation, resource_type, .. } = *question;
+        let decides =
+            |acl: &Acl, permission| acl.permission == permission && acl.applies_to_operation(operation);
+        let is_denied = |allowed: &Acl| {
+            let entries = self.entries(resource_type, &allowed.resource_name, allowed.pattern);
+            self.of_client(&entries, principal, host).iter().any(|acl| decides(acl, Permission::Deny))
+        };
+        let patterns = self.patterns.iter().filter(|((kind, _), _)| *kind == resource_type);
+        let entries: Vec<&Entries> = patterns.flat_map(|(_, names)| names.values()).collect();
+        let own = self.of_client(&entries, principal, host);
+        own.into_iter().any(|acl| decides(acl, Permission::Allow) && !is_denied(acl))
+    }
+
     /// Returns the entries of the patterns that match all names that this pattern matches.
-    fn entries(&self, kind: ResourceType, name: &str, pattern: PatternType) -> Vec<&Entries<'a>> {
+    fn entries(&self, kind: ResourceType, name: &str, pattern: PatternType) -> Vec<&Entries> {
         let find = |pattern, name: &str| self.patterns.get(&(kind, pattern))?.get(name);
         let mut found: Vec<_> = find(PatternType::Literal, ALL).into_iter().collect();
         if pattern == PatternType::Literal {
@@ -187,7 +165,7 @@ impl<'a> AclIndex<'a> {
     }
 
     /// Returns the ACLs among the entries that apply to this principal and host.
-    fn of_client(&self, entries: &[&Entries<'a>], principal: &str, host: &str) -> Vec<&'a Acl> {
+    fn of_client(&self, entries: &[&Entries], principal: &str, host: &str) -> Vec<&Acl> {
         let mut hosts = vec![Host::Any];
         match Host::parse(host, self.knows_subnets) {
             Host::Network(network) => {
@@ -198,16 +176,15 @@ impl<'a> AclIndex<'a> {
         }
         let mut positions = BTreeSet::new();
         for entries in entries {
-            for principal in [principal, WILDCARD_PRINCIPAL] {
-                positions.extend(hosts.iter().filter_map(|host| entries.get(&(principal, *host))).flatten());
+            for by_host in [principal, WILDCARD_PRINCIPAL].into_iter().filter_map(|name| entries.get(name)) {
+                positions.extend(hosts.iter().filter_map(|host| by_host.get(host)).flatten());
             }
         }
         self.in_order(positions)
     }
 
-    fn in_order(&self, positions: BTreeSet<usize>) -> Vec<&'a Acl> {
-        let acls = self.acls;
-        positions.into_iter().map(|position| &acls[position]).collect()
+    fn in_order(&self, positions: BTreeSet<usize>) -> Vec<&Acl> {
+        positions.into_iter().map(|position| &self.acls[position]).collect()
     }
 }
 
@@ -347,6 +324,28 @@ pub(super) mod tests {
                 covers,
                 "{wide} / {narrow}"
             );
+        }
+    }
+
+    #[test]
+    fn some_resource_is_allowed_unless_a_denial_covers_it() {
+        let question = AclQuestion {
+            principal: "User:a",
+            host: H,
+            operation: AclOperation::Write,
+            resource_type: ResourceType::Topic,
+            resource_name: "",
+        };
+        for (rules, expected) in [
+            (&["allow a write t *"][..], true),
+            (&["allow a read t *", "allow b write t *"], false),
+            (&["allow a write orders *", "deny a all ord... *"], false),
+            (&["allow a write ord... *", "deny a write ord *"], true),
+            (&["allow a write * *", "deny a write ord... *"], true),
+            (&["allow a write t *", "deny * write * *"], false),
+        ] {
+            let acls: Vec<Acl> = rules.iter().map(|rule| acl(rule)).collect();
+            assert_eq!(AclIndex::new(&acls, true).allows_some_resource(&question), expected, "{rules:?}");
         }
     }
 

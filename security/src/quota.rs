@@ -1,5 +1,5 @@
 //! Determines the quota that applies to a client: the first one in Kafka's order that has the key (KIP-13, KIP-55,
-//! KIP-546). Pure functions.
+//! KIP-546).
 //!
 //! ```text
 //! 1 user + client id           2 user + default client id           3 user
@@ -11,7 +11,27 @@
 
 use std::collections::BTreeMap;
 
-use super::quotas::{QuotaEntity, QuotaValues};
+/// Entity that a quota applies to: names by type (`user`, `client-id`, `ip`). `None` means the default for all entities
+/// without their own quota.
+#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub struct QuotaEntity(pub BTreeMap<String, Option<String>>);
+
+impl std::fmt::Display for QuotaEntity {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        for (index, (kind, name)) in self.0.iter().rev().enumerate() {
+            let separator = if index > 0 { ", " } else { "" };
+            match name {
+                Some(name) => write!(f, "{separator}{kind} \"{name}\"")?,
+                None => write!(f, "{separator}default {kind}")?,
+            }
+        }
+        Ok(())
+    }
+}
+
+/// Quota values by key: `producer_byte_rate` and `consumer_byte_rate` in bytes per second and broker,
+/// `request_percentage`, `controller_mutation_rate`, `connection_creation_rate`.
+pub type QuotaValues = BTreeMap<String, f64>;
 
 /// Quota keys for users and client ids.
 pub const CLIENT_KEYS: [&str; 4] =

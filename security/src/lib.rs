@@ -1,0 +1,7 @@
+//! Kafka's security rules that both the broker and the commands need, so that they cannot disagree.
+//!
+//! The crate is pure: it has no I/O, no clock and no source of randomness.
+
+pub mod acl;
+pub mod quota;
+mod wire_enum;
