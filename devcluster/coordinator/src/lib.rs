@@ -22,7 +22,7 @@ pub use group::config::{
 };
 pub use group::consumer::Assignor;
 pub use group::offsets::{join_offset_fetch, split_offset_fetch};
-pub use group::request::{Caller, GroupRequest, GroupResponse};
+pub use group::request::{Caller, GroupRequest, GroupResponse, HiddenTopics};
 pub use group::shard::{GroupShard, Output, TopicPartitions};
 pub use group::share::{ShareCallId, SharePartitionsOfTopic, ShareStateResults};
 pub use group::streams::{MISSING_INTERNAL_TOPICS, StreamsConfig, StreamsOverrides, topics_of};

@@ -15,6 +15,7 @@ use kr_wire::time::Now;
 use rand_chacha::ChaCha8Rng;
 use rand_chacha::rand_core::Rng;
 
+use crate::access::Authorizer;
 use crate::broker::replica::partition::PartitionKey;
 use crate::config::{NodeConfig, Settings};
 use crate::event::FlushToken;
@@ -52,6 +53,7 @@ pub(crate) struct Env {
     pub(crate) settings: Settings,
     /// Effective Kafka properties from the profile and the user.
     pub(crate) properties: BTreeMap<String, String>,
+    pub(crate) authorizer: Authorizer,
     pub(crate) disk: Arc<dyn Disk>,
     pub(crate) log_dirs: LogDirs,
     pub(crate) now: Now,
@@ -76,8 +78,10 @@ impl Env {
         rng: ChaCha8Rng,
         now: Now,
     ) -> Self {
+        let properties = config.effective_properties();
         Self {
-            properties: config.effective_properties(),
+            authorizer: Authorizer::new(&properties, false, &config.log_dir),
+            properties,
             links: Links::new(config.node_id),
             config,
             settings,
@@ -97,9 +101,9 @@ impl Env {
 
     /// Returns the cluster as this node sees it.
     pub(crate) fn view<'a>(&'a self, quorum: &'a Quorum) -> ClusterView<'a> {
-        let Self { config, settings, properties, now, .. } = self;
+        let Self { config, settings, properties, authorizer, now, .. } = self;
         let (image, controller) = (quorum.image(), quorum.leader());
-        ClusterView { image, controller, config, settings, properties, now: *now }
+        ClusterView { image, controller, config, settings, properties, authorizer, now: *now }
     }
 
     /// Requests a flush from the driver.
@@ -144,6 +148,13 @@ impl Env {
         let from = std::panic::Location::caller();
         if let Some(message) = self.log_limit.admit(from, level, message, self.now.mono) {
             self.out.push_back(Output::Log { level, message });
+        }
+    }
+
+    /// Logs the denials of the authorizer, and saves the accesses that it has learned.
+    pub(crate) fn report_access(&mut self) {
+        for line in self.authorizer.report(&*self.disk) {
+            self.log(Level::Warn, line);
         }
     }
 

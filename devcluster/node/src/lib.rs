@@ -5,6 +5,7 @@
 //! clock, sockets or threads. It accesses the disk synchronously through [`kr_log::Disk`], except for flushes, which
 //! are outputs.
 
+mod access;
 mod api;
 mod broker;
 mod config;

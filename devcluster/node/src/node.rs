@@ -114,6 +114,7 @@ impl Node {
             Event::Shutdown => self.shut_down(),
         }
         self.settle();
+        self.env.report_access();
     }
 
     /// Returns the next effect to perform.
@@ -280,6 +281,9 @@ impl Node {
     fn apply_committed(&mut self) -> bool {
         let Some(mut moved) = self.with_quorum(|quorum| quorum.apply_committed()) else { return false };
         if let Some(delta) = self.quorum.publish() {
+            if delta.acls {
+                self.env.authorizer.acls_changed();
+            }
             self.with_broker(|broker| broker.publish(&delta));
             moved = true;
         }

@@ -8,7 +8,9 @@ use kr_metadata::topic_name::CONSUMER_OFFSETS;
 use kr_wire::ids::{NodeId, PartitionId};
 use kr_wire::time::Now;
 
+use crate::access::{Access, Authorizer};
 use crate::config::{NodeConfig, Settings};
+use crate::network::request::Context;
 
 /// The cluster as one node sees it during one event.
 pub(crate) struct ClusterView<'a> {
@@ -20,6 +22,7 @@ pub(crate) struct ClusterView<'a> {
     pub(crate) settings: &'a Settings,
     /// Effective Kafka properties from the profile and the user.
     pub(crate) properties: &'a BTreeMap<String, String>,
+    pub(crate) authorizer: &'a Authorizer,
     pub(crate) now: Now,
 }
 
@@ -27,6 +30,11 @@ impl<'a> ClusterView<'a> {
     /// Returns the dynamic and static configs of this node.
     pub(crate) fn configs(&self) -> Scope<'a> {
         Scope { configs: self.image.configs(), node: self.config.node_id, static_config: self.properties }
+    }
+
+    /// Returns the rights of the sender of a request.
+    pub(crate) fn access(&self, ctx: &'a Context) -> Access<'a> {
+        self.authorizer.access(&ctx.principal, ctx.client)
     }
 
     /// Returns the partition of `__consumer_offsets` that stores a group. The topic does not have to exist yet.

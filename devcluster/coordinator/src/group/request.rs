@@ -3,6 +3,9 @@
 //! If an API request contains several groups, the broker splits it and combines the responses, because each group may
 //! belong to another partition.
 
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
 use kr_wire::error_code::ErrorCode;
 use kr_wire::messages::consumer_group_describe_response::DescribedGroup as DescribedConsumerGroup;
 use kr_wire::messages::create_topics_request::CreatableTopic;
@@ -38,7 +41,12 @@ pub struct Caller {
     pub client_host: String,
     /// Version of the request.
     pub api_version: i16,
+    /// Topics that subscriptions by regular expression must not match. `None` if ACLs do not apply to the sender.
+    pub hidden_topics: Option<HiddenTopics>,
 }
+
+/// Names of the topics that a client may not describe.
+pub type HiddenTopics = Arc<BTreeSet<Arc<str>>>;
 
 /// Request for one group, or for all groups of a partition (`List`).
 #[derive(Clone, Debug, PartialEq)]

@@ -1,6 +1,4 @@
 //! CreateAcls (30) and DeleteAcls (31) requests (KIP-140, 290).
-//!
-//! ACLs can be stored and described, but they are not enforced.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -24,8 +22,8 @@ const LITERAL: i8 = 3;
 const PREFIXED: i8 = 4;
 /// Resource types from TOPIC to USER.
 const RESOURCES: std::ops::RangeInclusive<i8> = 2..=7;
-/// Operations from ALL to DESCRIBE_TOKENS.
-const OPERATIONS: std::ops::RangeInclusive<i8> = 2..=14;
+/// Operations from ALL to TWO_PHASE_COMMIT.
+const OPERATIONS: std::ops::RangeInclusive<i8> = 2..=15;
 /// DENY and ALLOW.
 const PERMISSIONS: std::ops::RangeInclusive<i8> = 2..=3;
 /// Resource name of an ACL for all resources of a type.

@@ -1,7 +1,7 @@
 //! Path of a request through a node:
 //!
 //! ```text
-//! frame -> header -> row of the table -> decode -> serve -> handler -> Env::answer
+//! frame -> header -> row of the table -> decode -> serve -> access rules -> handler -> Env::answer
 //!                                                    ^
 //!      request in an Envelope, request of this node -'
 //! ```
@@ -20,13 +20,13 @@ use kr_wire::primitives::DecodeError;
 use super::body::Body;
 use super::handlers::{api_versions, envelope};
 use super::route::{Precheck, Route, request};
-use super::table;
 use super::unserved::{self, Unserved};
+use super::{access, table};
 use crate::controller::{Decide, not_controller};
 use crate::event::{ConnId, Listener};
 use crate::network::conns::Origin;
 use crate::network::refusals::refuse;
-use crate::network::rejected_items::{empty_response, with_rejected};
+use crate::network::rejected_items::{ResponseChanges, empty_response, with_rejected};
 use crate::network::request::{Answer, Context};
 use crate::network::responses::failed_envelope;
 use crate::node::Node;
@@ -66,9 +66,29 @@ impl Node {
         }
     }
 
-    /// Passes a request to its handler and sends the answer. `frame` has the header and body as the client encoded
+    /// Authorizes a request, passes it to its handler and sends the answer. `frame` has the header and body as the client encoded
     /// them, if the request came from a connection.
-    pub(crate) fn serve(&mut self, ctx: &Context, body: Body, frame: Option<Bytes>) {
+    pub(crate) fn serve(&mut self, ctx: &Context, mut body: Body, frame: Option<Bytes>) {
+        self.env.authorizer.prepare(&ctx.principal, self.quorum.image(), &*self.env.disk);
+        let Body::Message(request) = &mut body else { return self.route(ctx, body, frame) };
+        let rules = table::access_rules(ctx.api_key, ctx.listener);
+        match access::authorize(rules, &self.env.view(&self.quorum), ctx, request) {
+            Ok(None) => self.route(ctx, body, frame),
+            Ok(Some(changes)) => {
+                let remainder = self.register_remainder(ctx, changes);
+                self.route(&remainder, body, None);
+            }
+            Err(answer) => self.env.answer(ctx.token, answer),
+        }
+    }
+
+    /// Returns the context for the rest of a request. Its response is changed and then answers the original request.
+    fn register_remainder(&mut self, ctx: &Context, changes: ResponseChanges) -> Context {
+        let origin = Origin::Remainder { outer: ctx.token, changes: Box::new(changes) };
+        self.env.conns.register(origin, ctx.header(), ctx.sender())
+    }
+
+    fn route(&mut self, ctx: &Context, body: Body, frame: Option<Bytes>) {
         let answer = match table::route_of(ctx.api_key, ctx.listener) {
             Some(Route::Node(handle)) => handle(&mut self.env, &self.quorum, ctx, body),
             Some(Route::Broker(handle)) => {
@@ -79,7 +99,7 @@ impl Node {
                 });
                 answer.unwrap_or_else(|| Answer::HangUp("not a broker".to_owned()))
             }
-            Some(Route::Raft(convert)) => match convert(ctx, body) {
+            Some(Route::Raft(convert)) => match convert(&self.env.view(&self.quorum), ctx, body) {
                 Ok(request) => {
                     self.raft_event(kr_raft::Event::Request { id: kr_raft::RequestId(ctx.token.0), request });
                     Answer::Later
@@ -118,8 +138,9 @@ impl Node {
         } else if let Some(response) = empty_response(&request) {
             return Answer::now(with_rejected(response, rejected));
         } else {
-            let origin = Origin::Remainder { outer: ctx.token, rejected };
-            let remainder = self.env.conns.register(origin, ctx.header(), ctx.sender());
+            let client = (ctx.principal.clone(), ctx.client);
+            let remainder =
+                self.register_remainder(ctx, ResponseChanges { rejected, filters: Vec::new(), client });
             self.forward(&remainder, request, None);
         }
         Answer::Later

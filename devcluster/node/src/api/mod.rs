@@ -1,9 +1,11 @@
 //! APIs of a node. [`table`] has one row per API, [`dispatch`] is the path that every request takes, and [`handlers`]
 //! has the code that the rows name.
 
+mod access;
 mod body;
 mod dispatch;
 mod handlers;
+mod items;
 pub(crate) mod refused_clients;
 mod route;
 pub(crate) mod table;

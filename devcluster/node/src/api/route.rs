@@ -13,7 +13,7 @@
 //! | `shares(f)` | `&mut ShareDriver, ctx, R` | uses share partitions or share coordinators |
 //! | `broker(f)` | `&mut BrokerDriver, ctx, R` | uses several parts of the broker |
 //! | `node(f)` | `&mut Env, &Quorum, ctx, &R` | uses the connection or the state of the quorum |
-//! | `raft(f)` | `ctx, &RequestKind`, or `&R` for Fetch | converts the request for the raft state machine |
+//! | `raft(f)` | `ctx, &RequestKind`, or `&ClusterView, ctx, &R` for Fetch | converts the request for the raft state machine |
 //! | `controller(f)` | a method of `kr_metadata`'s `Controller` | only the active controller answers |
 //! | `forward`, `forward(f)` | `&Scope, &mut RequestKind` | sent to the active controller, after `f` removed items |
 //! | `envelope` | | contains a forwarded request |
@@ -28,6 +28,7 @@ use crate::env::Env;
 use crate::network::rejected_items::RejectedItem;
 use crate::network::request::{Answer, Context};
 use crate::quorum::Quorum;
+use crate::view::ClusterView;
 
 /// Function that removes the items of a request that must not be forwarded, and returns them.
 pub(super) type Precheck = fn(&Scope<'_>, &mut RequestKind) -> Vec<RejectedItem>;
@@ -37,7 +38,7 @@ pub(super) type Precheck = fn(&Scope<'_>, &mut RequestKind) -> Vec<RejectedItem>
 pub(super) enum Route {
     Node(fn(&mut Env, &Quorum, &Context, Body) -> Answer),
     Broker(fn(&mut BrokerDriver<'_>, &Context, Body) -> Answer),
-    Raft(fn(&Context, Body) -> Result<kr_raft::Request, Answer>),
+    Raft(fn(&ClusterView<'_>, &Context, Body) -> Result<kr_raft::Request, Answer>),
     Controller(Decide),
     Forward(Option<Precheck>),
     Envelope,
@@ -78,8 +79,8 @@ macro_rules! route {
     ($api:ident, broker, $f:path) => {
         Some(Route::Broker(|driver, ctx, body| $f(driver, ctx, request!($api, body))))
     };
-    (Fetch, raft, $f:path) => { Some(Route::Raft(|ctx, body| $f(ctx, &request!(Fetch, body)))) };
-    ($api:ident, raft, $f:path) => { Some(Route::Raft(|ctx, body| $f(ctx, &body.into_message()))) };
+    (Fetch, raft, $f:path) => { Some(Route::Raft(|view, ctx, body| $f(view, ctx, &request!(Fetch, body)))) };
+    ($api:ident, raft, $f:path) => { Some(Route::Raft(|_, ctx, body| $f(ctx, &body.into_message()))) };
     ($api:ident, controller, $f:path) => {
         Some(Route::Controller(|controller, request, call| {
             let Outcome { records, response, atomic } = $f(controller, request!(@ request, RequestKind::$api), call);

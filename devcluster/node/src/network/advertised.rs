@@ -1,4 +1,4 @@
-//! Addresses and permitted operations in responses to clients.
+//! Addresses in responses to clients.
 //!
 //! Clients that connected to 127.0.0.1 or ::1 receive that address again. All others receive the configured advertised
 //! address, or the address that they connected to, because `localhost` would not work from a container.
@@ -14,12 +14,6 @@ use kr_wire::topic_ref::TopicRef;
 use super::request::Context;
 use crate::event::{BROKER_LISTENER, EXTERNAL_LISTENER};
 use crate::view::ClusterView;
-
-/// All operations on a cluster, as bits of `AclOperation`. There is no authorizer, so all are allowed (KIP-430).
-pub(crate) const CLUSTER_OPERATIONS: i32 = 1 << 5 | 1 << 7 | 1 << 8 | 1 << 9 | 1 << 10 | 1 << 11 | 1 << 12;
-/// All operations on a topic, as bits of `AclOperation`.
-pub(crate) const TOPIC_OPERATIONS: i32 =
-    1 << 3 | 1 << 4 | 1 << 5 | 1 << 6 | 1 << 7 | 1 << 8 | 1 << 10 | 1 << 11;
 
 /// Node with the address that a client should use.
 #[derive(Clone, Debug, PartialEq, Eq)]

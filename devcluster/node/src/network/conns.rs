@@ -13,7 +13,7 @@ use kr_wire::header::RequestHeader;
 use kr_wire::ids::NodeId;
 
 use super::principal::Principal;
-use super::rejected_items::RejectedItem;
+use super::rejected_items::ResponseChanges;
 use super::request::{Context, Sender};
 use crate::event::{ConnId, Listener};
 use crate::output::Output;
@@ -23,15 +23,14 @@ use crate::output::Output;
 pub(crate) struct Token(pub(crate) u64);
 
 /// Source of a request, which determines the recipient of the response.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug)]
 pub(crate) enum Origin {
     /// Connection. `position` is the index of the request on this connection, starting at 0.
     Conn { conn: ConnId, position: u64 },
     /// Request inside an Envelope. The response is wrapped in the response to the outer request.
     Envelope { outer: Token },
-    /// Remainder of a request after this broker rejected some of its resources. Their results are added to the
-    /// response.
-    Remainder { outer: Token, rejected: Vec<RejectedItem> },
+    /// Remainder of a request after some of its items were rejected, or a request whose response is filtered.
+    Remainder { outer: Token, changes: Box<ResponseChanges> },
     /// This node itself, because it is both broker and active controller.
     Local { call: crate::network::links::CallTag },
 }

@@ -4,6 +4,7 @@ pub(crate) mod advertised;
 pub(crate) mod calls;
 pub(crate) mod conns;
 pub(crate) mod forward;
+pub(crate) mod item_refusals;
 pub(crate) mod links;
 pub(crate) mod principal;
 pub(crate) mod refusals;

@@ -11,7 +11,6 @@ use kr_wire::messages::EnvelopeResponse;
 use super::conns::{Origin, Pending, Token};
 use super::links::{CallReply, CallTag, Ended};
 use super::refusals;
-use super::rejected_items::with_rejected;
 use super::request::Answer;
 use crate::env::{Env, LocalEvent};
 use crate::event::ConnId;
@@ -43,8 +42,8 @@ impl Env {
         let Pending { origin, api_key, api_version, correlation_id } = pending;
         let origin = match origin {
             Origin::Local { call } => return self.local_reply(call, response),
-            Origin::Remainder { outer, rejected } => {
-                return self.respond(outer, with_rejected(response, rejected));
+            Origin::Remainder { outer, changes } => {
+                return self.respond(outer, changes.apply(&self.authorizer, response));
             }
             origin => origin,
         };

@@ -1,6 +1,7 @@
 //! Tests of responses to clients, through the public interface of a node: all supported versions, and values that tools
 //! depend on.
 
+mod access;
 mod compaction;
 mod consumer_groups;
 mod dead_letters;

@@ -493,7 +493,15 @@ fn advertised(solo: &mut Solo, listener: Listener) -> Vec<(i16, i16, i16)> {
 
 #[test]
 fn every_advertised_version_is_answered() {
-    let mut solo = prepared();
+    send_every_version(prepared());
+}
+
+#[test]
+fn every_advertised_version_is_answered_when_it_is_denied() {
+    send_every_version(Solo::start(&[crate::access::STANDARD]));
+}
+
+fn send_every_version(mut solo: Solo) {
     for listener in [Listener::Broker, Listener::Controller] {
         let mut answered = 0;
         for (key, min, max) in advertised(&mut solo, listener) {

@@ -130,7 +130,7 @@ impl GroupShard {
         let before = Before { member, assignor };
         let mut member = before.member.clone();
         update(&mut member, request, subscription, caller);
-        let subscription_changed = draft.subscribe(&member, &before, context)?;
+        let subscription_changed = draft.subscribe(&member, &before, caller, context)?;
         let is_last = holder.is_some_and(|holder| !holder.is_classic());
         if !(is_last && self.can_downgrade_without(&draft.group, &[])) {
             draft.update_target(context);

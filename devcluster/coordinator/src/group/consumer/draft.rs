@@ -16,6 +16,7 @@ use super::{Consumer, ConsumerGroup, ConsumerMember, regex};
 use crate::group::cluster_metadata::ClusterMetadata;
 use crate::group::config::ConsumerSettings;
 use crate::group::modern::{self, Refusal, STATIC_MEMBER_LEFT, group_key};
+use crate::group::request::Caller;
 
 /// Time, configs and topics that the rules of a group depend on.
 pub(crate) type GroupContext = modern::GroupContext<ConsumerSettings>;
@@ -62,8 +63,8 @@ impl Draft {
 
     /// Updates the group for changed subscriptions and topics. The group epoch increases if they changed or if
     /// `must_bump` is set.
-    pub(super) fn update_subscriptions(&mut self, must_bump: bool, context: &GroupContext) {
-        let regexes_changed = self.resolve_regexes(context);
+    pub(super) fn update_subscriptions(&mut self, must_bump: bool, caller: &Caller, context: &GroupContext) {
+        let regexes_changed = self.resolve_regexes(caller, context);
         let hash = metadata_hash(&self.group.subscribed_topics(), &context.cluster);
         if must_bump || regexes_changed || hash != self.group.protocol_state.metadata_hash {
             self.bump_epoch(hash);
@@ -94,12 +95,15 @@ impl Draft {
     /// of a member may have changed.
     ///
     /// Kafka does this in the background, at most once every ten seconds.
-    fn resolve_regexes(&mut self, context: &GroupContext) -> bool {
+    fn resolve_regexes(&mut self, caller: &Caller, context: &GroupContext) -> bool {
         self.delete_unused_regexes();
         let group = Arc::clone(&self.group);
         let mut changed = false;
         for pattern in group.subscribed_regexes() {
-            let topics = regex::matching_topics(pattern, &context.cluster);
+            let mut topics = regex::matching_topics(pattern, &context.cluster);
+            if let Some(hidden) = &caller.hidden_topics {
+                topics.retain(|topic| !hidden.contains(topic.as_str()));
+            }
             if group.protocol_state.regexes.get(pattern).is_some_and(|resolved| resolved.topics == topics) {
                 continue;
             }

@@ -43,7 +43,7 @@ pub(super) fn heartbeat(
     let before = Before { member, assignor };
     let mut member = before.member.clone();
     update(&mut member, request, caller);
-    let subscription_changed = draft.subscribe(&member, &before, context)?;
+    let subscription_changed = draft.subscribe(&member, &before, caller, context)?;
     draft.update_target(context);
     draft.reconcile(member_id, subscription_changed, owned.as_ref(), &context.cluster)?;
 
@@ -111,6 +111,7 @@ impl Draft {
         &mut self,
         member: &ConsumerMember,
         before: &Before,
+        caller: &Caller,
         context: &GroupContext,
     ) -> Result<bool, Refusal> {
         let subscription = |member: &ConsumerMember| {
@@ -131,7 +132,7 @@ impl Draft {
         let topics_may_differ =
             self.group.protocol_state.compared_metadata != Some(context.cluster.version());
         if subscription_changed || assignor_changed || topics_may_differ {
-            self.update_subscriptions(subscription_changed || assignor_changed, context);
+            self.update_subscriptions(subscription_changed || assignor_changed, caller, context);
         }
         Ok(subscription_changed)
     }

@@ -85,7 +85,12 @@ impl Rig {
     fn send_as(&mut self, request: GroupRequest, api_version: i16) -> Token {
         let token = Token(self.tokens);
         self.tokens += 1;
-        let caller = Caller { client_id: "client".into(), client_host: "/127.0.0.1".into(), api_version };
+        let caller = Caller {
+            client_id: "client".into(),
+            client_host: "/127.0.0.1".into(),
+            api_version,
+            hidden_topics: None,
+        };
         self.shard.handle(request, caller, token, self.now);
         self.drain();
         token

@@ -70,9 +70,9 @@ const fn throttle(name: &'static str, doc: &'static str) -> Key {
 /// Keys that Kafka accepts at startup but does not describe: internal ones, and those of its standard authorizer.
 #[rustfmt::skip]
 pub static UNDESCRIBED_BROKER_KEYS: [Key; 4] = [
-    inert("allow.everyone.if.no.acl.found", Kind::Boolean, Some("false"), Update::ReadOnly, "Allows everyone to use a resource that has no ACLs."),
+    key("allow.everyone.if.no.acl.found", Kind::Boolean, Some("false"), Update::ReadOnly, "Allows everyone to use a resource that has no ACLs."),
     ruled(key("producer.id.expiration.check.interval.ms", Kind::Int, Some("600000"), Update::ReadOnly, "Interval between checks for expired producer ids."), Rule::AtLeast(1)),
-    inert("super.users", Kind::String, None, Update::ReadOnly, "Principals that may do everything, separated by semicolons."),
+    key("super.users", Kind::String, None, Update::ReadOnly, "Principals that may do everything, separated by semicolons."),
     ruled(key("unclean.leader.election.interval.ms", Kind::Long, Some("300000"), Update::ReadOnly, "Interval between unclean elections for topics that allow them."), Rule::AtLeast(1)),
 ];
 

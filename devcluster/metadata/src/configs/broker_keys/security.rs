@@ -2,13 +2,13 @@
 //!
 //! Names, types and defaults are those of a Kafka 4.4 broker.
 
-use super::{inert, ruled};
+use super::{inert, key, ruled};
 use crate::configs::key::{Key, Kind, Rule, Update};
 
 /// Table of keys, sorted by name. Each row is on one line, regardless of its length.
 #[rustfmt::skip]
 pub(super) const KEYS: &[Key] = &[
-    inert("authorizer.class.name", Kind::String, Some(""), Update::ReadOnly, "Authorizer class; without one, everything is allowed."),
+    key("authorizer.class.name", Kind::String, Some(""), Update::ReadOnly, "Authorizer class; without one, everything is allowed."),
     inert("client.quota.callback.class", Kind::Class, None, Update::ReadOnly, "Class that selects the quota of a client."),
     inert("connections.max.reauth.ms", Kind::Long, Some("0"), Update::ReadOnly, "Time after which a SASL connection must authenticate again; 0 disables this."),
     inert("delegation.token.expiry.check.interval.ms", Kind::Long, Some("3600000"), Update::ReadOnly, "Interval between checks for expired delegation tokens."),

@@ -8,41 +8,40 @@
 
 use kr_metadata::configs::{Scope, validate_broker_change};
 use kr_metadata::image::ResourceType;
-use kr_wire::message::{RequestKind, StrBytes};
+use kr_wire::error_code::ErrorCode;
+use kr_wire::message::RequestKind;
 use kr_wire::messages::incremental_alter_configs_request::AlterableConfig;
 
-use crate::network::rejected_items::RejectedItem;
+use crate::network::rejected_items::{RejectedItem, Rejection, split};
 
 /// `OpType` of IncrementalAlterConfigs that replaces the value.
 const SET: i8 = 0;
 
 /// Removes and returns the resources that must not be forwarded. `scope` contains the configs as seen by this broker.
 pub(crate) fn take_refused(scope: &Scope<'_>, request: &mut RequestKind) -> Vec<RejectedItem> {
-    let mut refused = Vec::new();
-    let mut position = 0;
-    let mut keeps = |resource_type, name: &StrBytes, verdict: Result<(), String>| {
-        if let Err(message) = &verdict {
-            let (name, message) = (name.clone(), StrBytes::from_string(message.clone()));
-            refused.push(RejectedItem { position, resource_type, name, message });
-        }
-        position += 1;
-        verdict.is_ok()
-    };
+    let invalid = |message| Rejection { code: ErrorCode::INVALID_REQUEST, message };
     match request {
-        RequestKind::AlterConfigs(request) => request.resources.retain(|r| {
-            let changes = r.configs.iter().map(|c| (c.name.as_str(), c.value.as_deref()));
-            keeps(r.resource_type, &r.resource_name, check(scope, r.resource_type, &r.resource_name, changes))
-        }),
-        RequestKind::IncrementalAlterConfigs(request) => request.resources.retain(|r| {
-            // Only the controller knows the result of appending or subtracting values.
-            let value = |c: &AlterableConfig| c.config_operation == SET;
-            let changes =
-                r.configs.iter().map(|c| (c.name.as_str(), c.value.as_deref().filter(|_| value(c))));
-            keeps(r.resource_type, &r.resource_name, check(scope, r.resource_type, &r.resource_name, changes))
-        }),
-        _ => {}
+        RequestKind::AlterConfigs(request) => split(
+            request,
+            |request| &mut request.resources,
+            |r| {
+                let changes = r.configs.iter().map(|c| (c.name.as_str(), c.value.as_deref()));
+                check(scope, r.resource_type, &r.resource_name, changes).map_err(invalid)
+            },
+        ),
+        RequestKind::IncrementalAlterConfigs(request) => split(
+            request,
+            |request| &mut request.resources,
+            |r| {
+                // Only the controller knows the result of appending or subtracting values.
+                let value = |c: &AlterableConfig| c.config_operation == SET;
+                let changes =
+                    r.configs.iter().map(|c| (c.name.as_str(), c.value.as_deref().filter(|_| value(c))));
+                check(scope, r.resource_type, &r.resource_name, changes).map_err(invalid)
+            },
+        ),
+        _ => Vec::new(),
     }
-    refused
 }
 
 /// Checks the changes of one resource: the names of configs with their new values.
@@ -71,9 +70,8 @@ mod tests {
     use std::collections::BTreeMap;
 
     use kr_metadata::image::Configs;
-    use kr_wire::error_code::ErrorCode;
     use kr_wire::ids::NodeId;
-    use kr_wire::message::ResponseKind;
+    use kr_wire::message::{ResponseKind, StrBytes};
     use kr_wire::messages::incremental_alter_configs_request::AlterConfigsResource;
     use kr_wire::messages::incremental_alter_configs_response::AlterConfigsResourceResponse as IncrementalResult;
     use kr_wire::messages::{IncrementalAlterConfigsRequest, IncrementalAlterConfigsResponse};

@@ -4,7 +4,7 @@
 //! behaviours: -1 is the high watermark; compacted and internal topics are rejected; the response is sent when the low
 //! watermark reaches the requested offset, or with REQUEST_TIMED_OUT
 //! kips: 107
-//! left out: authorization
+//! left out: nothing
 
 use std::time::Duration;
 

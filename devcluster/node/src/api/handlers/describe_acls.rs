@@ -3,7 +3,7 @@
 //! versions: 1-3
 //! behaviours: filters by each part of an ACL, and by all patterns that cover a name
 //! kips: 50, 140, 290
-//! left out: an authorizer: nothing checks permissions
+//! left out: nothing
 
 use std::collections::BTreeMap;
 

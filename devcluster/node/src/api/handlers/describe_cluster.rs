@@ -4,7 +4,7 @@
 //! behaviours: endpoint types; fenced brokers on request (v2); nodes have the address that the client connected to,
 //! unless the cluster advertises another
 //! kips: 430, 700, 919, 1073
-//! left out: authorization (every operation is allowed)
+//! left out: nothing
 
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::NodeId;
@@ -13,7 +13,7 @@ use kr_wire::messages::describe_cluster_response::DescribeClusterBroker;
 use kr_wire::messages::{BrokerId, DescribeClusterRequest, DescribeClusterResponse};
 
 use crate::event::{CONTROLLER_LISTENER, Listener};
-use crate::network::advertised::{self, Advertised, CLUSTER_OPERATIONS};
+use crate::network::advertised::{self, Advertised};
 use crate::network::request::{Answer, Context};
 use crate::view::ClusterView;
 
@@ -51,7 +51,7 @@ pub(crate) fn handle(view: &ClusterView<'_>, ctx: &Context, request: &DescribeCl
         .with_controller_id(BrokerId(NodeId::to_wire(controller)))
         .with_brokers(brokers.collect());
     if request.include_cluster_authorized_operations {
-        response.cluster_authorized_operations = CLUSTER_OPERATIONS;
+        response.cluster_authorized_operations = view.access(ctx).cluster_operations();
     }
     Answer::now(ResponseKind::DescribeCluster(response))
 }

@@ -4,7 +4,7 @@
 //! behaviours: values with source, synonyms and documentation; a node returns its own configs and the cluster-wide
 //! defaults
 //! kips: 133, 226, 524, 569, 714, 848
-//! left out: loggers (a node has no log levels per class), authorization
+//! left out: loggers (a node has no log levels per class)
 
 use kr_metadata::configs::DescribeOptions;
 use kr_metadata::image::ResourceType;

@@ -4,7 +4,7 @@
 //! behaviours: all hosted partitions or the requested ones, and the copies of partitions that are being moved;
 //! KAFKA_STORAGE_ERROR for a failed directory; total and free space of the file system (v4)
 //! kips: 113, 827
-//! left out: cordoned directories (KIP-1066, always false); authorization
+//! left out: cordoned directories (KIP-1066, always false)
 
 use std::collections::{BTreeMap, BTreeSet};
 

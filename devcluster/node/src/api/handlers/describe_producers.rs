@@ -3,7 +3,7 @@
 //! versions: 0
 //! behaviours: epoch, last sequence and last timestamp of each producer, and the start offset of its open transaction
 //! kips: 664
-//! left out: authorization
+//! left out: nothing
 
 use kr_wire::ids::Offset;
 use kr_wire::message::ResponseKind;

@@ -4,7 +4,7 @@
 //! behaviours: only the leader of the quorum answers; only partition 0 of `__cluster_metadata` exists; listeners of
 //! the voters and directory ids of the observers (v2); the voters of a static quorum have no directory ids
 //! kips: 595, 836, 853
-//! left out: authorization
+//! left out: nothing
 
 use kr_raft::{QuorumView, Raft, ReplicaView};
 use kr_wire::error_code::ErrorCode;

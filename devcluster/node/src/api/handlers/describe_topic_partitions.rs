@@ -4,10 +4,11 @@
 //! behaviours: requested or all topics, ordered by name; at most `max.request.partition.size.limit` partitions per
 //! response, with a cursor for the next page
 //! kips: 966
-//! left out: authorization (every operation is allowed)
+//! left out: nothing
 
 use kr_metadata::image::{Image, Partition, Topic};
 use kr_metadata::topic_name;
+use kr_security::acl::{AclOperation, ResourceType};
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::{NodeId, PartitionId};
 use kr_wire::message::{ResponseKind, StrBytes};
@@ -20,20 +21,33 @@ use kr_wire::messages::{
 };
 
 use super::metadata::{broker_ids, offline_replicas, reachable_leader, topic_name_of};
-use crate::network::advertised::TOPIC_OPERATIONS;
 use crate::network::request::{Answer, Context};
 use crate::view::ClusterView;
 
 /// Handles DescribeTopicPartitions.
 pub(crate) fn handle(
     view: &ClusterView<'_>,
-    _: &Context,
+    ctx: &Context,
     request: &DescribeTopicPartitionsRequest,
 ) -> Answer {
     let limit = view.configs().broker_i64("max.request.partition.size.limit");
     let limit = limit.min(i64::from(request.response_partition_limit)).max(1);
     let limit = usize::try_from(limit).unwrap_or(1);
-    let response = describe(view.image, request, limit);
+    let access = view.access(ctx);
+    let mut denied = Vec::new();
+    let is_visible = |name: &str| {
+        if request.topics.is_empty() {
+            return access.lists(ResourceType::Topic, name);
+        }
+        let allowed = access.require(AclOperation::Describe, ResourceType::Topic, name);
+        allowed.map_err(|code| denied.push(failed(TopicName(name.to_owned().into()), code))).is_ok()
+    };
+    let mut response = describe(view.image, request, limit, is_visible);
+    for topic in &mut response.topics {
+        let name = topic.name.as_ref().map_or("", |name| name.as_str());
+        topic.topic_authorized_operations = access.operations(ResourceType::Topic, name);
+    }
+    response.topics.extend(denied.into_iter().map(|topic| topic.with_is_internal(false)));
     Answer::now(ResponseKind::DescribeTopicPartitions(response))
 }
 
@@ -42,6 +56,7 @@ fn describe(
     image: &Image,
     request: &DescribeTopicPartitionsRequest,
     limit: usize,
+    mut is_visible: impl FnMut(&str) -> bool,
 ) -> DescribeTopicPartitionsResponse {
     let (from, first) = match &request.cursor {
         Some(cursor) => (cursor.topic_name.as_str(), cursor.partition_index),
@@ -52,7 +67,8 @@ fn describe(
         let refused = request.topics.iter().map(|t| failed(t.name.clone(), ErrorCode::INVALID_REQUEST));
         return response.with_topics(refused.collect());
     }
-    let names = names(image, request, from);
+    let mut names = names(image, request, from);
+    names.retain(|name| is_visible(name));
     let mut topics = Vec::new();
     let mut left = limit;
     for name in names {
@@ -108,7 +124,6 @@ fn answer(topic: &Topic, partitions: Vec<PartitionAnswer>) -> TopicAnswer {
         .with_topic_id(topic.id.0)
         .with_is_internal(topic_name::is_internal(&topic.name))
         .with_partitions(partitions)
-        .with_topic_authorized_operations(TOPIC_OPERATIONS)
 }
 
 fn partition(image: &Image, index: PartitionId, partition: &Partition) -> PartitionAnswer {
@@ -169,7 +184,7 @@ mod tests {
         request: &DescribeTopicPartitionsRequest,
         limit: usize,
     ) -> (Vec<String>, Option<(String, i32)>) {
-        let response = describe(image, request, limit);
+        let response = describe(image, request, limit, |_| true);
         let topics = response.topics.iter().map(|t| {
             let indexes: Vec<String> = t.partitions.iter().map(|p| p.partition_index.to_string()).collect();
             let name = t.name.as_ref().expect("named").as_str();

@@ -8,11 +8,13 @@
 //! left out: quotas (no throttling)
 
 use kr_log::Piece;
+use kr_security::acl::AclOperation;
+use kr_wire::error_code::ErrorCode;
 use kr_wire::fetch::{FetchRequest, FetchResponse};
 
 use crate::broker::replica::Replicas;
 use crate::broker::replica::fetch::{complete_fetch, follower_progress};
-use crate::broker::replica::fetch_waits::FetchWait;
+use crate::broker::replica::fetch_waits::{FetchWait, Target};
 use crate::network::request::{Answer, Context};
 use crate::view::ClusterView;
 
@@ -33,11 +35,17 @@ pub(crate) fn handle(
     };
     let max_wait = std::time::Duration::from_millis(u64::try_from(request.max_wait_ms).unwrap_or(0));
     let max_bytes = request.max_bytes.min(view.settings.fetch_max_bytes);
-    let targets = plan
-        .partitions
-        .into_iter()
-        .map(|(topic, asked)| replicas.fetch_target(view.image, topic, asked))
-        .collect();
+    let access = view.access(ctx);
+    let as_follower = request.replica.filter(|replica| replica.id.0 >= 0).map(|_| access.require_broker());
+    let target = |(topic, asked)| {
+        let allowed = match as_follower {
+            Some(allowed) => allowed.map_err(|_| ErrorCode::TOPIC_AUTHORIZATION_FAILED),
+            None => access.require_on_topic(AclOperation::Read, &topic, view.image),
+        };
+        let target = replicas.fetch_target(view.image, topic, asked);
+        Target { found: allowed.and(target.found), ..target }
+    };
+    let targets = plan.partitions.into_iter().map(target).collect();
     let wait = FetchWait {
         deadline: now.mono + max_wait,
         version: ctx.version,

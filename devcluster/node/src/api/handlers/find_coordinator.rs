@@ -5,7 +5,7 @@
 //! topic is created if it does not exist; several keys per request (v4); COORDINATOR_NOT_AVAILABLE while the topic or its
 //! leader is missing
 //! kips: 98, 699, 890, 932
-//! left out: authorization
+//! left out: nothing
 
 use kr_metadata::topic_name::{CONSUMER_OFFSETS, SHARE_GROUP_STATE, TRANSACTION_STATE};
 use kr_wire::error_code::ErrorCode;

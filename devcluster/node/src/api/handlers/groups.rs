@@ -6,7 +6,7 @@
 //! behaviours: requests for several groups are split by coordinator, and the responses are merged; offsets of unknown
 //! topics are rejected individually; the consumer protocol is rejected while `group.version` is 0
 //! kips: 62, 98, 134, 345, 394, 447, 496, 518, 709, 800, 814, 848, 1082, 1099
-//! left out: authorization
+//! left out: nothing
 
 use kr_coordinator::{GroupRequest, split_offset_fetch};
 use kr_metadata::features::GROUP_VERSION;

@@ -5,12 +5,13 @@
 //! cluster advertises another; fenced brokers are omitted; unknown topics are created if broker and client allow it;
 //! the reported controller is a broker that forwards requests
 //! kips: 4, 36, 112 (offline replicas), 430, 516, 526, 590, 700, 899
-//! left out: authorization (every operation is allowed)
+//! left out: nothing
 
 use std::collections::BTreeSet;
 
 use kr_metadata::image::{Image, Partition, Topic};
 use kr_metadata::topic_name;
+use kr_security::acl::{AclOperation, ResourceType};
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::{NodeId, PartitionId, TopicId};
 use kr_wire::message::{ResponseKind, StrBytes};
@@ -20,9 +21,10 @@ use kr_wire::messages::metadata_response::{
 };
 use kr_wire::messages::{BrokerId, MetadataRequest, MetadataResponse, TopicName};
 
+use crate::access::Access;
 use crate::broker::auto_create::AutoCreate;
 use crate::event::BROKER_LISTENER;
-use crate::network::advertised::{self, CLUSTER_OPERATIONS, TOPIC_OPERATIONS};
+use crate::network::advertised;
 use crate::network::request::{Answer, Context};
 use crate::view::ClusterView;
 
@@ -44,26 +46,31 @@ pub(crate) fn handle(
         Ok(asked) => asked,
         Err(code) => return Answer::now(refused(request, ctx.version, code)),
     };
-    let mut topics = Vec::new();
-    match asked {
-        Asked::All => topics.extend(view.image.topics_by_name().map(|t| describe_topic(view.image, t, ctx))),
-        Asked::Ids(ids) => topics.extend(ids.into_iter().map(|id| match view.image.topic(id) {
-            Some(topic) => describe_topic(view.image, topic, ctx),
-            None => failed(ErrorCode::UNKNOWN_TOPIC_ID).with_topic_id(id.0).with_name(None),
-        })),
-        Asked::Names(names) => {
-            for name in names {
-                let answer = match view.image.topic_by_name(&name) {
-                    Some(topic) => describe_topic(view.image, topic, ctx),
-                    None => unknown_topic(view, auto_create, &name, request.allow_auto_topic_creation),
-                };
-                topics.push(answer);
-            }
+    let access = view.access(ctx);
+    let mut topics: Vec<_> = match asked {
+        Asked::All => {
+            let listed =
+                view.image.topics_by_name().filter(|topic| access.lists(ResourceType::Topic, &topic.name));
+            listed.map(|topic| describe_topic(view.image, topic, ctx)).collect()
         }
-    }
+        Asked::Ids(ids) => ids.into_iter().map(|id| topic_by_id(view, &access, id, ctx)).collect(),
+        Asked::Names(names) => {
+            let mut auto_create = Some(auto_create).filter(|_| request.allow_auto_topic_creation);
+            let named = |name: String| match view.image.topic_by_name(&name) {
+                _ if !access.allows(AclOperation::Describe, ResourceType::Topic, &name) => {
+                    failed(ErrorCode::TOPIC_AUTHORIZATION_FAILED).with_name(Some(TopicName(name.into())))
+                }
+                Some(topic) => describe_topic(view.image, topic, ctx),
+                None => unknown_topic(view, &access, auto_create.as_deref_mut(), &name),
+            };
+            names.into_iter().map(named).collect()
+        }
+    };
     if request.include_topic_authorized_operations {
-        for topic in &mut topics {
-            topic.topic_authorized_operations = TOPIC_OPERATIONS;
+        for topic in topics.iter_mut().filter(|t| t.error_code != ErrorCode::TOPIC_AUTHORIZATION_FAILED.0) {
+            if let Some(name) = &topic.name {
+                topic.topic_authorized_operations = access.operations(ResourceType::Topic, name);
+            }
         }
     }
     let mut response = MetadataResponse::default()
@@ -72,7 +79,7 @@ pub(crate) fn handle(
         .with_controller_id(BrokerId(NodeId::to_wire(advertised::controller_for_clients(view))))
         .with_topics(topics);
     if request.include_cluster_authorized_operations {
-        response.cluster_authorized_operations = CLUSTER_OPERATIONS;
+        response.cluster_authorized_operations = access.cluster_operations();
     }
     Answer::now(ResponseKind::Metadata(response))
 }
@@ -149,20 +156,38 @@ fn describe_topic(image: &Image, topic: &Topic, ctx: &Context) -> MetadataRespon
         .with_partitions(partitions)
 }
 
-/// Builds the result for an unknown topic. Starts to create it if that is allowed.
+/// Describes a topic that is requested by id. Its name is hidden from a sender who may not describe it.
+fn topic_by_id(
+    view: &ClusterView<'_>,
+    access: &Access<'_>,
+    id: TopicId,
+    ctx: &Context,
+) -> MetadataResponseTopic {
+    let code = match view.image.topic(id) {
+        Some(topic) if access.allows(AclOperation::Describe, ResourceType::Topic, &topic.name) => {
+            return describe_topic(view.image, topic, ctx);
+        }
+        Some(_) => ErrorCode::TOPIC_AUTHORIZATION_FAILED,
+        None => ErrorCode::UNKNOWN_TOPIC_ID,
+    };
+    failed(code).with_topic_id(id.0).with_name(None)
+}
+
+/// Builds the result for an unknown topic. Starts to create it if the client has asked for that with `auto_create`.
 fn unknown_topic(
     view: &ClusterView<'_>,
-    auto_create: &mut AutoCreate,
+    access: &Access<'_>,
+    auto_create: Option<&mut AutoCreate>,
     name: &str,
-    client_allows: bool,
 ) -> MetadataResponseTopic {
-    let code = if topic_name::check(name).is_err() {
-        ErrorCode::INVALID_TOPIC_EXCEPTION
-    } else {
-        if client_allows && view.settings.auto_create_topics {
+    let code = match auto_create.filter(|_| view.settings.auto_create_topics) {
+        Some(_) if !access.allows_creating(name) => ErrorCode::TOPIC_AUTHORIZATION_FAILED,
+        _ if topic_name::check(name).is_err() => ErrorCode::INVALID_TOPIC_EXCEPTION,
+        Some(auto_create) => {
             auto_create.want(name, view.now.mono);
+            ErrorCode::UNKNOWN_TOPIC_OR_PARTITION
         }
-        ErrorCode::UNKNOWN_TOPIC_OR_PARTITION
+        None => ErrorCode::UNKNOWN_TOPIC_OR_PARTITION,
     };
     failed(code)
         .with_name(Some(TopicName(StrBytes::from_string(name.to_owned()))))

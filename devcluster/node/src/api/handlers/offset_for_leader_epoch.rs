@@ -4,7 +4,7 @@
 //! behaviours: the requested epoch, or the largest one below it, with its end offset; -1 for unknown epochs; while a
 //! partition has no leader, every replica answers requests of nodes, so that the controller can compare the logs
 //! kips: 101, 279, 320, 966
-//! left out: authorization
+//! left out: nothing
 
 use kr_log::Log;
 use kr_wire::error_code::ErrorCode;

@@ -10,14 +10,16 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use kr_coordinator::Producer;
 use kr_metadata::image::Image;
+use kr_security::acl::AclOperation;
 use kr_wire::batch::BatchHeader;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::produce::ProduceRequest;
 
+use crate::access::Access;
 use crate::broker::driver::BrokerDriver;
 use crate::broker::replica::Replicas;
 use crate::broker::replica::partition::PartitionKey;
-use crate::broker::replica::produce::{FIRST_IMPLICIT, append};
+use crate::broker::replica::produce::{FIRST_IMPLICIT, allows_transaction, append};
 use crate::broker::replica::verified::RefusedPartitions;
 use crate::broker::txn::writes::{TxnClient, TxnWrite, Work};
 use crate::network::request::{Answer, Context};
@@ -31,7 +33,7 @@ pub(crate) fn handle(driver: &mut BrokerDriver<'_>, ctx: &Context, request: Prod
     let Some(transactional_id) = request.transactional_id.as_ref().map(ToString::to_string) else {
         return append(view, replicas, ctx, &request, &RefusedPartitions::new());
     };
-    let (producers, partitions) = transactional_batches(view.image, replicas, &request);
+    let (producers, partitions) = transactional_batches(view.image, &view.access(ctx), replicas, &request);
     match producers.first().copied() {
         Some(producer) if producers.len() == 1 => {
             let (ctx, client, work) = (ctx.clone(), client(ctx.version), Work::Produce(request));
@@ -55,14 +57,20 @@ fn client(version: i16) -> TxnClient {
 }
 
 /// Returns the producers of the transactional batches in a request, and their partitions with the first sequence
-/// numbers.
+/// numbers. Denied batches are left out, so that their partitions are not added to the transaction.
 fn transactional_batches(
     image: &Image,
+    access: &Access<'_>,
     replicas: &Replicas,
     request: &ProduceRequest,
 ) -> (BTreeSet<Producer>, BTreeMap<PartitionKey, i32>) {
     let (mut producers, mut partitions) = (BTreeSet::new(), BTreeMap::new());
-    let all = request.topics.iter().flat_map(|t| t.partitions.iter().map(|p| (&t.topic, p)));
+    if !allows_transaction(access, request) {
+        return (producers, partitions);
+    }
+    let topics = request.topics.iter();
+    let allowed = topics.filter(|t| access.require_on_topic(AclOperation::Write, &t.topic, image).is_ok());
+    let all = allowed.flat_map(|t| t.partitions.iter().map(|p| (&t.topic, p)));
     for (topic, partition) in all {
         let header = partition.records.as_ref().and_then(|records| BatchHeader::parse(records).ok());
         let header = header.filter(|header| header.attributes.is_transactional());

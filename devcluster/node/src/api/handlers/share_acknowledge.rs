@@ -4,7 +4,7 @@
 //! behaviours: the response is sent when the share coordinator has saved the acknowledgements; renewal of locks (v2);
 //! epoch -1 ends the share session and releases all records of the member
 //! kips: 932, 1222
-//! left out: authorization
+//! left out: nothing
 
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::{PartitionId, TopicId};

@@ -7,17 +7,19 @@
 //! in smaller parts; isolation level, start offset, lock duration and delivery limit are configs of the group; records
 //! that a member rejects or that were delivered too often are copied to the dead-letter topic of the group
 //! kips: 932, 1191, 1206, 1222
-//! left out: authorization, quotas
+//! left out: quotas
 
 use std::sync::Arc;
 use std::time::Duration;
 
 use kr_coordinator::{AcquireMode, AcquireRequest};
 use kr_metadata::features::SHARE_VERSION;
+use kr_security::acl::AclOperation;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::{PartitionId, TopicId};
 use kr_wire::message::{ResponseKind, StrBytes};
 use kr_wire::messages::{GroupId, ShareFetchRequest, ShareFetchResponse};
+use kr_wire::topic_ref::TopicRef;
 
 use crate::broker::replica::partition::PartitionKey;
 use crate::broker::share::ShareDriver;
@@ -70,15 +72,26 @@ pub(crate) fn handle(driver: &mut ShareDriver<'_>, ctx: &Context, request: Share
     let deadline = view.now.mono + max_wait;
     let partitions = driver.shares.sessions.fetch(&member, conn, change, max_sessions);
     let ends_session = request.share_session_epoch == ENDS;
-    let (stage, asked) = match partitions {
+    let access = view.access(ctx);
+    let denial = |key: &PartitionKey| {
+        let allowed = access.require_on_topic(AclOperation::Read, &TopicRef::Id(key.topic), view.image);
+        allowed.err().map(|code| (*key, code))
+    };
+    let (stage, mut asked) = match partitions {
         Err(code) if code == ErrorCode::SHARE_SESSION_LIMIT_REACHED => {
             (Stage::Refused { code, at: deadline }, Vec::new())
         }
         Err(code) => return refused(code),
         Ok(_) if ends_session || request.is_renew_ack => (Stage::Fetched(Vec::new()), asked),
-        Ok(partitions) => (Stage::Fetching(wait(view, &request, &member, partitions)), asked),
+        Ok(partitions) => {
+            let mut wait = wait(view, &request, &member, partitions);
+            wait.partitions.retain(|key| denial(key).map(|denied| wait.denied.push(denied)).is_none());
+            (Stage::Fetching(wait), asked)
+        }
     };
-    let (outcomes, renews) = (Outcomes::default(), request.is_renew_ack);
+    let (mut outcomes, renews) = (Outcomes::default(), request.is_renew_ack);
+    outcomes.codes.extend(asked.iter().filter_map(|(key, _)| denial(key)));
+    asked.retain(|(key, _)| !outcomes.codes.contains_key(key));
     let request = ShareRequest { member, local: ctx.local.ip(), outcomes, ends_session, stage };
     let request = NewShareRequest { request, acknowledgements: asked, renews, is_late: max_wait.is_zero() };
     driver.begin_share_request(ctx.token, request)
@@ -118,6 +131,7 @@ fn wait(
         max_bytes: usize::try_from(max_bytes).unwrap_or(0),
         acquire,
         partitions,
+        denied: Vec::new(),
     }
 }
 

@@ -5,7 +5,7 @@
 //! behaviours: requests for several groups are split by coordinator, and the responses are merged; rejected while
 //! `share.version` is 0
 //! kips: 932, 1226
-//! left out: authorization
+//! left out: nothing
 
 use kr_coordinator::GroupRequest;
 use kr_metadata::features::SHARE_VERSION;

@@ -5,7 +5,7 @@
 //! behaviours: requests for several share partitions are split by coordinator, and the responses are merged; a request
 //! without a group, topics or partitions gets an empty response
 //! kips: 932
-//! left out: authorization
+//! left out: nothing
 
 use kr_wire::message::RequestKind;
 

@@ -4,7 +4,7 @@
 //! behaviours: the broker creates missing repartition and changelog topics with the partitions and configs that the
 //! topology needs, and reports a status until they exist; the streams protocol is rejected while `streams.version` is 0
 //! kips: 1071
-//! left out: descriptions of topologies, which need a plugin in Apache Kafka; authorization
+//! left out: descriptions of topologies, which need a plugin in Apache Kafka
 
 use kr_coordinator::{GroupRequest, topics_of};
 use kr_metadata::features::STREAMS_VERSION;
@@ -35,7 +35,7 @@ pub(crate) fn heartbeat(
         return refusals::answer(&request.into(), ErrorCode::STREAMS_INVALID_TOPOLOGY, &message);
     }
     let requests = vec![GroupRequest::StreamsHeartbeat(Box::new(request))];
-    driver.ask_group_coordinators(ctx, GroupApi::Single, requests)
+    driver.ask_group_coordinators(ctx, GroupApi::StreamsHeartbeat(ctx.sender()), requests)
 }
 
 /// Handles StreamsGroupDescribe.

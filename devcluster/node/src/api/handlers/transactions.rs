@@ -4,7 +4,7 @@
 //! behaviours: requests for several transactional ids are split by coordinator, and the responses are merged; unknown
 //! partitions are rejected, and the others of the same transaction are not attempted
 //! kips: 98, 360, 447, 664, 890, 994, 1152
-//! left out: authorization, two-phase commit (KIP-939)
+//! left out: two-phase commit (KIP-939)
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -4,7 +4,7 @@
 //! behaviours: offsets of unknown topics are rejected individually; the partition of the group in `__consumer_offsets`
 //! must belong to the transaction, and is added automatically for clients with transaction protocol version 2
 //! kips: 98, 447, 890, 848 (topic ids)
-//! left out: authorization
+//! left out: nothing
 
 use std::collections::BTreeMap;
 

@@ -5,7 +5,7 @@
 //! epochs are rejected; committed offsets of the transaction become visible in the group coordinator; administrators
 //! can abort hanging transactions with it
 //! kips: 98, 664, 890
-//! left out: authorization
+//! left out: nothing
 
 use kr_wire::messages::WriteTxnMarkersRequest;
 

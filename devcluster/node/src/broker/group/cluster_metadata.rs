@@ -2,12 +2,14 @@
 //!
 //! The cluster metadata is built only when a request needs it and it has changed.
 
+use std::collections::{BTreeMap, BTreeSet};
+use std::net::IpAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
 use kr_coordinator::{
     ClusterMetadata, GroupConfig, GroupOverrides, GroupRequest, GroupSettings, GroupShard,
-    GroupTimeOverrides, StreamsOverrides, TopicMetadata,
+    GroupTimeOverrides, HiddenTopics, StreamsOverrides, TopicMetadata,
 };
 use kr_metadata::Delta;
 use kr_metadata::image::{Image, Partition, ResourceType, Topic};
@@ -17,6 +19,9 @@ use rand_chacha::rand_core::{Rng, SeedableRng};
 
 use crate::config::list_entries;
 
+/// Maximum number of clients whose hidden topics are kept. Beyond that, all are forgotten.
+const MAX_CLIENTS: usize = 100;
+
 /// Data for the group coordinators of a broker.
 pub(crate) struct GroupSetup {
     config: GroupConfig,
@@ -24,11 +29,13 @@ pub(crate) struct GroupSetup {
     rng: ChaCha8Rng,
     /// Cluster metadata for the shards. `None` if it has changed since it was last built.
     cluster: Option<Arc<ClusterMetadata>>,
+    /// Topics that clients may not describe, by principal and address.
+    hidden: BTreeMap<(String, IpAddr), HiddenTopics>,
 }
 
 impl GroupSetup {
     pub(crate) fn new(config: GroupConfig, seed: u64) -> Self {
-        Self { config, rng: ChaCha8Rng::seed_from_u64(seed), cluster: None }
+        Self { config, rng: ChaCha8Rng::seed_from_u64(seed), cluster: None, hidden: BTreeMap::new() }
     }
 
     pub(crate) fn create_shard(&mut self) -> GroupShard {
@@ -43,9 +50,23 @@ impl GroupSetup {
         Arc::clone(self.cluster.get_or_insert_with(|| Arc::new(read())))
     }
 
+    /// Returns the topics that a client may not describe. `find` lists them if topics or ACLs have changed.
+    pub(crate) fn hidden_topics(
+        &mut self,
+        principal: &str,
+        host: IpAddr,
+        find: impl FnOnce() -> BTreeSet<Arc<str>>,
+    ) -> HiddenTopics {
+        if self.hidden.len() > MAX_CLIENTS {
+            self.hidden.clear();
+        }
+        Arc::clone(self.hidden.entry((principal.to_owned(), host)).or_insert_with(|| Arc::new(find())))
+    }
+
     /// Builds the cluster metadata again before the next use.
     pub(crate) fn forget_cluster_metadata(&mut self) {
         self.cluster = None;
+        self.hidden.clear();
     }
 }
 
@@ -77,6 +98,7 @@ pub(crate) fn has_changed(delta: &Delta) -> bool {
     };
     !delta.created.is_empty()
         || !delta.deleted.is_empty()
+        || delta.acls
         || !delta.brokers.is_empty()
         || delta.configs.iter().any(|(kind, _)| matches!(kind, ResourceType::Group | ResourceType::Broker))
         || delta.partitions.iter().any(is_placed_anew)

@@ -1,6 +1,7 @@
 //! Passes the parts of a request to the group coordinators, and answers it when all of them have responded.
 
-use kr_coordinator::{Caller, GroupRequest, GroupResponse, MISSING_INTERNAL_TOPICS};
+use kr_coordinator::{Caller, GroupRequest, GroupResponse, HiddenTopics, MISSING_INTERNAL_TOPICS};
+use kr_security::acl::ResourceType;
 use kr_wire::ids::PartitionId;
 use kr_wire::message::{ResponseKind, StrBytes};
 use kr_wire::messages::ListGroupsRequest;
@@ -9,6 +10,7 @@ use kr_wire::time::Mono;
 use super::GroupDriver;
 use super::offset_topics::add_topic_ids;
 use super::responses::{GroupApi, GroupWait};
+use crate::access::Access;
 use crate::broker::auto_create::AutoCreate;
 use crate::network::conns::Token;
 use crate::network::request::{Answer, Context};
@@ -57,16 +59,34 @@ impl GroupDriver<'_> {
             client_id: ctx.client_id.clone(),
             client_host: format!("/{}", ctx.client),
             api_version: ctx.version,
+            hidden_topics: self.hidden_topics(ctx, &requests),
         };
         for (position, (partition, request)) in partitions.into_iter().zip(requests).enumerate() {
             self.ask_group(partition, request, caller.clone(), (ctx.token, position));
         }
     }
 
+    /// Returns the topics that regular expressions must not match, because the sender may not describe them.
+    fn hidden_topics(&mut self, ctx: &Context, requests: &[GroupRequest]) -> Option<HiddenTopics> {
+        let access = self.env.authorizer.access(&ctx.principal, ctx.client);
+        let resolves = matches!(requests, [GroupRequest::ConsumerHeartbeat(_) | GroupRequest::Join(_)]);
+        (resolves && access.is_restricted()).then(|| {
+            let names = self.quorum.image().topics().map(|topic| &topic.name);
+            let find = || names.filter(|name| !access.lists(ResourceType::Topic, name)).cloned().collect();
+            self.groups.coordinators.setup.hidden_topics(ctx.principal.as_str(), ctx.client, find)
+        })
+    }
+
     /// Handles the response of one coordinator.
     pub(crate) fn group_replied(&mut self, request: Token, position: usize, response: GroupResponse) {
-        let response = create_internal_topics(self.auto_create, self.env.now.mono, response);
         let Some(wait) = self.groups.waits.get_mut(&request) else { return };
+        let response = match &wait.api {
+            GroupApi::StreamsHeartbeat(sender) => {
+                let access = self.env.authorizer.access(&sender.principal, sender.client);
+                create_internal_topics(self.auto_create, &access, self.env.now.mono, response)
+            }
+            _ => response,
+        };
         wait.missing -= usize::from(wait.parts[position].replace(response).is_none());
         if wait.missing == 0 {
             self.finish_groups(request);
@@ -96,11 +116,19 @@ impl GroupDriver<'_> {
 }
 
 /// Schedules the creation of internal topics that do not exist yet. Adds the reason to the member's status if that
-/// failed before.
-fn create_internal_topics(auto_create: &mut AutoCreate, now: Mono, response: GroupResponse) -> GroupResponse {
+/// is denied or failed before.
+fn create_internal_topics(
+    auto_create: &mut AutoCreate,
+    access: &Access<'_>,
+    now: Mono,
+    response: GroupResponse,
+) -> GroupResponse {
     let GroupResponse::StreamsHeartbeat(mut heartbeat, topics) = response else { return response };
-    let mut failures = Vec::new();
-    for topic in topics {
+    let denied = topics.iter().map(|topic| topic.name.as_str()).filter(|name| !access.allows_creating(name));
+    let mut failures: Vec<String> =
+        denied.map(|name| format!("{name} (this user may not create it)")).collect();
+    // As in Kafka, no topic is created if one is denied.
+    for topic in if failures.is_empty() { topics } else { Vec::new() } {
         let name = topic.name.as_str().to_owned();
         failures.extend(auto_create.want_specified(topic, now).map(|reason| format!("{name} ({reason})")));
     }

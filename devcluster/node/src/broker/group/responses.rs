@@ -19,7 +19,7 @@ use kr_wire::messages::{
 };
 
 use crate::network::conns::Token;
-use crate::network::request::Answer;
+use crate::network::request::{Answer, Sender};
 
 /// Request that waits for responses of several coordinators.
 #[derive(Debug)]
@@ -36,6 +36,8 @@ pub(crate) struct GroupWait {
 pub(crate) enum GroupApi {
     /// The only response is returned unchanged.
     Single,
+    /// Like `Single`. Missing internal topics are created if the sender may create them.
+    StreamsHeartbeat(Sender),
     /// The results for topics that the broker rejected are added to the only response.
     Commit {
         refused: Vec<OffsetCommitResponseTopic>,
@@ -77,7 +79,7 @@ impl GroupWait {
         let version = self.version;
         let mut parts = self.parts.into_iter().flatten();
         Some(match self.api {
-            GroupApi::Single => single(parts.next()?)?,
+            GroupApi::Single | GroupApi::StreamsHeartbeat(_) => single(parts.next()?)?,
             GroupApi::Commit { refused, is_transactional } => match parts.next()? {
                 GroupResponse::OffsetCommit(mut r) => {
                     add_refused(&mut r.topics, refused);

@@ -7,6 +7,7 @@ use bytes::Bytes;
 use kr_log::{AppendError, Origin};
 use kr_metadata::image::Image;
 use kr_metadata::topic_name;
+use kr_security::acl::{AclOperation, ResourceType};
 use kr_wire::batch::BatchHeader;
 use kr_wire::compression::Codec;
 use kr_wire::error_code::ErrorCode;
@@ -23,6 +24,7 @@ use super::Replicas;
 use super::partition::{NotWritable, PartitionKey};
 use super::verified::{FirstWrite, RefusedPartitions};
 use super::waits::{Owner, ProduceWait};
+use crate::access::Access;
 use crate::network::advertised::leader_hint;
 use crate::network::conns::Token;
 use crate::network::request::{Answer, Context};
@@ -51,10 +53,9 @@ pub(crate) fn append(
     request: &ProduceRequest,
     refused_writes: &RefusedPartitions,
 ) -> Answer {
+    let access = view.access(ctx);
     let refused = match request.acks {
-        _ if request.transactional_id.is_none() && has_transactional_batch(request) => {
-            Some(ErrorCode::TRANSACTIONAL_ID_AUTHORIZATION_FAILED)
-        }
+        _ if !allows_transaction(&access, request) => Some(ErrorCode::TRANSACTIONAL_ID_AUTHORIZATION_FAILED),
         -1..=1 => None,
         _ => Some(ErrorCode::INVALID_REQUIRED_ACKS),
     };
@@ -62,6 +63,8 @@ pub(crate) fn append(
     let mut response = ProduceResponse::default();
     let mut replicating = Vec::new();
     for topic in &request.topics {
+        let refused =
+            refused.or_else(|| access.require_on_topic(AclOperation::Write, &topic.topic, view.image).err());
         let mut answers = Vec::with_capacity(topic.partitions.len());
         for partition in &topic.partitions {
             let position = (response.topics.len(), answers.len());
@@ -319,6 +322,12 @@ impl Failure {
             ..ProducePartitionResponse::default()
         }
     }
+}
+
+/// Returns true unless a request has a transactional batch without a transactional id that the sender may use.
+pub(crate) fn allows_transaction(access: &Access<'_>, request: &ProduceRequest) -> bool {
+    let allows = |id: &StrBytes| access.allows(AclOperation::Write, ResourceType::TransactionalId, id);
+    !has_transactional_batch(request) || request.transactional_id.as_ref().is_some_and(allows)
 }
 
 /// Returns true if a request contains a transactional batch.

@@ -38,7 +38,9 @@ impl ShareDriver<'_> {
         wait: &ShareFetchWait,
         is_late: bool,
     ) -> Option<Vec<FetchedPartition>> {
-        let mut fetched = Vec::new();
+        let denied =
+            |&(key, code)| FetchedPartition { key, code, records: Bytes::new(), acquired: Vec::new() };
+        let mut fetched: Vec<_> = wait.denied.iter().map(denied).collect();
         let mut readable = Vec::new();
         let max_bytes = wait.max_bytes / wait.partitions.len().max(1);
         for partition in &wait.partitions {

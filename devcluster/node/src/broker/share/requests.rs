@@ -61,6 +61,8 @@ pub(crate) struct ShareFetchWait {
     pub(crate) max_bytes: usize,
     pub(crate) acquire: AcquireRequest,
     pub(crate) partitions: Vec<PartitionKey>,
+    /// Partitions of the session that the member may not read.
+    pub(crate) denied: Vec<(PartitionKey, ErrorCode)>,
 }
 
 /// Requests that wait at a broker.
@@ -126,7 +128,9 @@ impl ShareDriver<'_> {
     /// Applies the acknowledgements of a request, and answers it if it does not have to wait.
     pub(crate) fn begin_share_request(&mut self, token: Token, new: NewShareRequest) -> Answer {
         let NewShareRequest { mut request, acknowledgements, renews, is_late } = new;
+        let denied = std::mem::take(&mut request.outcomes.codes);
         request.outcomes = self.acknowledge_records(token, &request.member, acknowledgements, renews);
+        request.outcomes.codes.extend(denied);
         self.complete_share_request(token, request, is_late);
         Answer::Later
     }
