@@ -2,7 +2,8 @@
 //!
 //! The current state of the brokers is compared with the end of the log, so changes in progress differ briefly. ISRs
 //! are not compared, because they change constantly. Neither are passwords and unknown settings, whose values brokers
-//! hide, nor broker settings that they do not list.
+//! hide, nor broker settings that they do not list. A topic without partitions is ignored, because brokers in ZooKeeper
+//! mode do not learn of it.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -10,11 +11,13 @@ use kr_client::admin::{
     Acl, ConfigEntry, ConfigSource, ConfigTarget, QuotaEntity, QuotaValues, ScramCredential,
 };
 use kr_client::cluster_view::Topic;
-use kr_metadata::image::Image;
+use kr_metadata::configs::{self, Kind, Update};
+use kr_metadata::image::{Image, ResourceType};
 use kr_wire::ids::NodeId;
 use kr_wire::metadata_records::AccessControlEntryRecord;
 
 use super::{CREDENTIAL, Comparison, Difference, Key, facts, quota_entity};
+use crate::java;
 use crate::model::describe_acl;
 use crate::password::is_password;
 
@@ -51,11 +54,21 @@ impl Comparison {
         let (ours, theirs) = (of_log(log, reported), of_brokers(reported));
         for key in ours.keys().chain(theirs.keys()).collect::<BTreeSet<_>>() {
             let (left, right) = (theirs.get(key), ours.get(key));
-            // Brokers list only some of their own settings.
-            if left == right || key.0 == BROKER_CONFIG && left.is_none() {
+            let is_same_setting = match (key.0, left, right) {
+                // Brokers list only some of their own settings.
+                (BROKER_CONFIG, None, _) => true,
+                (BROKER_CONFIG, Some(left), Some(right)) => is_same_value(&key.2, left, right),
+                _ => false,
+            };
+            if left == right || is_same_setting {
                 continue;
             }
             self.brokers.insert(Difference::new(key.clone(), left.cloned(), right.cloned()));
+        }
+        for (target, entries) in &reported.configs {
+            if let ConfigTarget::Broker(id) = target {
+                self.brokers.extend(entries.iter().filter_map(|entry| not_in_effect(*id, entry, log)));
+            }
         }
         self.compared.insert("facts of brokers", theirs.len());
         self.open.extend(reported.missing.iter().cloned());
@@ -64,8 +77,41 @@ impl Comparison {
 
 const BROKER_CONFIG: &str = "broker config";
 
+/// Compares the value that a broker uses with its dynamic config, or else with the default of the cluster. A broker
+/// that rejects one dynamic config applies none of them, and its topics then get another retention, for example.
+fn not_in_effect(id: NodeId, entry: &ConfigEntry, log: &Image) -> Option<Difference> {
+    let key = configs::broker_key(&entry.name).filter(|key| !key.is_sensitive() && !entry.is_sensitive)?;
+    let dynamic = |resource: &str| log.configs().resource(ResourceType::Broker, resource)?.get(&entry.name);
+    let default = || dynamic("").filter(|_| key.update == Update::ClusterWide);
+    let wanted = dynamic(&id.to_string())
+        .or_else(default)
+        .filter(|_| key.update != Update::ReadOnly && !entry.is_read_only)?;
+    // Brokers ignore an invalid value in both modes.
+    key.check(wanted).ok()?;
+    let is_used = entry.value.as_ref().is_some_and(|used| is_same_value(&entry.name, used, wanted));
+    let field = (BROKER_CONFIG, id.to_string(), entry.name.clone());
+    (!is_used).then(|| Difference::new(field, entry.value.clone(), Some(wanted.clone())))
+}
+
+/// Returns true if two texts are the same value of a broker config. Brokers report values as they have parsed them.
+fn is_same_value(name: &str, one: &str, other: &str) -> bool {
+    let (one, other) = (one.trim(), other.trim());
+    let is_same_parsed = match configs::broker_key(name).map(|key| key.kind) {
+        Some(Kind::Boolean) => one.eq_ignore_ascii_case(other),
+        Some(Kind::List) => configs::list(one).eq(configs::list(other)),
+        Some(Kind::Short | Kind::Int | Kind::Long) => {
+            java::parse_long(one).is_some_and(|one| Some(one) == java::parse_long(other))
+        }
+        Some(Kind::Double) => {
+            java::parse_double(one).is_some_and(|one| Some(one) == java::parse_double(other))
+        }
+        _ => false,
+    };
+    one == other || is_same_parsed
+}
+
 fn of_brokers(reported: &BrokerMetadata) -> BTreeMap<Key, String> {
-    let topics = reported.topics.iter().flat_map(|topic| {
+    let topics = reported.topics.iter().filter(|topic| !topic.partitions.is_empty()).flat_map(|topic| {
         let id = topic.id.map(|id| (("topic", topic.name.clone(), "id".to_owned()), id.to_string()));
         let partitions = topic.partitions.iter().flat_map(move |partition| {
             of_partition(&format!("{}-{}", topic.name, partition.id), &partition.replicas, partition.leader)
@@ -132,8 +178,10 @@ fn of_log(log: &Image, reported: &BrokerMetadata) -> BTreeMap<Key, String> {
         .collect();
     let listed: BTreeSet<&str> = reported.topics.iter().map(|topic| topic.name.as_str()).collect();
     let is_visible = |topic: &str| !reported.may_hide_topics || listed.contains(topic);
-    let is_told = |key @ (kind, name, field): &Key| match *kind {
-        "topic" => is_visible(name),
+    let is_reported = |key @ (kind, name, field): &Key| match *kind {
+        "topic" => {
+            is_visible(name) && log.topic_by_name(name).is_some_and(|topic| !topic.partitions.is_empty())
+        }
         "topic config" | BROKER_CONFIG => {
             !is_password(field) && configs.contains(&(*kind, name.clone())) && !secret.contains(key)
         }
@@ -141,7 +189,7 @@ fn of_log(log: &Image, reported: &BrokerMetadata) -> BTreeMap<Key, String> {
         "acl" => reported.acls.is_some(),
         _ => false,
     };
-    let plain = facts(log).into_iter().filter(|(key, _)| is_told(key));
+    let plain = facts(log).into_iter().filter(|(key, _)| is_reported(key));
     let partitions = log.topics().filter(|topic| is_visible(&topic.name)).flat_map(|topic| {
         topic.partitions.iter().flat_map(move |(number, partition)| {
             of_partition(&format!("{}-{number}", topic.name), &partition.replicas, partition.leader)
@@ -227,8 +275,12 @@ mod tests {
     }
 
     fn differences(reported: &BrokerMetadata) -> Vec<String> {
+        differences_from(&log(), reported)
+    }
+
+    fn differences_from(log: &Image, reported: &BrokerMetadata) -> Vec<String> {
         let mut comparison = Comparison::default();
-        comparison.with_brokers(reported, &log(), Some("a"));
+        comparison.with_brokers(reported, log, Some("a"));
         let shown = |side: Option<String>| side.unwrap_or_else(|| "-".to_owned());
         let rows = comparison.brokers.into_iter();
         rows.map(|row| format!("{} {}: {} {}", row.name, row.field, shown(row.other), shown(row.kraft)))
@@ -241,6 +293,58 @@ mod tests {
         assert_eq!(differences(&reported(2, "6")), ["t-0 leader: 2 1", "t retention.ms: 6 5"]);
         let other = BrokerMetadata { cluster_id: Some("b".to_owned()), ..reported(1, "5") };
         assert_eq!(differences(&other), ["id : b a"]);
+    }
+
+    /// Returns the differences of a broker that reports a value, if the log has a cluster default for its key.
+    fn with_default(name: &str, default: &str, used: Option<&str>, source: ConfigSource) -> Vec<String> {
+        let (mut log, mut reported) = (log(), reported(1, "5"));
+        let (resource_name, value) = (String::new(), Some(default.to_owned()));
+        let record = ConfigRecord { resource_type: 4, resource_name, name: name.to_owned(), value };
+        log.apply(&record.into()).expect("a good record");
+        let template = reported.configs[0].1[0].clone();
+        let entry = ConfigEntry { name: name.to_owned(), value: used.map(str::to_owned), source, ..template };
+        reported.configs.push((ConfigTarget::Broker(NodeId(2)), vec![entry]));
+        differences_from(&log, &reported)
+    }
+
+    #[test]
+    fn cluster_default_that_a_broker_does_not_use_is_a_difference() {
+        for source in [ConfigSource::BrokerDefault, ConfigSource::Default] {
+            let found = with_default("log.retention.ms", "31536000000", None, source);
+            assert_eq!(found, ["2 log.retention.ms: - 31536000000"]);
+        }
+        let found = with_default("log.retention.ms", "60", Some("7"), ConfigSource::Static);
+        assert_eq!(found, ["2 log.retention.ms: 7 60"]);
+    }
+
+    #[test]
+    fn cluster_default_in_another_spelling_or_without_effect_is_no_difference() {
+        for (name, default, used) in [
+            ("log.retention.ms", " 060", "60"),
+            ("log.cleanup.policy", "compact, delete", "compact,delete"),
+            ("log.cleaner.min.cleanable.ratio", "0.50", "0.5"),
+            ("unclean.leader.election.enable", "TRUE", "true"),
+            ("log.cleaner.threads", "many", "1"),
+            ("num.partitions", "5", "1"),
+        ] {
+            assert_eq!(
+                with_default(name, default, Some(used), ConfigSource::BrokerDefault),
+                [""; 0],
+                "{name}"
+            );
+        }
+    }
+
+    #[test]
+    fn topic_without_partitions_is_no_difference() {
+        let mut log = log();
+        let empty = TopicRecord { name: "empty".to_owned(), topic_id: TopicId(Uuid::from_u128(78)) };
+        log.apply(&empty.clone().into()).expect("a good record");
+        let mut reported = reported(1, "5");
+        assert_eq!(differences_from(&log, &reported), [""; 0], "in ZooKeeper mode");
+        let (name, id) = (empty.name, Some(empty.topic_id));
+        reported.topics.push(Topic { name, id, is_internal: false, partitions: Vec::new() });
+        assert_eq!(differences_from(&log, &reported), [""; 0], "in KRaft mode");
     }
 
     #[test]

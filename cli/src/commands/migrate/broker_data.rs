@@ -21,7 +21,9 @@ pub(super) async fn request_all(client: &Client) -> Result<BrokerMetadata, Error
     let mut targets: Vec<ConfigTarget> =
         cluster.brokers.iter().map(|broker| ConfigTarget::Broker(broker.id)).collect();
     targets.push(ConfigTarget::BrokerDefault);
-    targets.extend(topics.iter().map(|topic| ConfigTarget::Topic(topic.name.clone())));
+    // Brokers in ZooKeeper mode do not know a topic without partitions.
+    let known_to_all = topics.iter().filter(|topic| !topic.partitions.is_empty());
+    targets.extend(known_to_all.map(|topic| ConfigTarget::Topic(topic.name.clone())));
     reported.topics = topics;
     if let Some(hidden) = client.hidden(Listing::Topics).await {
         reported.may_hide_topics = true;

@@ -20,13 +20,20 @@ const EXAMPLES: &str = "Examples:
 A difference in ZooKeeper is a change that dual write has lost. Restart the active controller to repair it.
 
 ZooKeeper stores in /migration the last offset that it contains; the metadata log is compared up to that offset.
-With -b, the answers of the brokers are compared with the end of the log as well.
+With -b, the answers of the brokers are compared with the end of the log as well. This includes the value that each
+broker uses for a cluster default, such as the retention.
 Exit code 0 means that all sides are equal, 1 that some parts could not be compared, 3 that there are differences.";
 
 /// Number of comparisons before a difference is reported, because the controller writes a change in several steps.
 const TRIES: usize = 3;
 /// Maximum number of differences in a table. JSON output contains all of them.
 const SHOWN: usize = 50;
+/// Maximum number of differences that the summary for a gate names.
+const SUMMARIZED: usize = 5;
+
+/// Remedy for dynamic configs that a broker does not use.
+const NOT_APPLIED: &str = "a broker does not use its dynamic configs or the cluster defaults, such as the retention: find \
+    \"could not be applied\" in its log, correct the config that it rejects, and restart it";
 
 /// Arguments of `kr migrate verify`.
 #[derive(Debug, Args)]
@@ -105,6 +112,8 @@ pub(super) struct Verification {
     not_compared: Vec<String>,
     /// Way to repair the differences between ZooKeeper and the metadata log; null when there are none.
     remedy: Option<&'static str>,
+    /// Way to repair differences in the configs of brokers; null when there are none.
+    broker_remedy: Option<&'static str>,
 }
 
 impl Item for Verification {
@@ -120,15 +129,10 @@ impl Item for Verification {
                 ("as of zxid", format!("0x{:x}", item.zxid)),
                 ("compared", compared.collect::<Vec<_>>().join(", ")),
             ]);
-            let differences = item.differences.iter();
-            let rows = differences.map(|row| (row.kind, &row.name, &row.field, &row.zookeeper, &row.kraft));
-            table("ZOOKEEPER", &rows.collect::<Vec<_>>(), page);
-            if let Some(remedy) = item.remedy {
-                page.line(remedy);
-            }
-            let differences = item.broker_differences.iter();
-            let rows = differences.map(|row| (row.kind, &row.name, &row.field, &row.brokers, &row.kraft));
-            table("BROKERS", &rows.collect::<Vec<_>>(), page);
+            table("ZOOKEEPER", &item.zookeeper_rows().collect::<Vec<_>>(), page);
+            item.remedy.iter().for_each(|remedy| page.line(remedy));
+            table("BROKERS", &item.broker_rows().collect::<Vec<_>>(), page);
+            item.broker_remedy.iter().for_each(|remedy| page.line(remedy));
             if !item.not_compared.is_empty() {
                 page.heading("Not compared");
                 item.not_compared.iter().for_each(|line| page.line(line));
@@ -145,6 +149,12 @@ published!(Verification, "migrate verify");
 
 /// Type, name, field, value in the other source, value in the log.
 type FieldDifference<'a> = (&'static str, &'a String, &'a String, &'a Option<String>, &'a Option<String>);
+
+fn describe((kind, name, field, other, kraft): FieldDifference<'_>, side: &str) -> String {
+    let [other, kraft] = [other, kraft].map(|value| value.as_deref().unwrap_or("missing"));
+    let object = format!("{kind} {name} {field}");
+    format!("{} is {other} {side} and {kraft} in the metadata log", object.trim_end())
+}
 
 fn table(other: &'static str, rows: &[FieldDifference<'_>], page: &mut Page) {
     if rows.is_empty() {
@@ -173,16 +183,27 @@ impl Verification {
         self.verdict == Verdict::Equal
     }
 
-    /// Summary with the result and missing parts.
+    /// Returns one line with the result, the first differences, their remedies and the parts that were not compared.
     pub(super) fn summary(&self) -> String {
-        let missing =
-            if self.verdict == Verdict::Incomplete { self.not_compared.join("; ") } else { String::new() };
-        let remedy = self.remedy.unwrap_or_default().to_owned();
-        [self.result(), missing, remedy]
-            .into_iter()
-            .filter(|part| !part.is_empty())
-            .collect::<Vec<_>>()
-            .join(": ")
+        let in_zookeeper = self.zookeeper_rows().map(|row| describe(row, "in ZooKeeper"));
+        let on_brokers = self.broker_rows().map(|row| describe(row, "on the brokers"));
+        let mut parts: Vec<String> = in_zookeeper.chain(on_brokers).take(SUMMARIZED + 1).collect();
+        if let Some(beyond) = parts.get_mut(SUMMARIZED) {
+            "`kr migrate verify` lists the others".clone_into(beyond);
+        }
+        parts.extend([self.remedy, self.broker_remedy].into_iter().flatten().map(str::to_owned));
+        if self.verdict == Verdict::Incomplete {
+            parts.extend(self.not_compared.iter().cloned());
+        }
+        if parts.is_empty() { self.result() } else { format!("{}: {}", self.result(), parts.join("; ")) }
+    }
+
+    fn zookeeper_rows(&self) -> impl Iterator<Item = FieldDifference<'_>> {
+        self.differences.iter().map(|row| (row.kind, &row.name, &row.field, &row.zookeeper, &row.kraft))
+    }
+
+    fn broker_rows(&self) -> impl Iterator<Item = FieldDifference<'_>> {
+        self.broker_differences.iter().map(|row| (row.kind, &row.name, &row.field, &row.brokers, &row.kraft))
     }
 
     fn result(&self) -> String {
@@ -335,8 +356,10 @@ fn verification(state: ComparisonState) -> Verification {
         kraft,
     };
     let remedy = (!differences.is_empty() && !state.is_final).then_some(verify::REPAIR);
+    let broker_remedy = brokers.iter().any(|row| row.kind == "broker config").then_some(NOT_APPLIED);
     Verification {
         remedy,
+        broker_remedy,
         verdict,
         offset: state.cut.offset.0,
         epoch: state.cut.epoch.0,
