@@ -8,6 +8,7 @@ use kr_wire::metadata_records::MetadataRecord;
 use super::{Check, Facts, Input, Severity, Step, Symptom, some};
 use crate::phase::{LogFacts, Migration};
 use crate::secrets::Mask;
+use crate::source::logs::FaultKind;
 use crate::verify::{Difference, REPAIR, verify};
 
 /// ZooKeeper's default `jute.maxbuffer`, in bytes.
@@ -234,11 +235,11 @@ fn foreign_sessions(facts: &Facts<'_>) -> Vec<Symptom> {
 /// Finds the first occurrence of each word. Returns one symptom per text.
 fn words(facts: &Facts<'_>, words: &[&str]) -> Vec<Symptom> {
     let found = facts.texts.iter().map(|text| (text, text.find(words)));
-    let some_found = found.filter(|(_, places)| !places.is_empty());
+    let some_found = found.filter(|(_, matches)| !matches.is_empty());
     some_found
-        .map(|(text, places)| {
-            let places = places.into_iter().map(|(line, word)| format!("line {line}: {word}"));
-            Symptom::of(&text.name, some(places))
+        .map(|(text, matches)| {
+            let matches = matches.into_iter().map(|(line, word)| format!("line {line}: {word}"));
+            Symptom::of(&text.name, some(matches))
         })
         .collect()
 }
@@ -289,7 +290,19 @@ fn restarts(facts: &Facts<'_>) -> Vec<Symptom> {
 
 fn faults(facts: &Facts<'_>) -> Vec<Symptom> {
     let files = facts.logs.iter().flat_map(|logs| &logs.faults);
-    files.flat_map(|(file, faults)| faults.iter().map(move |fault| Symptom::of(file, fault))).collect()
+    let symptom = |file: &String, (kind, text): &(FaultKind, String)| {
+        match kind {
+        FaultKind::Handled => Symptom::of(file, text),
+        FaultKind::ConfigsNotApplied => Symptom::of(file, text).with_fix(
+            "correct or delete the dynamic config that the node rejects, then restart it; until then it may ignore \
+            cluster defaults such as the retention",
+        ),
+        FaultKind::RetryLoop => Symptom::of(file, text).with_fix(
+            "repair the ZooKeeper node that another finding names; if there is none, check the health of ZooKeeper",
+        ),
+    }
+    };
+    files.flat_map(|(file, faults)| faults.iter().map(move |fault| symptom(file, fault))).collect()
 }
 
 /// The same comparison as `kr migrate verify`, once.

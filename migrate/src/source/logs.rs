@@ -23,6 +23,24 @@ const MAX_CREATED: i64 = 10_000;
 /// Text that a node logs at startup.
 const STARTED: &str = "Log4jController MBean";
 
+/// Text of a broker that rejects its dynamic configs or the defaults of the cluster.
+const NOT_APPLIED: &str = " could not be applied";
+/// Text of the migration driver before it repeats a failed step. It logs this at the level INFO.
+const RETRY: &str = "Encountered ZooKeeper error during event";
+/// Number of retries without progress that count as a loop. Fewer are normal during a failover of ZooKeeper.
+const RETRIES_OF_LOOP: usize = 3;
+
+/// Kind of a fault that Kafka only logs.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum FaultKind {
+    /// A fault handler reported it.
+    Handled,
+    /// A broker rejected dynamic configs.
+    ConfigsNotApplied,
+    /// The migration driver keeps repeating a step.
+    RetryLoop,
+}
+
 /// Information from one or more log files.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Logs {
@@ -35,13 +53,15 @@ pub struct Logs {
     /// Requests that create more partitions than KRaft allows: the number of partitions, by client.
     pub large: BTreeMap<String, i64>,
     /// Faults that Kafka only logs, since the last start of the node: the first of each kind, by file.
-    pub faults: BTreeMap<String, BTreeSet<String>>,
+    pub faults: BTreeMap<String, BTreeSet<(FaultKind, String)>>,
     /// Seconds of each restart of a broker, from the beginning of the shutdown to the end of the start.
     pub restarts: Vec<i64>,
     /// Beginning of a shutdown, by file.
     stopped: BTreeMap<String, DateTime>,
+    /// Number of retries of the migration driver since its last progress, by file.
+    retries: BTreeMap<String, usize>,
     /// File whose last line was a fault: its cause is the next line.
-    fault: Option<(String, String)>,
+    fault: Option<(String, FaultKind, String)>,
 }
 
 impl Logs {
@@ -85,15 +105,24 @@ impl Logs {
     }
 
     fn add_line(&mut self, file: &str, line: &str) {
-        if let Some((fault_file, fault)) = self.fault.take() {
-            self.add_fault(fault_file, fault, line);
+        if let Some((fault_file, kind, fault)) = self.fault.take() {
+            self.add_fault(fault_file, kind, &fault, line);
         }
         if line.contains(STARTED) {
             self.faults.remove(file);
+            self.retries.remove(file);
         } else if let Some((_, rest)) =
             line.split_once("ERROR Encountered ").filter(|(_, rest)| rest.contains("fault: "))
         {
-            self.fault = Some((file.to_owned(), rest.trim_end().to_owned()));
+            self.fault = Some((file.to_owned(), FaultKind::Handled, rest.to_owned()));
+        } else if let Some((_, rest)) =
+            line.split_once("ERROR ").filter(|(_, rest)| rest.contains(NOT_APPLIED))
+        {
+            self.fault = Some((file.to_owned(), FaultKind::ConfigsNotApplied, rest.to_owned()));
+        } else if let Some(start) = line.find(RETRY) {
+            self.add_retry(file, &line[start..]);
+        } else if line.contains("KRaftMigrationDriver") && line.contains("transitioning from") {
+            self.end_retries(file);
         } else if let Some((_, rest)) = line.split_once("Kafka version: ") {
             if let Ok(release) = rest.split_whitespace().next().unwrap_or_default().parse() {
                 self.releases.insert(file.to_owned(), release);
@@ -110,13 +139,30 @@ impl Logs {
         }
     }
 
+    fn add_retry(&mut self, file: &str, message: &str) {
+        let retries = self.retries.entry(file.to_owned()).or_default();
+        *retries += 1;
+        if *retries == RETRIES_OF_LOOP {
+            self.fault = Some((file.to_owned(), FaultKind::RetryLoop, message.to_owned()));
+        }
+    }
+
+    /// Forgets a loop after the driver has reached another state.
+    fn end_retries(&mut self, file: &str) {
+        self.retries.remove(file);
+        if let Some(faults) = self.faults.get_mut(file) {
+            faults.retain(|(kind, _)| *kind != FaultKind::RetryLoop);
+        }
+    }
+
     /// Adds a fault with its cause, which is on the next line unless that is a new entry.
-    fn add_fault(&mut self, file: String, fault: String, next: &str) {
+    fn add_fault(&mut self, file: String, kind: FaultKind, fault: &str, next: &str) {
         // The logger name follows the message in parentheses.
-        let what = fault.rsplit_once(" (org.apache.").map_or(fault.as_str(), |(what, _)| what);
+        let logger = fault.rfind(" (org.apache.").or_else(|| fault.rfind(" (kafka."));
+        let what = fault[..logger.unwrap_or(fault.len())].trim_end();
         let is_cause = next.contains("Exception") && !next.starts_with('[');
         let cause = if is_cause { format!(": {}", next.trim()) } else { String::new() };
-        self.faults.entry(file).or_default().insert(format!("{what}{cause}"));
+        self.faults.entry(file).or_default().insert((kind, format!("{what}{cause}")));
     }
 
     fn add_request(&mut self, text: &str) {
@@ -163,12 +209,41 @@ mod tests {
         ];
         let mut logs = Logs::default();
         lines.iter().for_each(|line| logs.add_line("a.log", line));
-        let faults: Vec<&str> = logs.faults["a.log"].iter().map(String::as_str).collect();
+        let faults: Vec<&str> = logs.faults["a.log"].iter().map(|(_, text)| text.as_str()).collect();
         let first = "zk migration fault: Unhandled error in MetadataChangeEvent: \
                      java.lang.NullPointerException: Cannot invoke \"quotaMap()\"";
         assert_eq!(faults, ["metadata publishing fault: Error in x", first]);
         logs.add_line("a.log", "[x] INFO Registered kafka:type=kafka.Log4jController MBean (kafka.utils.Log4jControllerRegistration$)");
         assert!(logs.faults.is_empty());
+    }
+
+    fn faults_of(lines: &[&str]) -> Vec<(FaultKind, String)> {
+        let mut logs = Logs::default();
+        lines.iter().chain(&[""]).for_each(|line| logs.add_line("a.log", line));
+        logs.faults.into_values().flatten().collect()
+    }
+
+    #[test]
+    fn rejected_dynamic_configs_are_a_fault() {
+        let faults = faults_of(&[
+            "[x] ERROR Cluster default configs could not be applied: [log.retention.ms] (kafka.server.DynamicBrokerConfig)",
+            "org.apache.kafka.common.config.ConfigException: no listener",
+        ]);
+        let text = "Cluster default configs could not be applied: [log.retention.ms]: \
+                    org.apache.kafka.common.config.ConfigException: no listener";
+        assert_eq!(faults, [(FaultKind::ConfigsNotApplied, text.to_owned())]);
+    }
+
+    #[test]
+    fn retries_of_the_driver_are_a_fault_until_it_makes_progress() {
+        let retry = "[x] INFO [KRaftMigrationDriver id=3001] Encountered ZooKeeper error during event \
+                     SyncKRaftMetadataEvent. Will retry. (org.apache.kafka.metadata.migration.KRaftMigrationDriver)";
+        let progress = "[x] INFO [KRaftMigrationDriver id=3001] 3001 transitioning from SYNC_KRAFT_TO_ZK to \
+                        KRAFT_CONTROLLER_TO_BROKER_COMM state (org.apache.kafka.metadata.migration.KRaftMigrationDriver)";
+        let text = "Encountered ZooKeeper error during event SyncKRaftMetadataEvent. Will retry.";
+        assert_eq!(faults_of(&[retry; 5]), [(FaultKind::RetryLoop, text.to_owned())]);
+        assert_eq!(faults_of(&[retry; 2]), []);
+        assert_eq!(faults_of(&[retry, retry, retry, progress, retry]), []);
     }
 
     #[test]

@@ -15,6 +15,7 @@ use crate::release::Release;
 use crate::source::certificates::Certificate;
 use crate::source::disks::{Disk, Meta, PartitionDir, Use};
 use crate::source::kafka::{KafkaLogDir, KafkaNode};
+use crate::source::logs::FaultKind;
 use crate::source::metadata_log::{LogBatch, MetadataLog};
 use crate::source::texts::Text;
 use crate::source::zk_servers::ZkServer;
@@ -130,7 +131,7 @@ pub(super) const FAILING: &[Case] = &[
     }),
     ("O11", |world| {
         let fault = "zk migration fault: Unhandled error in MetadataChangeEvent".to_owned();
-        world.logs.faults.insert("c1.log".to_owned(), [fault].into());
+        world.logs.faults.insert("c1.log".to_owned(), [(FaultKind::Handled, fault)].into());
     }),
     ("O12", |world| {
         world.tree = tree(&[("/migration", MIGRATION), ("/controller", KRAFT)]);
