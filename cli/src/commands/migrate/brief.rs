@@ -1,21 +1,36 @@
-//! `kr migrate brief`: one page for the people who decide about a migration.
+//! `kr migrate brief`: one page for the people who decide about a migration. The page has no check numbers and no
+//! commands; the JSON document has both.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
-use kr_migrate::checks::{Finding, Severity, Step};
+use jiff::Timestamp;
+use kr_migrate::checks::{Finding, Input, Severity, Step, Verdict};
+use kr_migrate::model::Model;
+use kr_migrate::phase::Phase as MigrationPhase;
+use kr_migrate::runbook::{self, Runbook};
 
-use super::inputs::InputArgs;
+use super::finding::SkippedChecks;
+use super::inputs::{InputArgs, Inputs};
 use super::plan::planned;
 use super::runbook::RunbookArgs;
 use crate::commands::prelude::*;
 
 const HELP: &str =
-    "Durations are estimates. With --logs, they are based on restarts of the brokers that the logs contain.
+    "The cluster is READY if ZooKeeper and the files of the brokers were read, and `kr migrate check` finds no blocker and
+no error in them. Durations are estimates. With --logs, they are based on restarts of the brokers that the logs contain.
 
 Examples:
   kr migrate brief --properties 'brokers/*/server.properties' --zookeeper zk1:2181 --logs 'logs/server.log*'
 
-Exit code 3 means that a problem must be solved first.";
+Exit code 3 means that a problem must be solved first, or that too little was read to decide.";
+
+/// Steps of a migration as the page shows them: the phase, the work, and the way back.
+const STEPS: [(MigrationPhase, &str, &str); 4] = [
+    (MigrationPhase::Controllers, "1. Start the new controllers", "stop them again"),
+    (MigrationPhase::Brokers, "2. Restart the brokers and copy the metadata", "restart each broker once"),
+    (MigrationPhase::DualWrite, "3. Restart the brokers without ZooKeeper", "restart each broker twice"),
+    (MigrationPhase::Final, "4. Disconnect ZooKeeper, some days later", "none"),
+];
 
 /// Arguments of `kr migrate brief`.
 #[derive(Debug, Args)]
@@ -25,6 +40,18 @@ pub struct BriefArgs {
     inputs: InputArgs,
     #[command(flatten)]
     runbook: RunbookArgs,
+}
+
+/// Answer to the question of whether the migration can begin.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, JsonSchema)]
+#[serde(rename_all = "snake_case")]
+enum Readiness {
+    /// ZooKeeper and the files of the brokers were read, and there is no blocker and no error.
+    Ready,
+    /// There is a blocker or an error.
+    NotReady,
+    /// ZooKeeper or the files of the brokers were not read completely.
+    Unknown,
 }
 
 /// A phase of the migration.
@@ -43,6 +70,8 @@ struct Phase {
 #[derive(Debug, Serialize, JsonSchema)]
 struct Risk {
     check: &'static str,
+    /// Highest severity of the findings.
+    severity: Severity,
     title: &'static str,
     /// Suggested fix.
     fix: &'static str,
@@ -50,57 +79,147 @@ struct Risk {
     count: usize,
 }
 
+/// Size of a cluster.
+#[derive(Debug, Serialize, JsonSchema)]
+struct ClusterSize {
+    /// Brokers that run or hold replicas.
+    brokers: usize,
+    topics: usize,
+    partitions: usize,
+}
+
 /// One-page summary of a migration.
 #[derive(Debug, Serialize, JsonSchema)]
 struct Brief {
-    /// True if no check found something that makes the migration fail.
+    /// Id of the cluster; null if it is unknown.
+    cluster_id: Option<String>,
+    /// Origin of the ZooKeeper data; null if it was not read.
+    source: Option<String>,
+    /// Day of the summary, in UTC.
+    date: String,
+    /// Day on which the ZooKeeper data was exported; null unless it comes from an export.
+    exported: Option<String>,
+    /// Size of the cluster; null if ZooKeeper was not read.
+    size: Option<ClusterSize>,
+    verdict: Readiness,
+    /// True if the verdict is `ready`.
     is_ready: bool,
-    /// Estimated duration of all phases, without the time between them.
+    /// Estimated duration of all phases, without the time between them; 0 if the phases are unknown.
     minutes: usize,
     /// True if the duration is based on measured restarts.
     is_measured: bool,
+    /// Phases of the plan; empty if it cannot be made.
     phases: Vec<Phase>,
     /// Problems that must be solved first.
     blockers: Vec<Risk>,
-    /// Problems that the migration can cause.
+    /// Problems that the migration can cause. Errors among them must be solved first, too.
     risks: Vec<Risk>,
+    /// Blockers and errors that waivers accept.
+    accepted: Vec<Risk>,
+    /// Checks whose input was not given.
+    skipped: Vec<SkippedChecks>,
+    /// Parts of the cluster that were not examined.
+    not_examined: BTreeSet<&'static str>,
+}
+
+impl Brief {
+    fn of(inputs: &Inputs, verdict: &Verdict, runbook: Option<Runbook>) -> Self {
+        let is_measured = runbook.as_ref().is_some_and(|runbook| runbook.is_measured);
+        let phases: Vec<Phase> =
+            runbook.into_iter().flat_map(|runbook| runbook.steps).map(Phase::from).collect();
+        // Findings that only apply after the migration do not count against it.
+        let open = || verdict.at_least(Severity::Warning, Step::Finalize);
+        let waived = verdict.findings.iter().filter(|finding| finding.waived.is_some());
+        let readiness = Readiness::of(verdict);
+        let dump = inputs.zookeeper.as_ref().map(|(dump, _)| dump);
+        let exported = dump
+            .filter(|dump| dump.taken_ms > 0)
+            .and_then(|dump| Timestamp::from_millisecond(dump.taken_ms).ok());
+        Self {
+            cluster_id: inputs.model().and_then(|model| model.cluster_id.clone()?.ok()),
+            source: dump.map(|dump| dump.from.clone()),
+            date: day(Timestamp::now()),
+            exported: exported.map(day),
+            size: inputs.model().map(ClusterSize::of),
+            verdict: readiness,
+            is_ready: readiness == Readiness::Ready,
+            minutes: phases.iter().filter_map(|phase| phase.minutes).sum(),
+            is_measured,
+            phases,
+            blockers: risks(open().filter(|finding| finding.severity() == Severity::Blocker)),
+            risks: risks(open().filter(|finding| finding.severity() < Severity::Blocker)),
+            accepted: risks(waived.filter(|finding| finding.severity() >= Severity::Error)),
+            skipped: SkippedChecks::of(verdict, Step::Finalize),
+            not_examined: not_examined(verdict),
+        }
+    }
+
+    fn write_one(&self, page: &mut Page) {
+        let unknown = || "unknown".to_owned();
+        let source = self.source.as_ref().map(|source| format!(", read from {source}")).unwrap_or_default();
+        let exported = self.exported.as_ref().map(|day| format!(", with data of {day}")).unwrap_or_default();
+        page.line("Migration of a Kafka cluster from ZooKeeper to KRaft");
+        page.gap();
+        page.fields([
+            ("cluster", self.cluster_id.clone().unwrap_or_else(unknown) + &source),
+            ("date", format!("{}{exported}", self.date)),
+            ("size", self.size.as_ref().map_or_else(unknown, ClusterSize::describe)),
+            ("duration", self.duration()),
+        ]);
+        page.gap();
+        page.line(match self.verdict {
+            Readiness::Ready => "READY: nothing that was examined stands in the way",
+            Readiness::NotReady => "NOT READY: the problems below must be solved first",
+            Readiness::Unknown => {
+                "UNKNOWN: the metadata and the configuration files must both be examined first"
+            }
+        });
+        let of_severity = |severity| self.risks.iter().filter(move |risk| risk.severity == severity);
+        write_risks(
+            "Problems to solve first",
+            self.blockers.iter().chain(of_severity(Severity::Error)),
+            page,
+        );
+        write_risks("Risks", of_severity(Severity::Warning), page);
+        write_risks("Problems that the team has accepted", self.accepted.iter(), page);
+        page.heading("Steps and the way back");
+        let rows: Vec<_> =
+            STEPS.iter().map(|(phase, work, back)| (*work, self.minutes_of(*phase), *back)).collect();
+        page.table(&Table::of_items(
+            &rows,
+            &[
+                ("STEP", |(work, ..)| Cell::text(work)),
+                ("MINUTES", |(_, minutes, _)| minutes.map_or_else(|| Cell::text("-"), Cell::number)),
+                ("WAY BACK", |(.., back)| Cell::text(back)),
+            ],
+        ));
+        page.line(
+            "Brokers restart one at a time, so replicated topics stay available. Step 4 cannot be undone.",
+        );
+        if !self.not_examined.is_empty() {
+            page.heading("Not examined");
+        }
+        self.not_examined.iter().for_each(|part| page.line(&format!("- {part}")));
+    }
+
+    fn duration(&self) -> String {
+        if self.phases.is_empty() {
+            return "unknown".to_owned();
+        }
+        let basis = if self.is_measured { "based on measured restarts" } else { "an estimate" };
+        format!("{} of work ({basis}), and some days of observation", counted(self.minutes, "minute"))
+    }
+
+    fn minutes_of(&self, phase: MigrationPhase) -> Option<usize> {
+        self.phases.iter().find(|row| row.phase == phase.to_string())?.minutes
+    }
 }
 
 impl Item for Brief {
     const KIND: &'static str = "kr.migrate.brief/v1";
 
     fn write(items: &[Self], page: &mut Page) {
-        for brief in items {
-            page.line(if brief.is_ready {
-                "READY: no check found an obstacle"
-            } else {
-                "NOT READY: solve the problems below first"
-            });
-            let basis =
-                if brief.is_measured { "from measured restarts" } else { "an estimate; measure with --logs" };
-            page.line(&format!("{} minutes of work in all phases ({basis})", brief.minutes));
-            page.gap();
-            let table = Table::of_items(
-                &brief.phases,
-                &[
-                    ("PHASE", |row| Cell::text(&row.phase)),
-                    ("MINUTES", |row| {
-                        Cell::text(row.minutes.map_or_else(|| "-".to_owned(), |minutes| minutes.to_string()))
-                    }),
-                    ("WAY BACK", |row| Cell::text(&row.way_back)),
-                ],
-            );
-            page.table(&table);
-            for (title, risks) in [("Solve first", &brief.blockers), ("Risks", &brief.risks)] {
-                if !risks.is_empty() {
-                    page.heading(title);
-                }
-                for Risk { check, title, fix, count } in risks {
-                    page.line(&format!("{check}  {title} ({count})"));
-                    page.line(&format!("     {fix}"));
-                }
-            }
-        }
+        items.iter().for_each(|brief| brief.write_one(page));
     }
 
     fn name(&self) -> String {
@@ -110,41 +229,105 @@ impl Item for Brief {
 
 published!(Brief, "migrate brief");
 
+impl Readiness {
+    fn of(verdict: &Verdict) -> Self {
+        if verdict.at_least(Severity::Error, Step::Finalize).next().is_some() {
+            Self::NotReady
+        } else if verdict.lacks(Input::ZooKeeper)
+            || verdict.lacks(Input::Properties)
+            || !verdict.unread.is_empty()
+        {
+            Self::Unknown
+        } else {
+            Self::Ready
+        }
+    }
+}
+
+impl From<runbook::Step> for Phase {
+    fn from(step: runbook::Step) -> Self {
+        Self { phase: step.label, title: step.title, minutes: step.minutes, way_back: step.way_back }
+    }
+}
+
+impl ClusterSize {
+    fn of(model: &Model) -> Self {
+        let mut brokers: BTreeSet<String> = model.brokers.keys().cloned().collect();
+        brokers.extend(model.replicas().collect::<BTreeSet<_>>().iter().map(ToString::to_string));
+        Self { brokers: brokers.len(), topics: model.topics.len(), partitions: model.assignments().count() }
+    }
+
+    fn describe(&self) -> String {
+        [
+            counted(self.brokers, "broker"),
+            counted(self.topics, "topic"),
+            counted(self.partitions, "partition"),
+        ]
+        .join(", ")
+    }
+}
+
 /// Runs `kr migrate brief`.
 pub async fn run(args: &BriefArgs, context: &mut Context) -> Result<Exit, CliError> {
     let inputs = args.inputs.read(context).await?;
-    let runbook = planned(&args.inputs, &args.runbook, &inputs, context).await?;
-    let findings: Vec<Finding> = inputs.verdict().open().cloned().collect();
-    let is_measured = runbook.is_measured;
-    let phases: Vec<Phase> = runbook
-        .steps
-        .into_iter()
-        .map(|step| Phase {
-            phase: step.label,
-            title: step.title,
-            minutes: step.minutes,
-            way_back: step.way_back,
-        })
-        .collect();
-    let blockers = risks(&findings, |finding| finding.severity() == Severity::Blocker);
-    // Findings that only apply after the migration do not count against it.
-    let risks = risks(&findings, |finding| {
-        matches!(finding.severity(), Severity::Warning | Severity::Error) && finding.check.step < Step::Later
-    });
-    let minutes = phases.iter().filter_map(|phase| phase.minutes).sum();
-    let is_ready = blockers.is_empty();
-    let brief = Brief { is_ready, minutes, is_measured, phases, blockers, risks };
+    let verdict = inputs.verdict();
+    let runbook = match planned(&args.inputs, &args.runbook, &inputs, context).await {
+        Ok(runbook) => Some(runbook),
+        // The page gives the reason why there is no plan yet.
+        Err(_) if inputs.properties.is_empty() || verdict.blockers(Step::Finalize).next().is_some() => None,
+        Err(error) => return Err(error),
+    };
+    let brief = Brief::of(&inputs, &verdict, runbook);
+    let is_ready = brief.is_ready;
     let exit = context.show(&Report::of(vec![brief]))?;
     Ok(if is_ready { exit } else { Exit::CONDITION })
 }
 
-/// Groups the relevant findings by check.
-fn risks(findings: &[Finding], matters: impl Fn(&Finding) -> bool) -> Vec<Risk> {
+fn day(time: Timestamp) -> String {
+    time.strftime("%Y-%m-%d").to_string()
+}
+
+/// Groups findings by check.
+fn risks<'a>(findings: impl Iterator<Item = &'a Finding>) -> Vec<Risk> {
     let mut risks: BTreeMap<&str, Risk> = BTreeMap::new();
-    for finding in findings.iter().filter(|finding| matters(finding)) {
-        let check = finding.check;
-        let new = Risk { check: check.id, title: check.title, fix: check.fix, count: 0 };
-        risks.entry(check.id).or_insert(new).count += 1;
+    for finding in findings {
+        let (check, severity) = (finding.check, finding.severity());
+        let new = Risk { check: check.id, severity, title: check.title, fix: finding.fix(), count: 0 };
+        let risk = risks.entry(check.id).or_insert(new);
+        (risk.severity, risk.count) = (risk.severity.max(severity), risk.count + 1);
     }
     risks.into_values().collect()
+}
+
+fn write_risks<'a>(heading: &str, risks: impl Iterator<Item = &'a Risk>, page: &mut Page) {
+    for (index, Risk { title, count, .. }) in risks.enumerate() {
+        if index == 0 {
+            page.heading(heading);
+        }
+        let cases = if *count > 1 { format!(" ({count} cases)") } else { String::new() };
+        page.line(&format!("- {title}{cases}"));
+    }
+}
+
+/// Describes the inputs of the skipped checks in everyday words.
+fn not_examined(verdict: &Verdict) -> BTreeSet<&'static str> {
+    let describe = |input: &Input| match input {
+        Input::ZooKeeper | Input::ZooKeeperOrProperties => "the metadata in ZooKeeper",
+        Input::Properties => "the configuration files of the brokers",
+        Input::MetadataLog
+        | Input::ControllerProperties
+        | Input::MetadataLogOrControllers
+        | Input::PropertiesOrControllers
+        | Input::DisksOrControllers
+        | Input::Certificates => "parts of the setup of the new controllers",
+        Input::Disks | Input::DisksOrNodes | Input::Mounts => "the disks of the brokers",
+        Input::Nodes => "the running brokers",
+        Input::Release | Input::PatchRelease => "the exact Kafka release",
+        Input::ZkServers => "the health of the ZooKeeper servers",
+        Input::Logs => "the log files of the brokers",
+        Input::Texts => "scripts and dashboards that depend on ZooKeeper",
+    };
+    let unread =
+        (!verdict.unread.is_empty()).then_some("metadata in ZooKeeper that this client may not read");
+    verdict.skipped.iter().flat_map(|skipped| &skipped.missing).map(describe).chain(unread).collect()
 }
