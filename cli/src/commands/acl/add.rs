@@ -6,7 +6,8 @@ use std::collections::BTreeSet;
 use kr_client::admin::{Acl, AclFilter, AclIndex, Permission, ResourceType};
 use kr_client::undo::{AclEntry, UndoData};
 
-use super::authorizer::knows_subnets;
+use super::authorizer::{knows_subnets, why_not_enforced};
+use super::file::read_acls;
 use super::row::AclRow;
 use super::rules::RuleArgs;
 use crate::commands::prelude::*;
@@ -16,7 +17,26 @@ Examples:
   kr acl add --allow audit --producer --topic orders --txn orders- --prefix
   kr acl add --allow bot --consumer --topic orders --group billing
   kr acl add --deny mallory --op all --topic '*' --host 10.0.0.7
-  kr acl add --allow ops --op describe,alter --cluster --dry-run";
+  kr acl add --allow ops --op describe,alter --cluster --dry-run
+  kr acl add --file acls.json";
+
+/// Ids of the options that describe ACLs.
+const RULE_OPTIONS: [&str; 14] = [
+    "allow",
+    "deny",
+    "operations",
+    "topics",
+    "groups",
+    "cluster",
+    "transactional_ids",
+    "tokens",
+    "users",
+    "prefix",
+    "hosts",
+    "producer",
+    "consumer",
+    "idempotent",
+];
 
 /// Arguments of `kr acl add`.
 #[derive(Debug, Args)]
@@ -24,6 +44,9 @@ Examples:
 pub struct AddArgs {
     #[command(flatten)]
     rules: RuleArgs,
+    /// Add the ACLs in the JSON output of `kr acl list` or `kr dev acls`; - is standard input
+    #[arg(long, value_name = "FILE", conflicts_with_all = RULE_OPTIONS)]
+    file: Option<String>,
     #[command(flatten)]
     change: ChangeArgs,
 }
@@ -39,7 +62,7 @@ struct AclAddRow {
 impl Item for AclAddRow {
     const KIND: &'static str = "kr.acl.add/v1";
     fn write(items: &[Self], page: &mut Page) {
-        let mut table = Table::of_items(items.iter().map(|row| &row.acl), AclRow::COLUMNS);
+        let mut table = AclRow::table(items.iter().map(|row| &row.acl));
         let outcome = |row: &Self| if row.existed { Cell::text("exists") } else { Cell::done("added") };
         table.add_column("OUTCOME", items.iter().map(outcome).collect());
         page.table(&table);
@@ -54,10 +77,16 @@ published!(AclAddRow, "acl add");
 
 /// Runs `kr acl add`.
 pub async fn run(args: &AddArgs, context: &mut Context) -> Result<Exit, CliError> {
-    let wanted = args.rules.acls()?;
+    let wanted = match &args.file {
+        Some(path) => read_acls(path, context)?,
+        None => args.rules.acls()?,
+    };
     let client = context.client_to_change().await?;
     let known = client.list_acls(&AclFilter::default()).await?;
     warn_of_mistakes(&wanted, knows_subnets(&client).await?, context);
+    if let Some(reason) = why_not_enforced(&client).await {
+        context.warn(&format!("warning: this cluster stores ACLs but does not enforce them: {reason}"));
+    }
     let exists = |acl: &Acl| known.binary_search(acl).is_ok();
     let row = |acl: &Acl| AclAddRow { acl: AclRow::of(acl), existed: exists(acl) };
     let rows = wanted.iter().map(row).collect();

@@ -1,6 +1,6 @@
 //! Broker configs that affect authorization in addition to the ACLs, as far as they are readable.
 
-use kr_client::admin::{ConfigTarget, METADATA_VERSION, ResourceType};
+use kr_client::admin::{ConfigEntry, ConfigTarget, LEARNING_AUTHORIZER, METADATA_VERSION, ResourceType};
 use kr_client::{Client, Route};
 
 use super::rules::principal;
@@ -13,6 +13,26 @@ pub async fn knows_subnets(client: &Client) -> Result<bool, kr_client::Error> {
     let features = client.node_versions(Route::Any).await?.features;
     let levels = features.iter().find(|feature| feature.name == METADATA_VERSION).and_then(|f| f.supported);
     Ok(levels.is_some_and(|(_, highest)| highest >= SUBNETS_LEVEL))
+}
+
+/// Returns the reason why a cluster that stores ACLs does not enforce them. Only `kr dev` does that: without an
+/// authorizer, Apache Kafka refuses all requests about ACLs.
+pub async fn why_not_enforced(client: &Client) -> Option<&'static str> {
+    let configs = broker_configs(client).await;
+    // A user who may not read the configs is restricted by ACLs, so nothing is missing.
+    client.take_hidden();
+    let class = configs?.into_iter().find(|config| config.name == "authorizer.class.name")?;
+    match class.value.as_deref()?.trim() {
+        "" => Some("it has no authorizer; start it with `kr dev up --secure scram`"),
+        LEARNING_AUTHORIZER => Some("it learns ACLs; start it again without --learn-acls"),
+        _ => None,
+    }
+}
+
+/// Returns the configs of one broker, or `None` if they cannot be read.
+async fn broker_configs(client: &Client) -> Option<Vec<ConfigEntry>> {
+    let broker = client.view().brokers().next()?.id;
+    client.describe_configs(&ConfigTarget::Broker(broker)).await.ok()
 }
 
 /// Settings of the authorizer; `None` if unknown.
@@ -28,12 +48,7 @@ impl Authorizer {
     /// Reads the settings from a broker. Brokers hide the values of configs that they do not define themselves, such as
     /// those of the authorizer, so usually only their presence is known.
     pub async fn read(client: &Client) -> Self {
-        let Some(broker) = client.view().brokers().next().map(|broker| broker.id) else {
-            return Self::default();
-        };
-        let Ok(configs) = client.describe_configs(&ConfigTarget::Broker(broker)).await else {
-            return Self::default();
-        };
+        let Some(configs) = broker_configs(client).await else { return Self::default() };
         let find = |name: &str| configs.iter().find(|config| config.name == name);
         let everyone = find("allow.everyone.if.no.acl.found");
         Self {

@@ -3,6 +3,7 @@
 mod add;
 mod authorizer;
 mod can;
+mod file;
 mod lint;
 mod list;
 mod remove;

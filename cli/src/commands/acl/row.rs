@@ -36,6 +36,11 @@ impl AclRow {
             host: acl.host.clone(),
         }
     }
+
+    /// Returns the table of ACLs.
+    pub fn table<'a>(rows: impl Iterator<Item = &'a Self>) -> Table {
+        Table::of_items(rows, Self::COLUMNS)
+    }
 }
 
 impl Item for AclRow {
