@@ -3,8 +3,8 @@
 use std::borrow::Cow;
 use std::hash::{BuildHasher, RandomState};
 
-use crate::checks::is_known;
 use crate::source::properties::Properties;
+use crate::source::properties::keys::is_known;
 
 /// Parts of the names of settings whose values are secrets. Kafka treats certificates as passwords, too.
 const NAMES: [&str; 10] = [

@@ -1,19 +1,30 @@
 //! Settings in a node's `server.properties`, together with the original text.
 //!
 //! The syntax is that of Java property files ([`kr_text::properties`]) in ISO 8859-1. The order of the lines and the
-//! comments are preserved.
+//! comments are preserved. Nodes in containers, which have `KAFKA_*` variables instead of a file, get the same form.
+//!
+//! A value can contain placeholders, such as `${file:/etc/kafka/secrets:password}`. [`Properties::get`] returns the
+//! resolved value if there is one. Otherwise the value is unknown, and checks must not judge it.
 
+use std::collections::BTreeMap;
+use std::io;
 use std::path::Path;
 
 use kr_text::properties;
 
 use crate::source::ReadError;
 
+mod compose;
+mod container;
 mod edit;
+mod env_file;
+pub mod keys;
 mod node;
 
-pub use node::Listener;
-pub(crate) use node::PROTOCOLS;
+use container::Container;
+pub use env_file::Variables;
+pub use node::{Listener, listener_prefix, login_key};
+pub(crate) use node::{PROTOCOL_MAP, PROTOCOLS};
 
 /// Settings of a node.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -21,6 +32,9 @@ pub struct Properties {
     /// Path of the file, which is used as the name of the node.
     pub name: String,
     lines: Vec<Line>,
+    /// Resolved values, by the written value with its placeholders.
+    resolved: BTreeMap<String, String>,
+    container: Option<Container>,
 }
 
 /// Logical line: the original text, including continuation lines.
@@ -41,21 +55,77 @@ impl Properties {
         Ok(Self::parse(path.display().to_string(), &bytes))
     }
 
+    /// Reads the nodes in a properties file, an env file or a Compose file. `shell` has the variables for
+    /// `${NAME}` in a Compose file.
+    ///
+    /// # Errors
+    /// Returns an error if a file cannot be read, or if a Compose file is malformed or has no Kafka service.
+    pub fn open_all(path: &Path, shell: &Variables) -> Result<Vec<Self>, ReadError> {
+        let text = kr_text::file::read_or_latin1(path).map_err(ReadError::at(path))?;
+        if compose::is_compose_file(path, &text) {
+            let services = compose::read(path, shell)?.into_iter();
+            let nodes: Vec<Self> = services
+                .filter(|(_, variables)| container::is_kafka_node(variables))
+                .map(|(service, variables)| {
+                    Container::settings(format!("{}#{service}", path.display()), variables, true)
+                })
+                .collect();
+            if nodes.is_empty() {
+                let why =
+                    "no service has KAFKA_ZOOKEEPER_CONNECT or KAFKA_PROCESS_ROLES, with or without CFG_";
+                return Err(ReadError::at(path)(io::Error::other(why)));
+            }
+            return Ok(nodes);
+        }
+        if env_file::is_env_file(&text) {
+            let name = path.display().to_string();
+            return Ok(vec![Container::settings(name, env_file::parse(&text), env_file::has_quotes(&text))]);
+        }
+        Ok(vec![Self::open(path)?])
+    }
+
     /// Parses settings.
     pub fn parse(name: impl Into<String>, bytes: &[u8]) -> Self {
         let text: String = bytes.iter().map(|byte| char::from(*byte)).collect();
         let lines =
             properties::lines(&text).map(|line| Line { text: line.text.to_owned(), entry: line.entry });
-        Self { name: name.into(), lines: lines.collect() }
+        Self { name: name.into(), lines: lines.collect(), resolved: BTreeMap::new(), container: None }
     }
 
-    /// Returns the value of a key without surrounding blanks. If the key occurs several times, the last line applies.
+    /// Resolves placeholders. `expand` returns a value with its placeholders replaced, or `None` if it cannot.
+    pub fn resolve(&mut self, expand: impl Fn(&str) -> Option<String>) {
+        let values = self.entries().map(|(_, value)| value.trim()).filter(|value| has_placeholder(value));
+        self.resolved = values.filter_map(|value| Some((value.to_owned(), expand(value)?))).collect();
+    }
+
+    /// Returns a copy in which resolved values are written out.
+    pub fn resolved(&self) -> Self {
+        let mut copy = self.clone();
+        for (key, _) in self.entries() {
+            if let Some(value) = self.written(key).and_then(|value| self.resolved.get(value)) {
+                copy.set(key, value, None);
+            }
+        }
+        copy
+    }
+
+    /// Returns the value of a key without surrounding blanks, with its placeholders replaced if they were resolved.
     pub fn get(&self, key: &str) -> Option<&str> {
+        self.written(key).map(|value| self.resolved.get(value).map_or(value, |resolved| resolved.trim()))
+    }
+
+    /// Returns true if the value of a key is unknown, because it still has a placeholder.
+    pub fn is_unresolved(&self, key: &str) -> bool {
+        self.get(key).is_some_and(has_placeholder)
+    }
+
+    /// Returns the value of a key as it is written. If the key occurs several times, the last line applies.
+    pub fn written(&self, key: &str) -> Option<&str> {
         let entries = self.lines.iter().rev().filter_map(|line| line.entry.as_ref());
         entries.clone().find(|(found, _)| found == key).map(|(_, value)| value.trim())
     }
 
-    /// Returns keys and values in the order of the file.
+    /// Returns keys and written values in the order of the file.
     pub fn entries(&self) -> impl Iterator<Item = (&str, &str)> {
         self.lines.iter().filter_map(|line| line.entry.as_ref()).map(|(key, value)| (&**key, &**value))
     }
@@ -78,9 +148,28 @@ impl Properties {
     }
 }
 
+/// Returns true if a value contains `${...}`.
+pub fn has_placeholder(value: &str) -> bool {
+    value.split_once("${").is_some_and(|(_, rest)| rest.contains('}'))
+}
+
+#[cfg(test)]
+mod container_tests;
+
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn placeholder_is_resolved_or_unknown_and_stays_in_the_text() {
+        let text = "a=${file:/s:a}\nb=${vault:b}\nc=$5\n";
+        let mut properties = parse(text);
+        properties.resolve(|value| value.starts_with("${file:").then(|| "1".to_owned()));
+        assert_eq!((properties.get("a"), properties.written("a")), (Some("1"), Some("${file:/s:a}")));
+        assert_eq!(["a", "b", "c"].map(|key| properties.is_unresolved(key)), [false, true, false]);
+        assert_eq!(properties.text(), text.as_bytes());
+        assert_eq!(properties.resolved().text(), b"a=1\nb=${vault:b}\nc=$5\n");
+    }
 
     fn parse(text: &str) -> Properties {
         Properties::parse("n", text.as_bytes())

@@ -1,12 +1,22 @@
 //! Properties of a node according to its settings: role, id, listeners and their protocols (Kafka: `KafkaConfig`).
 
-use super::Properties;
+use super::{Properties, has_placeholder, keys};
 use crate::java;
 
 /// Kafka's security protocols. A listener with such a name needs no entry in the protocol map.
 pub(crate) const PROTOCOLS: [&str; 4] = ["PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL"];
 /// Setting that maps listener names to protocols.
-const MAP: &str = "listener.security.protocol.map";
+pub(crate) const PROTOCOL_MAP: &str = "listener.security.protocol.map";
+
+/// Returns the prefix of the settings that apply to one listener: `listener.name.internal.`.
+pub fn listener_prefix(listener: &str) -> String {
+    format!("listener.name.{}.", listener.to_lowercase())
+}
+
+/// Returns the key of the JAAS login for a listener and a SASL mechanism.
+pub fn login_key(listener: &str, mechanism: &str) -> String {
+    format!("{}{}.sasl.jaas.config", listener_prefix(listener), mechanism.to_lowercase())
+}
 
 /// Listener in the format `NAME://host:port`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -27,6 +37,11 @@ impl<'a> Listener<'a> {
         Some(Self { name, host, port: port.parse().ok()? })
     }
 
+    /// Returns true if the listener has this name. Kafka ignores the case.
+    pub fn is_named(&self, name: &str) -> bool {
+        self.name.eq_ignore_ascii_case(name)
+    }
+
     /// Returns true if the host is a specific address rather than all addresses of the machine.
     pub fn is_one_address(&self) -> bool {
         !["", "0.0.0.0", "[::]"].contains(&self.host)
@@ -44,6 +59,11 @@ impl Properties {
         !self.is_controller() || self.list("process.roles").contains(&"broker")
     }
 
+    /// Returns true for a node in KRaft mode.
+    pub fn is_kraft(&self) -> bool {
+        !self.list("process.roles").is_empty()
+    }
+
     /// Returns the node id. `None` if it is not set or is generated.
     pub fn node_id(&self) -> Option<i32> {
         let id = self.get("node.id").or_else(|| self.get("broker.id")).and_then(java::parse_int);
@@ -55,14 +75,55 @@ impl Properties {
         self.list(key).into_iter().filter_map(Listener::parse).collect()
     }
 
+    /// Returns the listeners that the node opens.
+    pub fn bound_listeners(&self) -> Vec<Listener<'_>> {
+        self.or_default("listeners").unwrap_or_default().split(',').filter_map(Listener::parse).collect()
+    }
+
+    /// Returns the listeners that the node advertises.
+    pub fn advertised_listeners(&self) -> Vec<Listener<'_>> {
+        const KEY: &str = "advertised.listeners";
+        if self.get(KEY).is_some() { self.listeners(KEY) } else { self.bound_listeners() }
+    }
+
+    /// Returns the value of a key, or its default in Kafka 3.9.
+    pub fn or_default(&self, key: &str) -> Option<&str> {
+        self.get(key).or_else(|| keys::find(keys::base_name(key))?.default)
+    }
+
+    /// Returns the key that sets a setting for a listener: with the listener's prefix if the node has it.
+    pub fn listener_key(&self, listener: &str, key: &str) -> String {
+        let own = format!("{}{key}", listener_prefix(listener));
+        if self.get(&own).is_some() { own } else { key.to_owned() }
+    }
+
+    /// Returns the value of a setting for a listener: its own, or else the one for all listeners.
+    pub fn listener_setting(&self, listener: &str, key: &str) -> Option<&str> {
+        self.get(&self.listener_key(listener, key))
+    }
+
     /// Returns the security protocol of a listener, or `None` if it is not configured.
-    pub fn protocol(&self, listener: &str) -> Option<&str> {
-        let map = self.list(MAP);
+    pub fn protocol(&self, listener: &str) -> Option<&'static str> {
+        let named = |name: &str| PROTOCOLS.into_iter().find(|known| known.eq_ignore_ascii_case(name.trim()));
+        let map = self.list(PROTOCOL_MAP);
         if map.is_empty() {
-            return PROTOCOLS.into_iter().find(|protocol| *protocol == listener);
+            return named(listener).or_else(|| self.is_plaintext_by_default(listener).then_some("PLAINTEXT"));
         }
         let mut entries = map.into_iter().filter_map(|entry| entry.split_once(':'));
-        entries.find(|(name, _)| name.trim() == listener).map(|(_, protocol)| protocol.trim())
+        named(entries.find(|(name, _)| name.trim().eq_ignore_ascii_case(listener))?.1)
+    }
+
+    /// Returns true for a controller listener of a KRaft node without secured listeners: it needs no mapping.
+    fn is_plaintext_by_default(&self, listener: &str) -> bool {
+        let controller = self.list("controller.listener.names");
+        let bound = self.bound_listeners().into_iter().map(|own| own.name);
+        let is_secured = bound.chain(controller.iter().copied()).any(|name| PROTOCOLS[1..].contains(&name));
+        self.is_kraft() && controller.contains(&listener) && !is_secured
+    }
+
+    /// Returns the SASL mechanism for connections between brokers.
+    pub fn inter_broker_mechanism(&self) -> &str {
+        self.get("sasl.mechanism.inter.broker.protocol").unwrap_or("GSSAPI")
     }
 
     /// Returns the name of the listener for connections between brokers.
@@ -72,10 +133,10 @@ impl Properties {
     }
 
     /// Returns the address for other nodes: the first of the advertised listeners, then of the listeners, that has a
-    /// specific host.
+    /// specific, known host.
     pub fn address(&self) -> Option<Listener<'_>> {
         let advertised = self.listeners("advertised.listeners");
         let all = advertised.into_iter().chain(self.listeners("listeners"));
-        all.into_iter().find(Listener::is_one_address)
+        all.into_iter().find(|listener| listener.is_one_address() && !has_placeholder(listener.host))
     }
 }

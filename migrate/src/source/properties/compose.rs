@@ -1,0 +1,104 @@
+//! Environment of each service in a Compose file: `environment` as a list or a map, `env_file`, `extends`, and the
+//! `.env` file beside it. Override files and `include` are not merged; `docker compose config` prints the merged file.
+
+use std::io;
+use std::path::{Path, PathBuf};
+
+use serde_json::Value;
+
+use super::env_file::{Variables, interpolate, parse_for_compose};
+use crate::source::ReadError;
+
+/// Maximum length of a chain of `extends`.
+const MAX_EXTENDS: usize = 16;
+
+/// Returns true if a file is YAML or JSON by its name, or has services.
+pub(super) fn is_compose_file(path: &Path, text: &str) -> bool {
+    let extension = path.extension().and_then(|extension| extension.to_str());
+    matches!(extension, Some("yml" | "yaml" | "json"))
+        || text.lines().any(|line| line.trim_end() == "services:")
+}
+
+/// Returns the name and the variables of each service.
+pub(super) fn read(path: &Path, shell: &Variables) -> Result<Vec<(String, Variables)>, ReadError> {
+    let file = ComposeFile::open(path)?;
+    let dot_env = file.beside(".env");
+    let mut outer =
+        if dot_env.is_file() { parse_for_compose(&text_of(&dot_env)?, shell) } else { Variables::new() };
+    outer.extend(shell.clone());
+    let environment = |name: &String| {
+        let service = file.service(name, &outer, MAX_EXTENDS)?;
+        Ok((name.clone(), service.of_files.into_iter().chain(service.own).collect()))
+    };
+    file.services.keys().map(environment).collect()
+}
+
+fn text_of(path: &Path) -> Result<String, ReadError> {
+    kr_text::file::read_or_latin1(path).map_err(ReadError::at(path))
+}
+
+/// Variables of a service. Its own take precedence, including inherited ones.
+#[derive(Default)]
+struct ServiceVariables {
+    of_files: Variables,
+    own: Variables,
+}
+
+struct ComposeFile {
+    path: PathBuf,
+    services: serde_json::Map<String, Value>,
+}
+
+impl ComposeFile {
+    fn open(path: &Path) -> Result<Self, ReadError> {
+        let malformed = |why: String| ReadError::at(path)(io::Error::other(why));
+        let documents = kr_text::document::yaml_values(&text_of(path)?);
+        let documents = documents.map_err(|error| malformed(error.to_string()))?;
+        let services = documents.iter().find_map(|document| document["services"].as_object().cloned());
+        let services =
+            services.ok_or_else(|| malformed("it is not a Compose file: it has no services".to_owned()))?;
+        Ok(Self { path: path.to_owned(), services })
+    }
+
+    fn beside(&self, name: &str) -> PathBuf {
+        self.path.parent().unwrap_or(Path::new("")).join(name)
+    }
+
+    fn service(&self, name: &str, outer: &Variables, levels: usize) -> Result<ServiceVariables, ReadError> {
+        let malformed = |why: String| ReadError::at(&self.path)(io::Error::other(why));
+        let service =
+            self.services.get(name).ok_or_else(|| malformed(format!("there is no service {name}")))?;
+        let text = |value: &Value| Some(interpolate(value.as_str()?, &|name| outer.get(name).cloned()));
+        let extends = &service["extends"];
+        let mut variables =
+            match (text(extends).or_else(|| text(&extends["service"])), text(&extends["file"])) {
+                (None, _) => ServiceVariables::default(),
+                _ if levels == 0 => return Err(malformed(format!("service {name} extends itself"))),
+                (Some(base), None) => self.service(&base, outer, levels - 1)?,
+                (Some(base), Some(file)) => {
+                    Self::open(&self.beside(&file))?.service(&base, outer, levels - 1)?
+                }
+            };
+        let files = &service["env_file"];
+        for entry in files.as_array().map_or(std::slice::from_ref(files), Vec::as_slice) {
+            let Some(file) = text(entry).or_else(|| text(&entry["path"])) else { continue };
+            let path = self.beside(&file);
+            if entry["required"] != "false" || path.exists() {
+                variables.of_files.extend(parse_for_compose(&text_of(&path)?, outer));
+            }
+        }
+        let environment = &service["environment"];
+        let listed = environment.as_array().into_iter().flatten().filter_map(text).map(|entry| {
+            let split = entry.split_once('=').map(|(name, value)| (name.to_owned(), Some(value.to_owned())));
+            split.unwrap_or((entry, None))
+        });
+        let mapped =
+            environment.as_object().into_iter().flatten().map(|(name, value)| (name.clone(), text(value)));
+        for (name, value) in listed.chain(mapped) {
+            // A name without a value is passed on from the shell that starts the containers.
+            let value = value.or_else(|| outer.get(&name).cloned()).unwrap_or_else(|| format!("${{{name}}}"));
+            variables.own.insert(name, value);
+        }
+        Ok(variables)
+    }
+}

@@ -1,0 +1,122 @@
+//! Settings of a node in a container, whose image turns variables into a `server.properties`.
+//!
+//! The images of Apache and Confluent use `KAFKA_LOG_DIRS` for `log.dirs`, and that of Bitnami `KAFKA_CFG_LOG_DIRS`. Two
+//! underscores stand for `_` and three for `-`. Defaults that an image adds are not known here.
+
+use std::collections::BTreeMap;
+
+use super::env_file::{self, Variables};
+use super::{Listener, Properties, keys};
+
+const PREFIX: &str = "KAFKA_";
+const BITNAMI_PREFIX: &str = "KAFKA_CFG_";
+/// Starts of the names, after the prefix, of variables for the start script and the JVM.
+const OF_LAUNCHER: [&str; 10] = [
+    "OPTS",
+    "HEAP_OPTS",
+    "JMX_",
+    "JVM_",
+    "GC_LOG_OPTS",
+    "LOG4J_",
+    "TOOLS_LOG4J_",
+    "VERSION",
+    "HOME",
+    "CREATE_TOPICS",
+];
+/// Parts of keys that the general rule cannot express, by what it makes of them.
+const SPELLINGS: [(&str, &str); 4] = [
+    ("listener.name.sasl.ssl.", "listener.name.sasl_ssl."),
+    ("listener.name.sasl.plaintext.", "listener.name.sasl_plaintext."),
+    ("zookeeper.client.cnxn.socket", "zookeeper.clientCnxnSocket"),
+    ("zookeeper.clientcnxnsocket", "zookeeper.clientCnxnSocket"),
+];
+
+/// Origin of the settings of a node in a container.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct Container {
+    variables: Variables,
+    /// Name of the variable of each setting.
+    names: BTreeMap<String, String>,
+    prefix: &'static str,
+    may_quote: bool,
+}
+
+/// Returns true if a service is a broker or a controller. Services that only run Kafka's tools in the same image
+/// customarily set the variable to `ignored`.
+pub(super) fn is_kafka_node(variables: &Variables) -> bool {
+    let names = [PREFIX, BITNAMI_PREFIX]
+        .map(|prefix| ["ZOOKEEPER_CONNECT", "PROCESS_ROLES"].map(|name| [prefix, name].concat()));
+    names.iter().flatten().any(|name| variables.get(name).is_some_and(|value| value != "ignored"))
+}
+
+fn key_of(name: &str) -> String {
+    let key = name.to_lowercase().replace('_', ".").replace("...", "-").replace("..", "_");
+    SPELLINGS.iter().fold(key, |key, (written, meant)| key.replace(written, meant))
+}
+
+impl Container {
+    /// Converts variables to settings.
+    pub(super) fn settings(name: String, variables: Variables, may_quote: bool) -> Properties {
+        let is_bitnami = variables.keys().any(|name| name.starts_with(BITNAMI_PREFIX));
+        let mut names = BTreeMap::new();
+        for name in variables.keys() {
+            if let Some(rest) = name.strip_prefix(BITNAMI_PREFIX) {
+                names.insert(key_of(rest), name.clone());
+            } else if let Some(rest) = name.strip_prefix(PREFIX) {
+                // Bitnami's image has many variables of its own, and accepts a few settings without CFG_.
+                let is_setting = !is_bitnami || keys::is_known(&key_of(rest));
+                if is_setting && !OF_LAUNCHER.iter().any(|start| rest.starts_with(start)) {
+                    names.entry(key_of(rest)).or_insert_with(|| name.clone());
+                }
+            }
+        }
+        let mut properties = Properties::parse(name, b"");
+        for (key, name) in &names {
+            properties.set(key, &variables[name], None);
+        }
+        add_listeners(&mut properties);
+        let prefix = if is_bitnami { BITNAMI_PREFIX } else { PREFIX };
+        properties.container = Some(Self { variables, names, prefix, may_quote });
+        properties
+    }
+
+    fn name_of(&self, key: &str) -> String {
+        let derived = || key.replace('_', "__").replace('-', "___").replace('.', "_").to_uppercase();
+        self.names.get(key).cloned().unwrap_or_else(|| format!("{}{}", self.prefix, derived()))
+    }
+}
+
+/// Adds the listeners that images derive from the advertised ones: the same ports on all addresses.
+fn add_listeners(properties: &mut Properties) {
+    const ADVERTISED: &str = "advertised.listeners";
+    if properties.get("listeners").is_some() || properties.get(ADVERTISED).is_none() {
+        return;
+    }
+    let bound = |text: &str| match Listener::parse(text) {
+        Some(listener) => format!("{}://0.0.0.0:{}", listener.name, listener.port),
+        None => text.to_owned(),
+    };
+    let listeners: Vec<String> = properties.list(ADVERTISED).into_iter().map(bound).collect();
+    properties.set("listeners", &listeners.join(","), Some(ADVERTISED));
+}
+
+impl Properties {
+    /// Returns all variables of a node in a container, or `None` for a properties file.
+    pub fn variables(&self) -> Option<&Variables> {
+        self.container.as_ref().map(|container| &container.variables)
+    }
+
+    /// Formats the settings of a node in a container as an env file, together with its other variables.
+    pub fn env_file(&self) -> Option<String> {
+        let container = self.container.as_ref()?;
+        let mut variables = container.variables.clone();
+        // A setting can also have a variable that another one overrides.
+        let is_setting = |name: &str| {
+            let rest = name.strip_prefix(BITNAMI_PREFIX).or_else(|| name.strip_prefix(PREFIX));
+            rest.is_some_and(|rest| container.names.contains_key(&key_of(rest)))
+        };
+        variables.retain(|name, _| !is_setting(name));
+        variables.extend(self.entries().map(|(key, value)| (container.name_of(key), value.to_owned())));
+        Some(variables.iter().map(|(name, value)| env_file::line(name, value, container.may_quote)).collect())
+    }
+}
