@@ -77,6 +77,7 @@ pub(crate) fn phase_files(layout: &Layout, model: Option<&Model>) -> Result<File
         directory: Some(format!("{}/controller-{{id}}/data", layout.home)),
         version: "3.9".to_owned(),
         model,
+        ..ConfigOptions::default()
     };
     files(&brokers, &options, &Mask::default())
         .map_err(Error::failed("cannot create the files for the migration"))

@@ -94,8 +94,7 @@ impl<'a> ControllerListener<'a> {
 
     /// Returns the value of a key for this listener.
     fn get(&self, key: &str) -> Option<&'a str> {
-        let own = format!("listener.name.{}.{key}", self.name.to_lowercase());
-        self.node.get(&own).or_else(|| self.node.get(key))
+        self.node.listener_setting(self.name, key)
     }
 
     /// Replaces the variables of config providers; `None` if a value is not available on this machine.

@@ -31,7 +31,7 @@ pub mod import;
 pub mod paths;
 pub mod project;
 pub mod property_file;
-mod providers;
+pub mod providers;
 pub mod secrets;
 pub mod store;
 

@@ -66,6 +66,11 @@ pub fn is_setting(key: &str) -> bool {
     key.strip_prefix(PROVIDERS).is_some_and(|rest| rest.is_empty() || rest.starts_with('.'))
 }
 
+/// Returns true if a value has a variable that refers to a file or directory.
+pub fn refers_to_files(value: &str) -> bool {
+    variables(value).any(|variable| !variable.path.is_empty())
+}
+
 /// Replaces the paths in all variables of a value.
 pub fn with_paths(value: &str, replace: &dyn Fn(&str) -> String) -> String {
     replace_variables(value, |Variable { provider, path, key, .. }| {

@@ -20,6 +20,7 @@ mod hostile;
 mod migrate;
 mod migrate_files;
 mod migrate_script;
+mod migrate_settings;
 mod migrate_status;
 mod operations;
 mod output;

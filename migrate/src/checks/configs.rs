@@ -3,21 +3,23 @@
 use std::net::Ipv6Addr;
 
 use kr_client::options::Secret;
-use kr_metadata::configs;
 
+use super::properties::migrating_controllers;
 use super::{Check, Facts, Input, Severity, Step, Symptom, some};
+use crate::config::effective::ENCODER_SECRET;
 use crate::convert::{is_mechanism, quota_problem, scram};
 use crate::java;
 use crate::model::DEFAULT_ENTITY;
 use crate::password::{decode, is_password};
 use crate::source::names::Lookup;
+use crate::source::properties::Properties;
 
 const NEEDS: &[Input] = &[Input::ZooKeeper];
 /// First level of `metadata.version` with delegation tokens (3.6-IV2).
 const TOKENS: i16 = 14;
 
 use Severity::{Blocker, Error, Information, Warning};
-use Step::{Controllers, Kraft, Migrate, Prepare};
+use Step::{Controllers, Migrate, Prepare};
 
 pub(super) const CHECKS: &[Check] = &[
     Check {
@@ -29,16 +31,6 @@ pub(super) const CHECKS: &[Check] = &[
         fix: "set the same password.encoder.secret and related settings on all controllers as on the brokers",
         reference: "KAFKA-14801",
         judge: passwords,
-    },
-    Check {
-        id: "B25",
-        severity: Warning,
-        title: "dynamic listener configurations, which KRaft does not support",
-        step: Kraft,
-        needs: NEEDS,
-        fix: "move them to the server.properties of the brokers",
-        reference: "DynamicListenerConfig",
-        judge: listeners,
     },
     Check {
         id: "C01",
@@ -173,16 +165,6 @@ pub(super) const CHECKS: &[Check] = &[
         judge: unresolved,
     },
     Check {
-        id: "C15",
-        severity: Warning,
-        title: "invalid configuration values of brokers: brokers ignore them in both modes",
-        step: Migrate,
-        needs: NEEDS,
-        fix: "correct or delete them",
-        reference: "DynamicBrokerConfig",
-        judge: ignored_values,
-    },
-    Check {
         id: "S07",
         severity: Warning,
         title: "passwords in broker configurations will be stored in plain text in the metadata log",
@@ -204,72 +186,66 @@ fn stored_passwords<'a>(facts: &Facts<'a>) -> Vec<(String, Vec<(&'a String, &'a 
     stored.filter(|(_, entries)| !entries.is_empty()).collect()
 }
 
-/// Tries each planned controller's secret, or the one that was given.
+/// `password.encoder.secret` of a controller.
+enum EncoderSecret {
+    Known(Secret),
+    NotSet,
+    Unknown,
+}
+
+/// Returns the secret of each controller, with its source. Without their files, it is that of the brokers, from whose
+/// files they are generated, or the specified one.
+fn controller_secrets(facts: &Facts<'_>) -> Vec<(String, EncoderSecret)> {
+    let specified =
+        || facts.settings.password_secret.clone().map_or(EncoderSecret::Unknown, EncoderSecret::Known);
+    let of_node = |node: &Properties| match node.get(ENCODER_SECRET) {
+        None => (node.name.clone(), EncoderSecret::NotSet),
+        Some(_) if node.is_unresolved(ENCODER_SECRET) => (node.name.clone(), specified()),
+        Some(secret) => (node.name.clone(), EncoderSecret::Known(Secret::new(secret))),
+    };
+    let brokers = || facts.broker_files().filter(|node| !node.is_kraft());
+    let mut secrets: Vec<_> = migrating_controllers(facts).map(of_node).collect();
+    if secrets.is_empty() {
+        secrets.extend(brokers().filter(|node| node.get(ENCODER_SECRET).is_some()).map(of_node));
+    }
+    if secrets.is_empty() {
+        let first = brokers().next().filter(|_| facts.settings.password_secret.is_none());
+        secrets.push(first.map_or_else(|| ("--password-encoder-secret".to_owned(), specified()), of_node));
+    }
+    secrets
+}
+
 fn passwords(facts: &Facts<'_>) -> Vec<Symptom> {
-    const KEY: &str = "password.encoder.secret";
-    let controllers = facts.controller_files();
-    // Without any file it is not known whether the controllers have a secret.
-    let is_known = !facts.properties.is_empty() || facts.settings.password_secret.is_some();
-    let severity = if is_known { Blocker } else { Warning };
-    let mut secrets: Vec<(String, Option<Secret>)> =
-        controllers.map(|node| (node.name.clone(), node.get(KEY).map(Secret::new))).collect();
-    if secrets.is_empty() {
-        // Controller files are generated from the broker files.
-        let brokers = facts.properties.iter().filter_map(|node| Some((node.name.clone(), node.get(KEY)?)));
-        secrets.extend(brokers.map(|(name, secret)| (name, Some(Secret::new(secret)))));
-    }
-    if secrets.is_empty() {
-        secrets.push(("--password-encoder-secret".to_owned(), facts.settings.password_secret.clone()));
-    }
+    let secrets = controller_secrets(facts);
     let mut found = Vec::new();
     for (path, entries) in stored_passwords(facts) {
-        for (who, secret) in &secrets {
-            let is_lost = |value: &str| secret.as_ref().is_none_or(|secret| decode(value, secret).is_err());
+        for (source, secret) in &secrets {
+            let is_read =
+                |value: &str| matches!(secret, EncoderSecret::Known(secret) if decode(value, secret).is_ok());
             let lost: Vec<_> =
-                entries.iter().filter(|(_, value)| is_lost(value)).map(|(key, _)| *key).collect();
-            let why = match secret {
+                entries.iter().filter(|(_, value)| !is_read(value)).map(|(key, _)| *key).collect();
+            let (evidence, severity) = match secret {
                 _ if lost.is_empty() => continue,
-                None if !is_known => format!("not checked without {who}: {}", some(lost)),
-                None => format!("{who}: no {KEY} for {}", some(lost)),
-                Some(_) => format!("{who}: {KEY} cannot decrypt {}", some(lost)),
+                EncoderSecret::Unknown => {
+                    (format!("not checked without --password-encoder-secret: {}", some(lost)), Warning)
+                }
+                EncoderSecret::NotSet => {
+                    (format!("{source}: no {ENCODER_SECRET} for {}", some(lost)), Blocker)
+                }
+                EncoderSecret::Known(_) => {
+                    (format!("{source}: {ENCODER_SECRET} cannot decrypt {}", some(lost)), Blocker)
+                }
             };
-            found.push(Symptom::of(&path, why).at(severity));
+            found.push(Symptom::of(&path, evidence).at(severity));
         }
     }
+    found.dedup();
     found
 }
 
 fn clear_passwords(facts: &Facts<'_>) -> Vec<Symptom> {
     let stored = stored_passwords(facts).into_iter();
     stored.map(|(path, entries)| Symptom::of(path, some(entries.into_iter().map(|(key, _)| key)))).collect()
-}
-
-fn listeners(facts: &Facts<'_>) -> Vec<Symptom> {
-    let keys = ["listeners", "advertised.listeners", "listener.security.protocol.map"];
-    let brokers = facts.model().configs.brokers.iter();
-    let set = brokers.flat_map(|(name, config)| {
-        let config = config.as_ref().ok();
-        keys.into_iter().filter_map(move |key| {
-            let value = config?.get(key)?;
-            Some(Symptom::of(format!("/config/brokers/{name}"), format!("{key}={value}")))
-        })
-    });
-    set.collect()
-}
-
-/// Finds invalid values, which brokers ignore. Skips passwords, which are encrypted, and the segment size, whose
-/// minimum depends on the release.
-fn ignored_values(facts: &Facts<'_>) -> Vec<Symptom> {
-    let brokers = facts.model().configs.brokers.iter();
-    let entries = brokers.flat_map(|(name, config)| {
-        config.iter().flatten().map(move |(key, value)| (format!("/config/brokers/{name}"), key, value))
-    });
-    let judged = entries.filter(|(_, key, _)| !is_password(key) && *key != "log.segment.bytes");
-    let invalid = judged.filter_map(|(path, key, value)| {
-        let error = configs::broker_key(key)?.check(value).err()?;
-        Some(Symptom::of(path, error.to_string()))
-    });
-    invalid.collect()
 }
 
 fn quotas(facts: &Facts<'_>) -> Vec<Symptom> {

@@ -2,9 +2,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use kr_client::options::jaas;
+
+use super::effective::configured_nodes;
+use super::properties::{migrating_controllers, resolved};
 use super::{Check, Facts, Input, Severity, Step, Symptom, some};
-use crate::config::login_option;
-use crate::source::properties::Properties;
+use crate::source::properties::{Properties, has_placeholder, login_key};
 
 /// Permissions to read and to write a node.
 const READ_WRITE: i32 = 3;
@@ -75,32 +78,31 @@ pub(super) const CHECKS: &[Check] = &[
     },
 ];
 
-fn mechanism(node: &Properties) -> String {
-    node.get("sasl.mechanism.inter.broker.protocol").unwrap_or("GSSAPI").to_lowercase()
-}
-
-/// Returns the JAAS config key of a listener.
-fn login_key(listener: &str, mechanism: &str) -> String {
-    format!("listener.name.{}.{mechanism}.sasl.jaas.config", listener.to_lowercase())
-}
-
 fn no_credentials(facts: &Facts<'_>) -> Vec<Symptom> {
     let mut found = Vec::new();
-    let Some(broker) = facts.broker_files().next() else { return found };
+    let nodes = configured_nodes(facts);
+    let Some(broker) = nodes.iter().find(|node| node.file.is_broker()) else { return found };
+    let broker = &broker.zookeeper.at_start;
     let listener = broker.inter_broker_listener();
     let protocol = broker.protocol(listener).unwrap_or("PLAINTEXT");
-    let stores = ["ssl.keystore.location", "ssl.truststore.location"];
-    let own = |key: &str| format!("listener.name.{}.{key}", listener.to_lowercase());
-    let has = |node: &Properties, key: &str| node.get(key).or_else(|| node.get(&own(key))).is_some();
-    for node in facts.controller_files() {
-        let login = login_key(listener, &mechanism(broker));
+    let login = login_key(listener, broker.inter_broker_mechanism());
+    let stores = [
+        ["ssl.keystore.location", "ssl.keystore.key"],
+        ["ssl.truststore.location", "ssl.truststore.certificates"],
+    ];
+    let has = |node: &Properties, keys: &[&str]| {
+        keys.iter().any(|key| node.listener_setting(listener, key).is_some())
+    };
+    for node in migrating_controllers(facts) {
         // If no broker's properties contain the login, it is in a JAAS file, which is not read here.
         if protocol.starts_with("SASL_") && broker.get(&login).is_some() && node.get(&login).is_none() {
             found.push(Symptom::of(&node.name, format!("no {login}")));
         }
-        let missing = stores.into_iter().filter(|key| has(broker, key) && !has(node, key));
+        let missing = stores.iter().filter(|keys| has(broker, &keys[..]) && !has(node, &keys[..]));
         if protocol.ends_with("SSL") {
-            found.extend(missing.map(|key| Symptom::of(&node.name, format!("no {key} for {listener}"))));
+            found.extend(
+                missing.map(|keys| Symptom::of(&node.name, format!("no {} for {listener}", keys[0]))),
+            );
         }
     }
     found
@@ -112,8 +114,8 @@ fn principal(node: &Properties, listener: &str, mechanism: &str) -> Option<Strin
         "PLAINTEXT" => Some("User:ANONYMOUS".to_owned()),
         "SSL" => None,
         _ => {
-            let login = node.get(&login_key(listener, mechanism))?;
-            Some(format!("User:{}", login_option(login, "username")?))
+            let login = jaas::parse(node.get(&login_key(listener, mechanism))?).ok()?;
+            Some(format!("User:{}", login.option("username").filter(|name| !has_placeholder(name))?))
         }
     }
 }
@@ -129,12 +131,14 @@ fn admits(node: &Properties, principal: &str) -> bool {
 /// Finds principals that are not super users on other nodes. Unknown principals are reported for a manual check.
 fn refused<'a>(
     who: impl Iterator<Item = &'a Properties>,
-    by: impl Iterator<Item = &'a Properties> + Clone,
+    by: impl Iterator<Item = &'a Properties>,
     principal: impl Fn(&Properties) -> Option<String>,
 ) -> Vec<Symptom> {
     let principals: BTreeSet<Option<String>> = who.map(principal).collect();
     let mut found = Vec::new();
-    for node in by.filter(|node| node.get("authorizer.class.name").is_some()) {
+    for node in resolved(by, &["super.users", "allow.everyone.if.no.acl.found"])
+        .filter(|node| node.get("authorizer.class.name").is_some())
+    {
         for principal in &principals {
             match principal {
                 Some(name) if !admits(node, name) => {
@@ -160,13 +164,13 @@ fn brokers_refused(facts: &Facts<'_>) -> Vec<Symptom> {
     refused(facts.broker_files(), facts.controller_files(), |broker| {
         // A broker that is not configured yet will use its inter-broker principal on that listener.
         principal(broker, listener, &used)
-            .or_else(|| principal(broker, broker.inter_broker_listener(), &mechanism(broker)))
+            .or_else(|| principal(broker, broker.inter_broker_listener(), broker.inter_broker_mechanism()))
     })
 }
 
 fn controllers_refused(facts: &Facts<'_>) -> Vec<Symptom> {
     refused(facts.controller_files(), facts.broker_files(), |controller| {
-        principal(controller, controller.inter_broker_listener(), &mechanism(controller))
+        principal(controller, controller.inter_broker_listener(), controller.inter_broker_mechanism())
     })
 }
 
@@ -208,7 +212,8 @@ fn identities_of_hosts(facts: &Facts<'_>) -> Vec<Symptom> {
 }
 
 fn certificates(facts: &Facts<'_>) -> Vec<Symptom> {
-    let voters = facts.properties.iter().flat_map(|node| node.list("controller.quorum.voters"));
+    let voters = resolved(facts.properties, &["controller.quorum.voters"])
+        .flat_map(|node| node.list("controller.quorum.voters"));
     let hosts: BTreeSet<&str> =
         voters.filter_map(|voter| Some(voter.split_once('@')?.1.rsplit_once(':')?.0)).collect();
     let mut found = Vec::new();

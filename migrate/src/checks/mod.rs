@@ -6,6 +6,7 @@
 mod check;
 mod configs;
 mod disks;
+mod effective;
 mod ensemble;
 mod evidence;
 mod facts;
@@ -27,7 +28,6 @@ pub use check::{Answer, Check, Severity, Step, Symptom, Waiver};
 pub(crate) use evidence::{is_copied, registered, some, time};
 pub use facts::Facts;
 pub use input::Input;
-pub(crate) use settings::{is_known, is_removed};
 pub use verdict::{Finding, Skipped, Verdict, blockers, version_in_use};
 
 /// Groups of checks by their letter, in the order in which they are shown.
@@ -51,6 +51,7 @@ pub fn all() -> impl Iterator<Item = &'static Check> {
         registrations::CHECKS,
         properties::CHECKS,
         settings::CHECKS,
+        effective::CHECKS,
         topics::CHECKS,
         topic_configs::CHECKS,
         configs::CHECKS,

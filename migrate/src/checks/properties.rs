@@ -1,14 +1,14 @@
 //! Checks of the properties files of brokers and controllers: group B and parts of groups Q and S.
 //!
 //! A file whose `process.roles` has `controller` is a controller's, any other is a broker's. Secrets are compared and
-//! never shown.
+//! never shown. A node whose value is unresolved is left out of a comparison.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::{Check, Facts, Input, Severity, Step, Symptom, settings, some};
+use super::{Check, Facts, Input, Severity, Step, Symptom, some};
 use crate::config::{ACL_AUTHORIZER, FLAG};
 use crate::source::kafka::KafkaNode;
-use crate::source::properties::Properties;
+use crate::source::properties::{PROTOCOL_MAP, Properties, keys};
 
 const NEEDS: &[Input] = &[Input::Properties];
 /// Input of checks that need the file of at least one controller.
@@ -252,15 +252,34 @@ pub(super) const CHECKS: &[Check] = &[
     },
 ];
 
-/// Returns one symptom if a key differs between nodes. An unset key counts as `default`.
-fn differing<'a>(
-    nodes: impl Iterator<Item = &'a Properties>,
-    key: &'static str,
-    default: &'static str,
-) -> Option<Symptom> {
+/// Returns the nodes whose values for some keys are known.
+pub(super) fn resolved<'a>(
+    nodes: impl IntoIterator<Item = &'a Properties>,
+    keys: &[&str],
+) -> std::vec::IntoIter<&'a Properties> {
+    let known = nodes.into_iter().filter(|node| !keys.iter().any(|key| node.is_unresolved(key)));
+    known.collect::<Vec<_>>().into_iter()
+}
+
+/// Returns the files of controllers, without those for the last phase. Such a file has no ZooKeeper settings, and the
+/// other input shows that the earlier phases are covered.
+pub(super) fn migrating_controllers<'a>(facts: &Facts<'a>) -> impl Iterator<Item = &'a Properties> {
+    let all = facts.controller_files();
+    let are_brokers_kraft = facts.broker_files().next().is_some()
+        && facts.broker_files().all(Properties::is_kraft)
+        || facts.zookeeper.is_some_and(|(_, model)| super::is_copied(model) && model.brokers.is_empty());
+    all.clone().filter(move |node| {
+        let has_earlier = all.clone().any(|other| other.node_id() == node.node_id() && other.is_true(FLAG));
+        node.is_true(FLAG) || node.get("zookeeper.connect").is_some() || !(are_brokers_kraft || has_earlier)
+    })
+}
+
+/// Returns one symptom if a key differs between nodes. An unset key has its default.
+fn differing<'a>(nodes: impl IntoIterator<Item = &'a Properties>, key: &str) -> Option<Symptom> {
+    let unset = if key == "allow.everyone.if.no.acl.found" { "false" } else { "" };
     let mut values: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
-    for node in nodes {
-        values.entry(node.get(key).unwrap_or(default)).or_default().push(&node.name);
+    for node in resolved(nodes, &[key]) {
+        values.entry(node.or_default(key).unwrap_or(unset)).or_default().push(&node.name);
     }
     if values.len() < 2 {
         return None;
@@ -289,9 +308,7 @@ fn combined(facts: &Facts<'_>) -> Vec<Symptom> {
 }
 
 fn voters(facts: &Facts<'_>) -> Vec<Symptom> {
-    let lists: BTreeSet<Vec<&str>> = facts
-        .properties
-        .iter()
+    let lists: BTreeSet<Vec<&str>> = resolved(facts.properties, &["controller.quorum.voters"])
         .map(|node| node.list("controller.quorum.voters"))
         .filter(|voters| !voters.is_empty())
         .collect();
@@ -300,7 +317,7 @@ fn voters(facts: &Facts<'_>) -> Vec<Symptom> {
 }
 
 fn unflagged(facts: &Facts<'_>) -> Vec<Symptom> {
-    let without = facts.controller_files().filter(|node| !node.is_true(FLAG));
+    let without = resolved(migrating_controllers(facts), &[FLAG]).filter(|node| !node.is_true(FLAG));
     let files = without.map(|node| node.name.clone());
     let nodes = facts.controllers().filter(|node| !node.is_migration_ready).map(KafkaNode::name);
     files.chain(nodes).map(|name| Symptom::of(name, format!("{FLAG} is not true"))).collect()
@@ -310,29 +327,33 @@ fn quorum(facts: &Facts<'_>) -> Vec<Symptom> {
     // Brokers that are not configured for the migration yet have no quorum settings.
     ["controller.quorum.voters", "controller.quorum.bootstrap.servers"]
         .into_iter()
-        .filter_map(|key| differing(facts.properties.iter().filter(|node| node.get(key).is_some()), key, ""))
+        .filter_map(|key| differing(facts.properties.iter().filter(|node| node.get(key).is_some()), key))
         .collect()
 }
 
 fn connect(facts: &Facts<'_>) -> Vec<Symptom> {
-    let named = || facts.properties.iter().filter(|node| node.get("zookeeper.connect").is_some());
+    let named = || {
+        resolved(facts.properties, &["zookeeper.connect"])
+            .filter(|node| node.get("zookeeper.connect").is_some())
+    };
     let chroot = |node: &Properties| {
         let value = node.get("zookeeper.connect").unwrap_or_default();
         value.find('/').map_or(String::new(), |at| value[at..].trim_end_matches('/').to_owned())
     };
     let chroots: BTreeSet<String> = named().map(chroot).collect();
     let severity = if chroots.len() > 1 { Blocker } else { Warning };
-    let differing = differing(named(), "zookeeper.connect", "");
+    let differing = differing(named(), "zookeeper.connect");
     differing.map(|symptom| symptom.at(severity)).into_iter().collect()
 }
 
 fn generated_ids(facts: &Facts<'_>) -> Vec<Symptom> {
-    let generated = facts.broker_files().filter(|node| node.node_id().is_none());
+    let generated =
+        resolved(facts.broker_files(), &["broker.id", "node.id"]).filter(|node| node.node_id().is_none());
     generated.map(|node| Symptom::of(&node.name, "no broker.id")).collect()
 }
 
 fn two_ids(facts: &Facts<'_>) -> Vec<Symptom> {
-    let both = facts.properties.iter().filter_map(|node| {
+    let both = resolved(facts.properties, &["broker.id", "node.id"]).filter_map(|node| {
         let (node_id, broker_id) = (node.get("node.id")?, node.get("broker.id")?);
         (node_id != broker_id)
             .then(|| Symptom::of(&node.name, format!("node.id={node_id}, broker.id={broker_id}")))
@@ -352,14 +373,14 @@ fn control_plane(facts: &Facts<'_>) -> Vec<Symptom> {
 
 fn controller_listener(facts: &Facts<'_>) -> Vec<Symptom> {
     let mut found = Vec::new();
-    for node in facts.properties {
+    for node in resolved(facts.properties, &["controller.listener.names", PROTOCOL_MAP]) {
         for listener in node.list("controller.listener.names") {
             if node.protocol(listener).is_none() {
                 found.push(Symptom::of(&node.name, format!("{listener} has no security protocol")));
             }
             let is_own = ["listeners", "advertised.listeners"]
                 .into_iter()
-                .any(|key| node.listeners(key).iter().any(|own| own.name == listener));
+                .any(|key| node.listeners(key).iter().any(|own| own.is_named(listener)));
             if is_own && !node.is_controller() {
                 found.push(Symptom::of(&node.name, format!("{listener} is a broker listener")));
             }
@@ -369,13 +390,14 @@ fn controller_listener(facts: &Facts<'_>) -> Vec<Symptom> {
 }
 
 fn between_brokers(facts: &Facts<'_>) -> Vec<Symptom> {
-    let keys = [("inter.broker.listener.name", ""), ("security.inter.broker.protocol", "PLAINTEXT")];
+    const NAME: &str = "inter.broker.listener.name";
     // The listener name takes precedence over the protocol.
-    let is_named = facts.properties.iter().any(|node| node.get(keys[0].0).is_some());
-    let (key, default) = keys[usize::from(!is_named)];
-    let mut found: Vec<Symptom> = differing(facts.properties.iter(), key, default).into_iter().collect();
-    let names: BTreeSet<&str> = facts.broker_files().filter_map(|node| node.get(keys[0].0)).collect();
-    for node in facts.controller_files() {
+    let is_named = facts.properties.iter().any(|node| node.get(NAME).is_some());
+    let key = if is_named { NAME } else { "security.inter.broker.protocol" };
+    let mut found: Vec<Symptom> = differing(facts.properties, key).into_iter().collect();
+    let names: BTreeSet<&str> =
+        resolved(facts.broker_files(), &[NAME]).filter_map(|node| node.get(NAME)).collect();
+    for node in resolved(facts.controller_files(), &[PROTOCOL_MAP]) {
         let unmapped = names.iter().filter(|name| node.protocol(name).is_none());
         found
             .extend(unmapped.map(|name| Symptom::of(&node.name, format!("{name} has no security protocol"))));
@@ -397,7 +419,8 @@ fn kraft_authorizer(facts: &Facts<'_>) -> Vec<Symptom> {
 
 fn other_ensemble(facts: &Facts<'_>) -> Vec<Symptom> {
     let key = "authorizer.zookeeper.url";
-    let set = facts.properties.iter().filter_map(|node| Some((node, node.get(key)?)));
+    let set = resolved(facts.properties, &[key, "zookeeper.connect"])
+        .filter_map(|node| Some((node, node.get(key)?)));
     let other = set.filter(|(node, url)| node.get("zookeeper.connect") != Some(url));
     other.map(|(node, url)| Symptom::of(&node.name, format!("{key}={url}"))).collect()
 }
@@ -413,15 +436,15 @@ fn unauthorized(facts: &Facts<'_>) -> Vec<Symptom> {
 
 fn defaults(facts: &Facts<'_>) -> Vec<Symptom> {
     let keys = [
-        ("default.replication.factor", "1"),
-        ("num.partitions", "1"),
-        ("min.insync.replicas", "1"),
-        ("unclean.leader.election.enable", "false"),
-        ("auto.leader.rebalance.enable", "true"),
-        ("leader.imbalance.check.interval.seconds", "300"),
-        ("delete.topic.enable", "true"),
+        "default.replication.factor",
+        "num.partitions",
+        "min.insync.replicas",
+        "unclean.leader.election.enable",
+        "auto.leader.rebalance.enable",
+        "leader.imbalance.check.interval.seconds",
+        "delete.topic.enable",
     ];
-    keys.into_iter().filter_map(|(key, default)| differing(facts.properties.iter(), key, default)).collect()
+    keys.into_iter().filter_map(|key| differing(facts.properties, key)).collect()
 }
 
 fn plugins(facts: &Facts<'_>) -> Vec<Symptom> {
@@ -431,7 +454,7 @@ fn plugins(facts: &Facts<'_>) -> Vec<Symptom> {
         "client.quota.callback.class",
         "principal.builder.class",
     ];
-    keys.into_iter().filter_map(|key| differing(facts.properties.iter(), key, "")).collect()
+    keys.into_iter().filter_map(|key| differing(facts.properties, key)).collect()
 }
 
 fn secrets(facts: &Facts<'_>) -> Vec<Symptom> {
@@ -447,7 +470,7 @@ fn secrets(facts: &Facts<'_>) -> Vec<Symptom> {
     for (keys, needs_it) in rows {
         let what = keys[0];
         let value = |node: &'_ Properties| keys.iter().find_map(|key| node.get(key)).map(str::to_owned);
-        let nodes = || facts.properties.iter().filter(needs_it);
+        let nodes = || resolved(facts.properties, keys).filter(needs_it);
         let values: BTreeSet<Option<String>> = nodes().map(value).collect();
         if values.len() > 1 {
             let without = nodes().filter(|node| value(node).is_none());
@@ -464,7 +487,7 @@ fn secrets(facts: &Facts<'_>) -> Vec<Symptom> {
 }
 
 fn removed(facts: &Facts<'_>) -> Vec<Symptom> {
-    let is_removed = |key: &&str| settings::is_removed(key) || key.starts_with("authorizer.zookeeper.");
+    let is_removed = |key: &&str| keys::is_removed(key) || key.starts_with("authorizer.zookeeper.");
     let found = facts.properties.iter().map(|node| {
         let keys: BTreeSet<&str> = node.entries().map(|(key, _)| key).filter(is_removed).collect();
         (node, keys)
@@ -492,10 +515,10 @@ fn scram(facts: &Facts<'_>) -> Vec<Symptom> {
 
 fn set_acl(facts: &Facts<'_>) -> Vec<Symptom> {
     let with_zookeeper = facts.properties.iter().filter(|node| node.get("zookeeper.connect").is_some());
-    differing(with_zookeeper, "zookeeper.set.acl", "false").into_iter().collect()
+    differing(with_zookeeper, "zookeeper.set.acl").into_iter().collect()
 }
 
 fn allowed(facts: &Facts<'_>) -> Vec<Symptom> {
-    let keys = [("super.users", ""), ("allow.everyone.if.no.acl.found", "false")];
-    keys.into_iter().filter_map(|(key, default)| differing(facts.properties.iter(), key, default)).collect()
+    let keys = ["super.users", "allow.everyone.if.no.acl.found"];
+    keys.into_iter().filter_map(|key| differing(facts.properties, key)).collect()
 }

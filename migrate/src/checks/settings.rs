@@ -1,8 +1,13 @@
-//! Checks of individual settings: versions, plugins, addresses, timeouts and unknown keys.
+//! Checks of individual settings: versions, plugins, addresses, timeouts, placeholders and unknown keys.
 
+use std::collections::BTreeSet;
+
+use super::properties::resolved;
 use super::{Check, Facts, Input, Severity, Step, Symptom, releases, some};
+use crate::config::collision;
 use crate::release::Release;
-use crate::source::properties::Properties;
+use crate::secrets::is_secret;
+use crate::source::properties::{Properties, keys};
 
 /// First level of `metadata.version` with several log directories (3.7-IV2).
 const DIRECTORIES: i16 = 17;
@@ -15,8 +20,9 @@ const BROKER_SESSION_MS: i64 = 9_000;
 /// First release whose controllers accept `advertised.listeners` (see KAFKA-18281).
 const ADVERTISES: Release = Release::new(3, 9, 0);
 /// Prefixes of settings that belong to plugins or vendors.
-const FOREIGN: [&str; 6] = [
+const FOREIGN: [&str; 7] = [
     "authorizer.",
+    "config.providers.",
     "confluent.",
     "rsm.config.",
     "rlmm.config.",
@@ -24,8 +30,6 @@ const FOREIGN: [&str; 6] = [
     "allow.everyone.if.no.acl.found",
 ];
 const NEEDS: &[Input] = &[Input::Properties];
-/// Settings of Kafka 3.9.2.
-const KEYS: &str = include_str!("../../data/broker-keys.txt");
 
 use Severity::{Blocker, Information, Warning};
 use Step::{Controllers, Kraft, Prepare};
@@ -92,6 +96,26 @@ pub(super) const CHECKS: &[Check] = &[
         judge: unknown,
     },
     Check {
+        id: "B31",
+        severity: Blocker,
+        title: "two nodes use the same address: one of them does not start",
+        step: Controllers,
+        needs: NEEDS,
+        fix: "give each listener on a host its own port",
+        reference: "SocketServer, KafkaServer",
+        judge: same_addresses,
+    },
+    Check {
+        id: "B32",
+        severity: Warning,
+        title: "placeholders that are not resolved",
+        step: Prepare,
+        needs: NEEDS,
+        fix: "check these values yourself, or run the check where the files of the config providers can be read",
+        reference: "KIP-421",
+        judge: placeholders,
+    },
+    Check {
         id: "O08",
         severity: Warning,
         title: "the session timeout of brokers gets shorter in KRaft",
@@ -117,7 +141,7 @@ fn dynamic_quorum(facts: &Facts<'_>) -> Vec<Symptom> {
 }
 
 fn several_directories(facts: &Facts<'_>) -> Vec<Symptom> {
-    let brokers = facts.broker_files();
+    let brokers = resolved(facts.broker_files(), &["inter.broker.protocol.version"]);
     let several = brokers.filter(|node| node.list("log.dirs").len() > 1);
     let old = several.filter_map(|node| {
         let version = node.get("inter.broker.protocol.version");
@@ -132,7 +156,7 @@ fn several_directories(facts: &Facts<'_>) -> Vec<Symptom> {
 
 /// Finds nodes that set a key to a non-default value.
 fn set(facts: &Facts<'_>, key: &str, default: &str) -> Vec<Symptom> {
-    let nodes = facts.properties.iter().filter_map(|node| Some((node, node.get(key)?)));
+    let nodes = resolved(facts.properties, &[key]).filter_map(|node| Some((node, node.get(key)?)));
     let own = nodes.filter(|(_, value)| !value.is_empty() && *value != default);
     own.map(|(node, value)| Symptom::of(&node.name, format!("{key}={value}"))).collect()
 }
@@ -163,35 +187,69 @@ fn advertised(facts: &Facts<'_>) -> Vec<Symptom> {
     odd.collect()
 }
 
-/// The name of a setting without its listener and mechanism.
-fn plain(key: &str) -> &str {
-    let Some(rest) = key.strip_prefix("listener.name.") else { return key };
-    let behind = rest.split_once('.').map_or("", |(_, rest)| rest);
-    match behind.find(".sasl.").or_else(|| behind.find(".connections.max.reauth.ms")) {
-        Some(at) => &behind[at + 1..],
-        None => behind,
+fn same_addresses(facts: &Facts<'_>) -> Vec<Symptom> {
+    let mut found = Vec::new();
+    for (at, node) in facts.properties.iter().enumerate() {
+        // Files with one id belong to different phases of one node.
+        let others = facts.properties[..at].iter().filter(|other| other.node_id() != node.node_id());
+        let collisions = others.filter_map(|other| collision(other, node));
+        found.extend(collisions.map(|collision| Symptom::of(&node.name, collision.to_string())));
     }
+    found
 }
 
-/// Returns true if Kafka 3.9 knows a setting, with or without a listener prefix.
-pub(crate) fn is_known(key: &str) -> bool {
-    let key = plain(key);
-    KEYS.lines().any(|line| line.split(' ').next() == Some(key))
+/// Returns a provider that a value names, but that the node does not load. Kafka does not trim the listed names.
+fn missing_provider<'a>(node: &Properties, value: &'a str) -> Option<&'a str> {
+    let placeholders = value.split("${").skip(1).filter_map(|rest| rest.split_once('}')?.0.split_once(':'));
+    // `${NAME:-default}` is a variable of a template.
+    let mut providers =
+        placeholders.filter(|(_, rest)| !rest.starts_with(['-', '?', '+'])).map(|(name, _)| name);
+    let listed = node.get("config.providers").unwrap_or_default();
+    providers.find(|name| {
+        !listed.split(',').any(|listed| listed == *name)
+            || node.get(&format!("config.providers.{name}.class")).is_none()
+    })
 }
 
-/// Returns true if a setting of Kafka 3.9 was removed in 4.0.
-pub(crate) fn is_removed(key: &str) -> bool {
-    KEYS.lines().any(|line| line.split_once(' ').is_some_and(|(known, _)| known == key))
+fn placeholders(facts: &Facts<'_>) -> Vec<Symptom> {
+    const FIX: &str =
+        "list the provider in config.providers, without spaces, and set config.providers.NAME.class";
+    let mut found = Vec::new();
+    for node in facts.properties {
+        let names: BTreeSet<&str> = node.entries().map(|(key, _)| key).collect();
+        let mut unknown = Vec::new();
+        for key in names {
+            let value = node.written(key).unwrap_or_default();
+            // Plugins may resolve placeholders on their own.
+            let Some(provider) = missing_provider(node, value).filter(|_| keys::is_known(key)) else {
+                unknown.extend(node.is_unresolved(key).then_some(key));
+                continue;
+            };
+            let name = keys::base_name(key);
+            let is_invalid = keys::find(name).is_some_and(|found| found.check(value).is_err());
+            let is_fatal = is_invalid || name.starts_with("ssl.key") || name.starts_with("ssl.trust");
+            let evidence = format!("{key} is used literally: the node has no config provider {provider}");
+            found.push(
+                Symptom::of(&node.name, evidence)
+                    .at(if is_fatal { Blocker } else { Severity::Error })
+                    .with_fix(FIX),
+            );
+        }
+        if !unknown.is_empty() {
+            let severity = if unknown.iter().all(|key| is_secret(key)) { Information } else { Warning };
+            found.push(Symptom::of(&node.name, format!("not checked: {}", some(unknown))).at(severity));
+        }
+    }
+    found
 }
 
 fn unknown(facts: &Facts<'_>) -> Vec<Symptom> {
-    let is_odd = |key: &&str| !is_known(key) && !FOREIGN.iter().any(|prefix| key.starts_with(prefix));
+    let is_odd = |key: &&str| !keys::is_known(key) && !FOREIGN.iter().any(|prefix| key.starts_with(prefix));
     let of_node = |node: &Properties| {
-        let odd = node.entries().map(|(key, _)| plain(key)).filter(is_odd);
+        let odd = node.entries().map(|(key, _)| keys::base_name(key)).filter(is_odd);
         let (mut misspelt, mut foreign) = (Vec::new(), Vec::new());
         for key in odd {
-            let known = KEYS.lines().filter_map(|line| line.split(' ').next());
-            let near = known.map(|known| (strsim::damerau_levenshtein(known, key), known)).min();
+            let near = keys::names().map(|known| (strsim::damerau_levenshtein(known, key), known)).min();
             match near {
                 Some((distance, known)) if distance <= 2 => {
                     misspelt.push(format!("{key} (did you mean {known}?)"))

@@ -81,8 +81,7 @@ fn protocol(facts: &Facts<'_>) -> Vec<Symptom> {
 
 /// Protocol versions in the files of the brokers, and as reported by the brokers.
 fn protocol_of_files(facts: &Facts<'_>) -> Vec<Symptom> {
-    let files =
-        facts.properties.iter().filter(|node| node.is_broker() && node.get("process.roles").is_none());
+    let files = facts.properties.iter().filter(|node| !node.is_kraft() && !node.is_unresolved(PROTOCOL));
     let files: Vec<_> = files.map(|node| (node.name.clone(), node.get(PROTOCOL))).collect();
     let nodes = facts.nodes.iter().filter(|node| node.mode() == Mode::ZooKeeper);
     let nodes = nodes

@@ -2,11 +2,10 @@
 
 use super::draft::Draft;
 use super::{ACL_AUTHORIZER, Cluster, FLAG, STANDARD_AUTHORIZER};
-use crate::source::properties::Properties;
+use crate::source::properties::{Properties, listener_prefix};
 
 /// Kafka: `reserved.broker.max.id`, above which ids are generated.
 const RESERVED_ID: i32 = 1000;
-const MAP: &str = "listener.security.protocol.map";
 const NO_ZOOKEEPER: &str = "KRaft nodes do not use ZooKeeper";
 
 /// Settings that are invalid or have no effect in KRaft, with the reason for removing each.
@@ -21,9 +20,8 @@ const OLD: [(&str, &str); 8] = [
     ("authorizer.zookeeper.url", NO_ZOOKEEPER),
 ];
 
-/// Step 2: in migration mode.
-pub(super) fn migrating(broker: &Properties, id: i32, cluster: &Cluster) -> Draft {
-    let mut draft = Draft::of(broker);
+/// Phase C: in migration mode.
+pub(super) fn migrating(mut draft: Draft, id: i32, cluster: &Cluster) -> Draft {
     write_id(&mut draft, id, "the migration requires an explicit id");
     draft.add(
         "inter.broker.protocol.version",
@@ -35,13 +33,17 @@ pub(super) fn migrating(broker: &Properties, id: i32, cluster: &Cluster) -> Draf
         "true",
         "registers the broker with the controllers; the copy starts with the last broker",
     );
-    set_controllers(&mut draft, cluster);
+    set_quorum(&mut draft, cluster);
+    cluster.channel.add_to(&mut draft, &[]);
     draft
 }
 
 fn write_id(draft: &mut Draft, id: i32, why: &'static str) {
     let reserved = draft.get("reserved.broker.max.id").and_then(|max| max.parse().ok());
-    draft.set("broker.id", &id.to_string(), why);
+    // A placeholder is an explicit id too.
+    if !draft.properties.is_unresolved("broker.id") {
+        draft.set("broker.id", &id.to_string(), why);
+    }
     if id > reserved.unwrap_or(RESERVED_ID) {
         let why = "ids this high are only allowed if none are generated";
         draft.set_beside("broker.id.generation.enable", "false", Some("broker.id"), why);
@@ -49,23 +51,16 @@ fn write_id(draft: &mut Draft, id: i32, why: &'static str) {
 }
 
 /// Sets the properties with which a node finds the controllers.
-pub(super) fn set_controllers(draft: &mut Draft, cluster: &Cluster) {
+pub(super) fn set_quorum(draft: &mut Draft, cluster: &Cluster) {
     let why = "addresses of the controllers, identical on every node";
     if cluster.bootstrap.is_none() {
         draft.set("controller.quorum.voters", &super::quorum::list(&cluster.voters), why);
     } else if let Some(servers) = &cluster.bootstrap {
         draft.set("controller.quorum.bootstrap.servers", servers, why);
     }
-    let channel = &cluster.channel;
-    draft.set("controller.listener.names", &channel.name, "listener for connections to controllers");
-    let map = channel.map(&draft.properties);
-    draft.set(MAP, &map, "the controller listener needs a security protocol, even for outgoing connections");
-    for (key, value, why) in &channel.settings {
-        draft.set(key, value, why);
-    }
 }
 
-/// Step 3: a KRaft broker. Begins with the settings of step 2.
+/// Phase F: a KRaft broker. Begins with the settings of phase C.
 pub(super) fn kraft(broker: &Properties, id: i32) -> Draft {
     let mut draft = Draft::of(broker);
     draft.replace("broker.id", "node.id", &id.to_string(), "replaces broker.id in KRaft");
@@ -93,7 +88,7 @@ pub(super) fn authorize(draft: &mut Draft) {
     }
 }
 
-/// Rollback: the settings from before the migration, with an explicit id. Removes the settings that step 2 added.
+/// Rollback: the settings from before the migration, with an explicit id. Removes the settings that phase C added.
 pub(super) fn restored(broker: &Properties, id: i32, cluster: &Cluster) -> Draft {
     const WHY: &str = "the migration is over for this node";
     let mut draft = Draft::of(broker);
@@ -102,6 +97,6 @@ pub(super) fn restored(broker: &Properties, id: i32, cluster: &Cluster) -> Draft
     for prefix in ["controller.quorum.", "controller.listener.names", "sasl.mechanism.controller.protocol"] {
         draft.remove_all(prefix, WHY);
     }
-    draft.remove_all(&format!("listener.name.{}.", cluster.channel.name.to_lowercase()), WHY);
+    draft.remove_all(&listener_prefix(&cluster.channel.name), WHY);
     draft
 }

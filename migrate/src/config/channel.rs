@@ -1,133 +1,222 @@
-//! Settings of the controller listener. They match the inter-broker listener where possible.
+//! Settings of the controller listener. Each node gets them from its own inter-broker listener.
 //!
 //! SCRAM is the exception: its credentials are in the metadata log, which a controller cannot read before it connects
 //! (KIP-900). PLAIN is used instead, with the same users and passwords.
 
-use crate::source::properties::Properties;
+use std::collections::BTreeMap;
+
+use kr_client::options::jaas;
+
+use super::draft::Draft;
+use super::effective::is_listener_setting;
+use crate::source::properties::{
+    PROTOCOL_MAP, PROTOCOLS, Properties, has_placeholder, keys, listener_prefix, login_key,
+};
 
 /// Candidate names for the listener. The first that no broker uses is chosen.
 const NAMES: [&str; 2] = ["CONTROLLER", "KRAFT_CONTROLLER"];
-const MAP: &str = "listener.security.protocol.map";
+const MECHANISM: &str = "sasl.mechanism.controller.protocol";
+const PLAIN_MODULE: &str = "org.apache.kafka.common.security.plain.PlainLoginModule";
+const SAME_WAY: &str = "nodes authenticate to controllers in the same way as to brokers";
+const NO_SCRAM: &str = "SCRAM does not work here: its credentials are in the metadata log";
+/// Prefixes of settings that only make sense together: a keystore with its passwords, and a truststore.
+const STORES: [&str; 2] = ["ssl.key", "ssl.trust"];
 
 /// Controller listener, which every node must configure.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Channel {
     /// Its name.
     pub(super) name: String,
-    /// Its security protocol.
-    pub(super) protocol: String,
-    /// Additional settings, as key, value and reason.
-    pub(super) settings: Vec<(String, String, &'static str)>,
-    /// Missing settings that the files do not contain.
-    pub(super) missing: Option<String>,
+    protocol: &'static str,
+    /// Its SASL mechanism, if it uses SASL.
+    mechanism: Option<String>,
 }
 
 impl Channel {
-    /// Derives the listener from the inter-broker listener, or from the files of planned controllers.
+    /// Derives the listener from the inter-broker listener, unless a node already has it.
     pub(super) fn of(brokers: &[&Properties], controllers: &[&Properties]) -> Self {
         let broker = brokers[0];
-        let all = brokers.iter().chain(controllers);
-        let named = all.clone().find_map(|node| node.list("controller.listener.names").first().copied());
+        let all = || brokers.iter().chain(controllers);
+        let named = all().find_map(|node| node.list("controller.listener.names").first().copied());
         let is_free = |name: &&str| {
-            brokers.iter().all(|node| node.listeners("listeners").iter().all(|own| own.name != *name))
+            brokers.iter().flat_map(|node| node.bound_listeners()).all(|own| !own.is_named(name))
         };
         let name = named.or_else(|| NAMES.into_iter().find(is_free)).unwrap_or(NAMES[0]).to_owned();
-        let between = broker.inter_broker_listener();
-        let mapped = all.clone().find_map(|node| node.protocol(&name));
-        let protocol = mapped.or_else(|| broker.protocol(between)).unwrap_or("PLAINTEXT").to_owned();
-        let mut channel = Self { name, protocol, settings: Vec::new(), missing: None };
-        // Keep the security settings if the user has already configured them.
-        let is_set_up = all.into_iter().any(|node| node.get("sasl.mechanism.controller.protocol").is_some());
-        if !is_set_up {
-            channel.secure(broker, between);
-        }
-        channel
+        let mapped = all().find_map(|node| node.protocol(&name));
+        let protocol =
+            mapped.or_else(|| broker.protocol(broker.inter_broker_listener())).unwrap_or("PLAINTEXT");
+        let derived = match broker.inter_broker_mechanism() {
+            scram if scram.starts_with("SCRAM-") => "PLAIN",
+            other => other,
+        };
+        let mechanism = all().find_map(|node| node.get(MECHANISM)).unwrap_or(derived);
+        Self { name, protocol, mechanism: protocol.starts_with("SASL_").then(|| mechanism.to_owned()) }
     }
 
-    /// The value of `listener.security.protocol.map` with this listener in it.
-    pub(super) fn map(&self, node: &Properties) -> String {
-        let written = node.get(MAP).filter(|map| !map.is_empty());
-        if written.is_some() && node.protocol(&self.name).is_some() {
-            return written.unwrap_or_default().to_owned();
-        }
-        let plain = crate::source::properties::PROTOCOLS.map(|name| format!("{name}:{name}")).join(",");
-        format!("{},{}:{}", written.unwrap_or(&plain), self.name, self.protocol)
-    }
-
-    fn secure(&mut self, broker: &Properties, between: &str) {
-        const WHY: &str = "nodes authenticate to controllers in the same way as to brokers";
-        let from = format!("listener.name.{}.", between.to_lowercase());
-        let to = format!("listener.name.{}.", self.name.to_lowercase());
-        let own = |rest: &str| broker.get(&format!("{from}{rest}")).map(str::to_owned);
-        let mut parts: Vec<&str> = broker.entries().filter_map(|(key, _)| key.strip_prefix(&from)).collect();
-        parts.sort_unstable();
-        parts.dedup();
-        if self.protocol.ends_with("SSL") {
-            for part in parts.iter().filter(|part| part.starts_with("ssl.")) {
-                self.settings.push((format!("{to}{part}"), own(part).unwrap_or_default(), WHY));
-            }
-        }
-        if !self.protocol.starts_with("SASL_") {
+    /// Adds the listener to a node. A controller accepts the logins of `peers`. Settings that the node has stay.
+    pub(super) fn add_to(&self, draft: &mut Draft, peers: &[&Properties]) {
+        draft.set("controller.listener.names", &self.name, "listener for connections to controllers");
+        let why = "the controller listener needs a security protocol, even for outgoing connections";
+        map_protocol(draft, &self.name, self.protocol, why);
+        let node = draft.properties.clone();
+        let (from, to) = (listener_prefix(node.inter_broker_listener()), listener_prefix(&self.name));
+        let mechanism_prefix = self.mechanism.as_ref().map(|name| format!("{}.", name.to_lowercase()));
+        let is_wanted = |name: &str| match (name, &mechanism_prefix) {
+            ("sasl.enabled.mechanisms", _) => false,
+            ("principal.builder.class", _) => true,
+            _ if name.starts_with("ssl.") => self.protocol.ends_with("SSL"),
+            (_, Some(prefix)) => name.starts_with("sasl.") || name.starts_with(prefix),
+            (_, None) => false,
+        };
+        let mut settings = with_prefix(&node, &from);
+        settings.retain(|name, _| is_wanted(name) && !has_store(&node, &to, name));
+        settings.iter().for_each(|(name, value)| draft.add(&format!("{to}{name}"), value, SAME_WAY));
+        let Some(mechanism) = &self.mechanism else { return };
+        let replaces_scram = mechanism == "PLAIN" && node.inter_broker_mechanism().starts_with("SCRAM-");
+        let why = if replaces_scram { NO_SCRAM } else { SAME_WAY };
+        draft.add(MECHANISM, mechanism, why);
+        draft.add(&format!("{to}sasl.enabled.mechanisms"), mechanism, why);
+        let key = login_key(&self.name, mechanism);
+        if node.get(&key).is_some() {
             return;
         }
-        let mechanism = broker.get("sasl.mechanism.inter.broker.protocol").unwrap_or("GSSAPI");
-        let is_scram = mechanism.starts_with("SCRAM-");
-        let used = if is_scram { "PLAIN" } else { mechanism };
-        let why =
-            if is_scram { "SCRAM does not work here: its credentials are in the metadata log" } else { WHY };
-        self.settings.push(("sasl.mechanism.controller.protocol".to_owned(), used.to_owned(), why));
-        self.settings.push((format!("{to}sasl.enabled.mechanisms"), used.to_owned(), why));
-        let prefix = format!("{}.", mechanism.to_lowercase());
-        if !is_scram {
-            for part in parts.iter().filter(|part| part.starts_with(&prefix)) {
-                self.settings.push((format!("{to}{part}"), own(part).unwrap_or_default(), WHY));
-            }
-            return;
-        }
-        let login = format!("{to}plain.sasl.jaas.config");
-        match own(&format!("{prefix}sasl.jaas.config")).as_deref().and_then(plain_login) {
-            Some(value) => self.settings.push((login, value, why)),
-            None => {
-                self.missing = Some(format!("{login}: the brokers' files do not contain their credentials"))
-            }
+        match Login::of(&node).filter(|_| replaces_scram) {
+            Some(login) => login.write_plain(draft, &key, peers),
+            None if draft.get(&key).is_some() && !replaces_scram => {}
+            None => draft.require(format!(
+                "{key}, unless the node's JAAS file has a {mechanism} login in KafkaServer"
+            )),
         }
     }
 }
 
-/// Converts a SCRAM login to a PLAIN login that uses and accepts the same user and password.
-fn plain_login(scram: &str) -> Option<String> {
-    let (user, password) = (option(scram, "username")?, option(scram, "password")?);
-    let module = "org.apache.kafka.common.security.plain.PlainLoginModule";
-    Some(format!("{module} required username=\"{user}\" password=\"{password}\" user_{user}=\"{password}\";"))
+/// Adds a listener to `listener.security.protocol.map`, unless it is there.
+pub(super) fn map_protocol(draft: &mut Draft, listener: &str, protocol: &str, why: &'static str) {
+    let written = draft.get(PROTOCOL_MAP).filter(|map| !map.is_empty());
+    if written.is_none() || draft.properties.protocol(listener).is_none() {
+        let defaults =
+            PROTOCOLS.into_iter().filter(|name| *name != listener).map(|name| format!("{name}:{name}"));
+        let before = written.map_or_else(|| defaults.collect::<Vec<_>>().join(","), str::to_owned);
+        draft.set(PROTOCOL_MAP, &format!("{before},{listener}:{protocol}"), why);
+    }
 }
 
-/// Returns the quoted value of a JAAS option without unescaping it.
-pub(crate) fn option<'a>(login: &'a str, name: &str) -> Option<&'a str> {
-    let begin = format!("{name}=\"");
-    let (at, _) = login.match_indices(&begin).find(|(at, _)| login[..*at].ends_with(char::is_whitespace))?;
-    let value = &login[at + begin.len()..];
-    let mut is_escaped = false;
-    let end = value.find(|c| {
-        let ends = c == '"' && !is_escaped;
-        is_escaped = c == '\\' && !is_escaped;
-        ends
-    })?;
-    Some(&value[..end])
+/// Gives a controller with a file of its own the settings to connect to brokers. Its own keystore and truststore take
+/// precedence over those of the broker.
+pub(super) fn add_inter_broker_settings(draft: &mut Draft, broker: &Properties, controller_listener: &str) {
+    const WHY: &str = "controllers connect to brokers in ZooKeeper mode with this listener";
+    let listener = broker.inter_broker_listener();
+    let Some(protocol) = broker.protocol(listener) else { return };
+    if draft.properties.protocol(listener).is_none() {
+        let own = draft.properties.protocol(controller_listener);
+        map_protocol(draft, listener, protocol, WHY);
+        own.into_iter().for_each(|own| map_protocol(draft, controller_listener, own, WHY));
+    }
+    let to = listener_prefix(listener);
+    let mechanism = format!("{}.", broker.inter_broker_mechanism().to_lowercase());
+    let is_wanted = |name: &str| match name.starts_with("ssl.") {
+        true => protocol.ends_with("SSL"),
+        false => protocol.starts_with("SASL_") && (name.starts_with("sasl.") || name.starts_with(&mechanism)),
+    };
+    let node = draft.properties.clone();
+    let mut own = with_prefix(&node, &listener_prefix(controller_listener));
+    own.retain(|name, _| STORES.iter().any(|store| name.starts_with(store)) || name.starts_with(&mechanism));
+    let mut of_broker = with_prefix(broker, "");
+    of_broker.retain(|name, _| {
+        is_listener_setting(name) || keys::find(name).is_some() && name.starts_with("sasl.")
+    });
+    of_broker.retain(|name, _| !name.starts_with("sasl.mechanism."));
+    of_broker.extend(with_prefix(broker, &to));
+    for mut settings in [own, of_broker] {
+        let now = &draft.properties;
+        let is_there =
+            |name: &str| has_store(now, "", name) || has_store(now, &to, name) || now.get(name).is_some();
+        settings.retain(|name, _| is_wanted(name) && (!is_there(name) || *name == "sasl.enabled.mechanisms"));
+        settings.iter().for_each(|(name, value)| draft.add(&format!("{to}{name}"), value, WHY));
+    }
+}
+
+/// Returns the written settings with a prefix, by the rest of their keys.
+fn with_prefix<'a>(node: &'a Properties, prefix: &str) -> BTreeMap<&'a str, &'a str> {
+    node.entries().filter_map(|(key, value)| Some((key.strip_prefix(prefix)?, value.trim()))).collect()
+}
+
+/// Returns true if a setting belongs to a store, and the node has that store under the prefix.
+fn has_store(node: &Properties, prefix: &str, name: &str) -> bool {
+    let store = STORES.into_iter().find(|store| name.starts_with(store));
+    let sources = ["store.location", "store.key", "store.certificates"];
+    store.is_some_and(|store| {
+        sources.iter().any(|source| node.get(&format!("{prefix}{store}{source}")).is_some())
+    })
+}
+
+/// User and password of a node on the inter-broker listener.
+struct Login {
+    /// User and password with their placeholders.
+    written: (String, String),
+    resolved: (String, String),
+}
+
+impl Login {
+    fn of(node: &Properties) -> Option<Self> {
+        let key = login_key(node.inter_broker_listener(), node.inter_broker_mechanism());
+        let parse = |text: &str| {
+            let entry = jaas::parse(text).ok()?;
+            Some((entry.option("username")?.to_owned(), entry.option("password")?.to_owned()))
+        };
+        let resolved = parse(node.get(&key)?)?;
+        Some(Self {
+            written: node.written(&key).and_then(parse).unwrap_or_else(|| resolved.clone()),
+            resolved,
+        })
+    }
+
+    /// Sets a PLAIN login that uses this user, and accepts it and those of the peers.
+    fn write_plain(&self, draft: &mut Draft, key: &str, peers: &[&Properties]) {
+        let (user, password) = self.written.clone();
+        let mut accepted = BTreeMap::from([(user.clone(), password.clone())]);
+        let others =
+            peers.iter().filter_map(|peer| Self::of(peer)).filter(|peer| peer.resolved.0 != self.resolved.0);
+        for peer in others {
+            // The files behind the placeholders of a peer are on the peer's machine.
+            let other_password = if peer.written.1 == password { peer.written.1 } else { peer.resolved.1 };
+            if has_placeholder(&other_password) {
+                draft.require(format!(
+                    "the password of {} in {key}, unless its placeholder works here",
+                    peer.resolved.0
+                ));
+            }
+            accepted.insert(peer.resolved.0, other_password);
+        }
+        let own = [("username".to_owned(), user), ("password".to_owned(), password)];
+        let accepted = accepted.into_iter().map(|(user, password)| (format!("user_{user}"), password));
+        let options: Vec<(String, String)> = own.into_iter().chain(accepted).collect();
+        draft.set(key, &jaas::write(PLAIN_MODULE, &options), NO_SCRAM);
+    }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    fn channel(text: &str) -> Channel {
-        Channel::of(&[&Properties::parse("n", text.as_bytes())], &[])
+    /// Returns the settings that a node gets for the listener, without its name and protocol, and what it lacks.
+    fn added(text: &str) -> (Vec<String>, Vec<String>) {
+        let node = Properties::parse("n", text.as_bytes());
+        let mut draft = Draft::of(&node);
+        Channel::of(&[&node], &[]).add_to(&mut draft, &[]);
+        let changes = draft.changes.into_iter().skip(2);
+        (
+            changes.map(|change| format!("{}={}", change.key, change.after.unwrap_or_default())).collect(),
+            draft.missing,
+        )
     }
 
     #[test]
     fn unsecured_listener_needs_only_a_name_and_a_protocol() {
-        let channel = channel("listeners=PLAINTEXT://a:1,CONTROLLER://a:2");
-        assert_eq!((channel.name.as_str(), channel.protocol.as_str()), ("KRAFT_CONTROLLER", "PLAINTEXT"));
-        assert!(channel.settings.is_empty() && channel.missing.is_none());
+        let text = "listeners=PLAINTEXT://a:1,controller://a:2";
+        let channel = Channel::of(&[&Properties::parse("n", text.as_bytes())], &[]);
+        assert_eq!((channel.name.as_str(), channel.protocol), ("KRAFT_CONTROLLER", "PLAINTEXT"));
+        assert_eq!(added(text), (vec![], vec![]));
     }
 
     #[test]
@@ -137,18 +226,13 @@ mod tests {
             "sasl.mechanism.inter.broker.protocol=PLAIN\nlistener.name.in.plain.sasl.jaas.config=x\n",
             "listener.name.in.ssl.keystore.location=k\nlistener.name.in.max.connections=5\n",
         );
-        let channel = channel(text);
-        let settings: Vec<_> =
-            channel.settings.iter().map(|(key, value, _)| format!("{key}={value}")).collect();
-        assert_eq!(
-            settings,
-            [
-                "listener.name.controller.ssl.keystore.location=k",
-                "sasl.mechanism.controller.protocol=PLAIN",
-                "listener.name.controller.sasl.enabled.mechanisms=PLAIN",
-                "listener.name.controller.plain.sasl.jaas.config=x",
-            ]
-        );
+        let expected = [
+            "listener.name.controller.plain.sasl.jaas.config=x",
+            "listener.name.controller.ssl.keystore.location=k",
+            "sasl.mechanism.controller.protocol=PLAIN",
+            "listener.name.controller.sasl.enabled.mechanisms=PLAIN",
+        ];
+        assert_eq!(added(text).0, expected);
     }
 
     #[test]
@@ -157,13 +241,16 @@ mod tests {
             "security.inter.broker.protocol=SASL_PLAINTEXT\n",
             "sasl.mechanism.inter.broker.protocol=SCRAM-SHA-512\n",
         );
-        assert!(channel(text).missing.is_some());
+        assert_eq!(added(text).1.len(), 1, "the login is in a JAAS file");
         let login = concat!(
             "listener.name.sasl_plaintext.scram-sha-512.sasl.jaas.config=",
-            "x.ScramLoginModule required username=\"adm\" password=\"a;b\";\n",
+            "x.ScramLoginModule required username='adm' password=\"${f:/s:a;b}\";\n",
         );
-        let channel = channel(&format!("{text}{login}"));
-        let (_, value, _) = channel.settings.last().expect("a login");
-        assert!(value.ends_with("username=\"adm\" password=\"a;b\" user_adm=\"a;b\";"), "{value}");
+        let (settings, missing) = added(&format!("{text}{login}"));
+        let options = "username=\"adm\" password=\"${f:/s:a;b}\" user_adm=\"${f:/s:a;b}\";";
+        assert!(
+            settings.last().is_some_and(|line| line.ends_with(options)) && missing.is_empty(),
+            "{settings:?}"
+        );
     }
 }

@@ -1,10 +1,12 @@
-//! Settings of a controller. They are derived from a broker's, because most must match. If the controller has a file,
-//! only missing settings are added.
+//! Settings of a controller. A controller with a file of its own only gets the settings that it lacks. Any other is
+//! derived from the broker on its host, because most settings must match, and the broker's certificate names that host.
 
-use super::broker::{authorize, leave_zookeeper, set_controllers};
+use super::addresses::normalized;
+use super::broker::{authorize, leave_zookeeper, set_quorum};
+use super::channel::add_inter_broker_settings;
 use super::draft::Draft;
 use super::{Cluster, FLAG, Voter};
-use crate::source::properties::Properties;
+use crate::source::properties::{Properties, keys, listener_prefix, login_key};
 
 /// Kafka's default log directory.
 const DEFAULT_DIRECTORY: &str = "/tmp/kafka-logs";
@@ -42,11 +44,47 @@ const SHARED: [&str; 17] = [
     "principal.builder.class",
     "authorizer.class.name",
 ];
-const SHARED_PREFIXES: [&str; 3] = ["zookeeper.", "password.encoder.", "delegation.token."];
+const SHARED_PREFIXES: [&str; 4] =
+    ["zookeeper.", "password.encoder.", "delegation.token.", "config.providers"];
 
-/// Step 1: a controller made from a broker's settings, ready to migrate.
-pub(super) fn planned(broker: &Properties, voter: &Voter, cluster: &Cluster) -> Draft {
-    let mut draft = Draft::of(broker);
+/// Returns the position of the broker on the host of a voter. Several voters on a host take its brokers in turn.
+pub(super) fn neighbor(brokers: &[&Properties], voter: &Voter, voters: &[Voter]) -> Option<usize> {
+    let is_on = |broker: &Properties, is_same: &dyn Fn(&str) -> bool| {
+        broker
+            .advertised_listeners()
+            .iter()
+            .chain(&broker.bound_listeners())
+            .any(|listener| is_same(listener.host))
+    };
+    let on_host = |is_same: &dyn Fn(&str) -> bool| -> Vec<usize> {
+        (0..brokers.len()).filter(|at| is_on(brokers[*at], is_same)).collect()
+    };
+    // A certificate may name only one of `localhost` and `127.0.0.1`.
+    let mut near = on_host(&|host| host == voter.host);
+    if near.is_empty() {
+        near = on_host(&|host| normalized(host) == normalized(&voter.host));
+    }
+    let turn = voters.iter().filter(|other| other.host == voter.host).position(|other| other == voter)?;
+    near.get(turn.checked_rem(near.len())?).copied()
+}
+
+/// Requires a keystore or Kerberos login for a controller that got that of a broker on another host, if brokers have
+/// different ones.
+pub(super) fn require_own_identity(draft: &mut Draft, brokers: &[&Properties], host: &str) {
+    let listener = brokers[0].inter_broker_listener();
+    let kerberos = login_key(listener, "GSSAPI");
+    for key in ["ssl.keystore.location", "ssl.keystore.key", &kerberos] {
+        let copied = brokers[0].listener_setting(listener, key);
+        let is_copied = copied.is_some() && draft.properties.listener_setting(listener, key) == copied;
+        if is_copied && brokers.iter().any(|broker| broker.listener_setting(listener, key) != copied) {
+            draft.require(format!("{key} for the host {host}, in place of that of {}", brokers[0].name));
+        }
+    }
+}
+
+/// Phase B: a controller made from a broker's settings, ready to migrate.
+pub(super) fn derived(mut draft: Draft, voter: &Voter, cluster: &Cluster) -> Draft {
+    let broker = &draft.properties.clone();
     let id = voter.id.to_string();
     let why = "an id that no broker or replica uses";
     let old = if broker.get("broker.id").is_some() { "broker.id" } else { "node.id" };
@@ -59,10 +97,10 @@ pub(super) fn planned(broker: &Properties, voter: &Voter, cluster: &Cluster) -> 
     draft.set_beside("process.roles", "controller", Some("node.id"), why);
     draft.set(FLAG, "true", "must be set at the first start, otherwise the controllers can never migrate");
     listen(&mut draft, broker, voter, cluster);
-    set_controllers(&mut draft, cluster);
+    set_quorum(&mut draft, cluster);
     let directory = directory(broker, voter, cluster);
     for key in OF_BROKERS {
-        draft.remove(key, "this is the id of a broker");
+        draft.remove(key, "only brokers use it");
     }
     draft.remove(
         "inter.broker.protocol.version",
@@ -75,6 +113,12 @@ pub(super) fn planned(broker: &Properties, voter: &Voter, cluster: &Cluster) -> 
 
 fn listen(draft: &mut Draft, broker: &Properties, voter: &Voter, cluster: &Cluster) {
     let name = &cluster.channel.name;
+    let kept = [listener_prefix(name), listener_prefix(broker.inter_broker_listener())];
+    for (key, _) in broker.entries().filter(|(key, _)| keys::split_listener(key).is_some()) {
+        if !kept.iter().any(|prefix| key.starts_with(prefix)) {
+            draft.remove(key, "a controller does not use this listener");
+        }
+    }
     // Bind like the broker: to one address or to all interfaces.
     let is_bound = broker.listeners("listeners").iter().any(|listener| listener.is_one_address());
     let host = if is_bound { voter.host.as_str() } else { "" };
@@ -94,22 +138,23 @@ fn directory(broker: &Properties, voter: &Voter, cluster: &Cluster) -> String {
     format!("{}-controller-{}", first.trim_end_matches('/'), voter.id)
 }
 
-/// Step 1 from a planned controller's own file: missing settings come from a broker.
+/// Phase B from a planned controller's own file: missing settings come from a broker.
 pub(super) fn completed(controller: &Properties, broker: &Properties, cluster: &Cluster) -> Draft {
     let mut draft = Draft::of(controller);
     draft.set(FLAG, "true", "must be set at the first start, otherwise the controllers can never migrate");
     let is_shared = |key: &str| {
         SHARED.contains(&key) || SHARED_PREFIXES.iter().any(|prefix| key.starts_with(prefix)) && key != FLAG
     };
-    for (key, value) in broker.entries().filter(|(key, _)| is_shared(key)) {
-        draft.add(key, value, "must match the brokers");
+    for (key, _) in broker.entries().filter(|(key, _)| is_shared(key)) {
+        draft.add(key, broker.written(key).unwrap_or_default(), "must match the brokers");
     }
-    set_controllers(&mut draft, cluster);
+    add_inter_broker_settings(&mut draft, broker, &cluster.channel.name);
+    set_quorum(&mut draft, cluster);
     authorize(&mut draft);
     draft
 }
 
-/// Step 5: leaves migration mode. Begins with the settings of step 1.
+/// Phase G: leaves migration mode. Begins with the settings of phase B.
 pub(super) fn finalized(controller: &Properties) -> Draft {
     let mut draft = Draft::of(controller);
     let why = "ends the migration: no way back after such a controller becomes active";

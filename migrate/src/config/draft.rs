@@ -32,24 +32,27 @@ const RELATED: [(&str, &[&str]); 6] = [
 pub(super) struct Draft {
     pub(super) properties: Properties,
     pub(super) changes: Vec<Change>,
+    /// Settings that the operator must add.
+    pub(super) missing: Vec<String>,
 }
 
 impl Draft {
     pub(super) fn of(properties: &Properties) -> Self {
-        Self { properties: properties.clone(), changes: Vec::new() }
+        Self { properties: properties.clone(), changes: Vec::new(), missing: Vec::new() }
     }
 
     /// Creates a draft that reverts settings to their earlier values.
     pub(super) fn back(now: &Properties, then: Properties) -> Self {
         let keys: BTreeSet<&str> = now.entries().chain(then.entries()).map(|(key, _)| key).collect();
-        let changes = keys.into_iter().filter(|key| now.get(key) != then.get(key)).map(|key| Change {
-            key: key.to_owned(),
-            before: now.get(key).map(str::to_owned),
-            after: then.get(key).map(str::to_owned),
-            why: "as before the migration",
-        });
+        let changes =
+            keys.into_iter().filter(|key| now.written(key) != then.written(key)).map(|key| Change {
+                key: key.to_owned(),
+                before: now.written(key).map(str::to_owned),
+                after: then.written(key).map(str::to_owned),
+                why: "as before the migration",
+            });
         let changes = changes.collect();
-        Self { properties: then, changes }
+        Self { properties: then, changes, missing: Vec::new() }
     }
 
     pub(super) fn get(&self, key: &str) -> Option<&str> {
@@ -66,12 +69,28 @@ impl Draft {
 
     /// Like `set`, but inserts a new key after the given one.
     pub(super) fn set_beside(&mut self, key: &str, value: &str, beside: Option<&str>, why: &'static str) {
-        let before = self.get(key).map(str::to_owned);
-        if before.as_deref() == Some(value) {
-            return;
+        if self.get(key) != Some(value) && self.properties.written(key) != Some(value) {
+            self.record(key, Some(value), why);
+            self.properties.set(key, value, beside);
         }
-        self.properties.set(key, value, beside);
-        self.changes.push(Change { key: key.to_owned(), before, after: Some(value.to_owned()), why });
+    }
+
+    /// Records a change before it is made. Several changes of a key become one.
+    fn record(&mut self, key: &str, after: Option<&str>, why: &'static str) {
+        let before = match self.changes.iter().position(|change| change.key == key) {
+            Some(at) => self.changes.remove(at).before,
+            None => self.properties.written(key).map(str::to_owned),
+        };
+        if before.as_deref() != after {
+            self.changes.push(Change { key: key.to_owned(), before, after: after.map(str::to_owned), why });
+        }
+    }
+
+    /// Records a setting that cannot be derived from the input.
+    pub(super) fn require(&mut self, setting: String) {
+        if !self.missing.contains(&setting) {
+            self.missing.push(setting);
+        }
     }
 
     /// Sets a key that has no value yet.
@@ -83,10 +102,8 @@ impl Draft {
 
     /// Removes a key.
     pub(super) fn remove(&mut self, key: &str, why: &'static str) {
-        if let Some(before) = self.get(key).map(str::to_owned) {
-            self.properties.remove(key);
-            self.changes.push(Change { key: key.to_owned(), before: Some(before), after: None, why });
-        }
+        self.record(key, None, why);
+        self.properties.remove(key);
     }
 
     /// Removes the keys that begin with a prefix.

@@ -5,11 +5,13 @@
 //!                   ├─► C-brokers ─► F-dual-write         brokers in migration mode, then in KRaft
 //!                   └─► A-zookeeper                       brokers in ZooKeeper mode again
 //! ```
+//! Each file is made from that node's own file and dynamic config ([`effective`] explains why KRaft needs both there).
 //! Comments, order and unchanged settings are preserved byte for byte. Each change has a reason. This module only
 //! returns the contents and writes no files.
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use kr_client::options::Secret;
 use schemars::JsonSchema;
 use serde::Serialize;
 use similar::TextDiff;
@@ -17,18 +19,22 @@ use similar::TextDiff;
 use crate::model::Model;
 use crate::phase::Phase;
 use crate::secrets::Mask;
-use crate::source::properties::Properties;
+use crate::source::properties::{PROTOCOL_MAP, Properties, listener_prefix};
 
+mod addresses;
 mod broker;
 mod channel;
 mod controller;
 mod draft;
+pub mod effective;
+mod from_dynamic;
 mod quorum;
 
+pub use addresses::{Collision, collision};
 use channel::Channel;
-pub(crate) use channel::option as login_option;
 pub use draft::Change;
 use draft::Draft;
+use effective::{DynamicConfig, broker_id, encoder_secrets};
 pub use quorum::{ParseVoterError, Voter, list};
 
 /// Setting that enables the migration.
@@ -100,8 +106,10 @@ pub struct ConfigOptions<'a> {
     pub directory: Option<String>,
     /// The brokers' protocol version if their files do not set one.
     pub version: String,
-    /// Content of ZooKeeper, for ids that are in use.
+    /// Content of ZooKeeper, for ids that are in use and for dynamic configs.
     pub model: Option<&'a Model>,
+    /// `password.encoder.secret`, if the brokers' files do not show it.
+    pub password_secret: Option<Secret>,
 }
 
 /// A node's settings for a phase.
@@ -121,6 +129,7 @@ pub struct File {
     pub diff: String,
     /// The settings.
     pub properties: Properties,
+    missing: Vec<String>,
 }
 
 impl File {
@@ -155,8 +164,17 @@ pub struct Files {
     pub is_proposed: bool,
     /// The files, by phase and id.
     pub files: Vec<File>,
-    /// Settings to add manually, because the existing files do not contain them.
-    pub missing: Option<String>,
+    /// Settings to add manually, because the input does not contain them, each with the nodes that need it.
+    pub missing: Vec<String>,
+}
+
+impl Files {
+    /// Returns the settings of the controllers and of the brokers in migration mode, which are the ones to check.
+    pub fn migrating(&self) -> Vec<Properties> {
+        let files =
+            self.files.iter().filter(|file| matches!(file.stage, Stage::Controllers | Stage::Migrate));
+        files.map(|file| file.properties.clone()).collect()
+    }
 }
 
 /// Reason why the files cannot be generated.
@@ -183,6 +201,15 @@ pub enum ConfigError {
     /// Brokers are at different versions.
     #[error("brokers have different inter.broker.protocol.version: {0}")]
     Versions(String),
+    /// A setting that decides the content of the new files has a placeholder that cannot be resolved.
+    #[error("{1} of {0} has a placeholder that cannot be resolved here")]
+    Unresolved(String, &'static str),
+    /// A controller would listen on an address that is taken.
+    #[error(transparent)]
+    SameAddress(#[from] Collision),
+    /// Two controllers on one host would share their log.
+    #[error("controllers {0} and {1} are on one host and have the same directory")]
+    SameDirectory(i32, i32),
 }
 
 /// Properties that all files share.
@@ -201,8 +228,19 @@ struct Cluster {
 /// # Errors
 /// The input does not allow a migration: see [`ConfigError`].
 pub fn files(given: &[Properties], options: &ConfigOptions<'_>, mask: &Mask) -> Result<Files, ConfigError> {
+    let secrets = encoder_secrets(given, options.password_secret.as_ref());
+    let dynamic = |id| options.model.map(|model| DynamicConfig::of(model, id, &secrets)).unwrap_or_default();
     let brokers = brokers(given, options)?;
-    let nodes: Vec<&Properties> = brokers.values().copied().collect();
+    let drafts: Vec<Draft> = brokers
+        .iter()
+        .map(|(id, broker)| {
+            let mut draft = Draft::of(broker);
+            from_dynamic::copy(&mut draft, &dynamic(Some(*id)));
+            draft
+        })
+        .collect();
+    let nodes: Vec<&Properties> = drafts.iter().map(|draft| &draft.properties).collect();
+    require_resolved(&nodes)?;
     let planned: Vec<&Properties> = given.iter().filter(|node| !node.is_broker()).collect();
     let version = version(&nodes, &options.version)?;
     let taken = taken(&brokers, options.model);
@@ -223,51 +261,108 @@ pub fn files(given: &[Properties], options: &ConfigOptions<'_>, mask: &Mask) -> 
         return Err(ConfigError::TakenId(id));
     }
     let channel = Channel::of(&nodes, &planned);
-    let missing = channel.missing.clone();
-    let directory = options.directory.clone();
-    let cluster = Cluster { voters, bootstrap, channel, version, directory };
-    let mut files = of_controllers(&nodes, &planned, &cluster, mask);
-    for (id, broker) in &brokers {
-        files.extend(of_broker(broker, *id, &cluster, mask));
+    let cluster = Cluster { voters, bootstrap, channel, version, directory: options.directory.clone() };
+    let originals: Vec<&Properties> = brokers.values().copied().collect();
+    let peers = [nodes, planned.clone()].concat();
+    let mut files = Vec::new();
+    for (id, base, mut draft) in controllers(&originals, &drafts, &planned, &cluster) {
+        cluster.channel.add_to(&mut draft, &peers);
+        from_dynamic::copy(&mut draft, &dynamic(None));
+        let first = finish(Stage::Controllers, true, id, base, draft, mask);
+        let before = &first.properties;
+        files.push(finish(Stage::Finalize, true, id, before, controller::finalized(before), mask));
+        files.push(first);
+    }
+    for ((id, broker), draft) in brokers.iter().zip(&drafts) {
+        files.extend(of_broker(broker, draft.clone(), *id, &cluster, mask));
     }
     files.sort_by_key(|file| (file.stage, file.id));
+    require_separate(&files, &cluster.voters)?;
+    let missing = missing(&files);
     Ok(Files { version: cluster.version, voters: cluster.voters, is_proposed, files, missing })
 }
 
-fn of_controllers(
-    brokers: &[&Properties],
-    planned: &[&Properties],
+/// Returns the id, the source file and the settings of each controller, without the controller listener.
+fn controllers<'a>(
+    originals: &[&'a Properties],
+    drafts: &[Draft],
+    planned: &[&'a Properties],
     cluster: &Cluster,
-    mask: &Mask,
-) -> Vec<File> {
-    let mut files = Vec::new();
-    let mut add = |id: i32, base: &Properties, draft: Draft| {
-        let last = finish(Stage::Controllers, true, id, base, draft, mask);
-        let before = &last.properties;
-        files.push(finish(Stage::Finalize, true, id, before, controller::finalized(before), mask));
-        files.push(last);
+) -> Vec<(i32, &'a Properties, Draft)> {
+    let brokers: Vec<&Properties> = drafts.iter().map(|draft| &draft.properties).collect();
+    let mut voters = cluster.voters.clone();
+    if voters.is_empty() {
+        voters.extend(planned.iter().filter_map(|file| {
+            let (host, port) = file.address().map_or(("", 0), |listener| (listener.host, listener.port));
+            Some(Voter { id: file.node_id()?, host: host.to_owned(), port })
+        }));
+    }
+    let controller = |voter: &Voter| {
+        let neighbor = controller::neighbor(&brokers, voter, &voters);
+        let at = neighbor.unwrap_or_default();
+        let (base, mut draft) = match planned.iter().find(|node| node.node_id() == Some(voter.id)) {
+            Some(file) => (*file, controller::completed(file, brokers[at], cluster)),
+            None => (originals[at], controller::derived(drafts[at].clone(), voter, cluster)),
+        };
+        // Controllers only need the dynamic settings of the inter-broker listener.
+        let prefix = listener_prefix(brokers[at].inter_broker_listener());
+        draft.missing.retain(|setting| setting.starts_with(&prefix));
+        if neighbor.is_none() {
+            controller::require_own_identity(&mut draft, &brokers, &voter.host);
+        }
+        (voter.id, base, draft)
     };
-    let own = |id: i32| planned.iter().find(|node| node.node_id() == Some(id));
-    for voter in &cluster.voters {
-        let is_near =
-            |broker: &&&Properties| broker.address().is_some_and(|listener| listener.host == voter.host);
-        let broker = brokers.iter().find(is_near).unwrap_or(&brokers[0]);
-        match own(voter.id) {
-            Some(file) => add(voter.id, file, controller::completed(file, broker, cluster)),
-            None => add(voter.id, broker, controller::planned(broker, voter, cluster)),
-        }
-    }
-    if cluster.voters.is_empty() {
-        for file in planned {
-            let Some(id) = file.node_id() else { continue };
-            add(id, file, controller::completed(file, brokers[0], cluster));
-        }
-    }
-    files
+    voters.iter().map(controller).collect()
 }
 
-fn of_broker(given: &Properties, id: i32, cluster: &Cluster, mask: &Mask) -> [File; 3] {
-    let migrating = finish(Stage::Migrate, false, id, given, broker::migrating(given, id, cluster), mask);
+/// Checks that the settings from which the controller listener is derived are known.
+fn require_resolved(brokers: &[&Properties]) -> Result<(), ConfigError> {
+    let keys = [
+        PROTOCOL_MAP,
+        "inter.broker.listener.name",
+        "security.inter.broker.protocol",
+        "sasl.mechanism.inter.broker.protocol",
+    ];
+    let unresolved = brokers.iter().find_map(|node| {
+        let key = keys.into_iter().find(|key| node.is_unresolved(key))?;
+        Some(ConfigError::Unresolved(node.name.clone(), key))
+    });
+    unresolved.map_or(Ok(()), Err)
+}
+
+/// Checks that no controller shares a port with another node, or a directory with another controller.
+fn require_separate(files: &[File], voters: &[Voter]) -> Result<(), ConfigError> {
+    let nodes: Vec<&File> = files.iter().filter(|file| file.stage <= Stage::Migrate).collect();
+    let directory = |file: &File| {
+        let voter = voters.iter().find(|voter| voter.id == file.id)?;
+        Some((addresses::normalized(&voter.host), file.properties.get("log.dirs")?.to_owned()))
+    };
+    for (at, controller) in nodes.iter().enumerate().filter(|(_, file)| file.is_controller) {
+        for other in &nodes[at + 1..] {
+            if let Some(found) = collision(&controller.properties, &other.properties) {
+                return Err(found.into());
+            }
+            let is_on_host = other.is_controller && other.properties.variables().is_none();
+            if is_on_host && directory(controller).is_some_and(|own| Some(own) == directory(other)) {
+                return Err(ConfigError::SameDirectory(controller.id, other.id));
+            }
+        }
+    }
+    Ok(())
+}
+
+fn missing(files: &[File]) -> Vec<String> {
+    let mut nodes: BTreeMap<&str, Vec<String>> = BTreeMap::new();
+    for file in files {
+        for setting in &file.missing {
+            nodes.entry(setting).or_default().push(file.name());
+        }
+    }
+    nodes.into_iter().map(|(setting, names)| format!("{setting} ({})", names.join(", "))).collect()
+}
+
+fn of_broker(given: &Properties, draft: Draft, id: i32, cluster: &Cluster, mask: &Mask) -> [File; 3] {
+    let migrating = finish(Stage::Migrate, false, id, given, broker::migrating(draft, id, cluster), mask);
     let before = &migrating.properties;
     let kraft = finish(Stage::Kraft, false, id, before, broker::kraft(before, id), mask);
     // Rollback changes are relative to the settings that the broker has at that point.
@@ -283,7 +378,8 @@ fn finish(stage: Stage, is_controller: bool, id: i32, base: &Properties, draft: 
     let diff = diff.unified_diff().context_radius(CONTEXT_LINES).header(&base.name, &path).to_string();
     let mut properties = draft.properties;
     properties.name = path;
-    File { stage, is_controller, id, base: base.name.clone(), changes: draft.changes, diff, properties }
+    let (changes, missing) = (draft.changes, draft.missing);
+    File { stage, is_controller, id, base: base.name.clone(), changes, diff, properties, missing }
 }
 
 /// The brokers' files by id.
@@ -300,24 +396,15 @@ fn brokers<'a>(
         if node.get("zookeeper.connect").is_none() {
             return Err(ConfigError::NoZooKeeper(name()));
         }
-        let id = node.node_id().or_else(|| registered(node, options.model?));
-        let id = id.ok_or_else(|| ConfigError::NoId(name()))?;
+        let id = broker_id(node, options.model).ok_or_else(|| match node.is_unresolved("broker.id") {
+            true => ConfigError::Unresolved(name(), "broker.id"),
+            false => ConfigError::NoId(name()),
+        })?;
         if let Some(other) = brokers.insert(id, node) {
             return Err(ConfigError::SameId(other.name.clone(), name(), id));
         }
     }
     if brokers.is_empty() { Err(ConfigError::NoBroker) } else { Ok(brokers) }
-}
-
-/// The id under which a broker is registered with one of its addresses.
-fn registered(node: &Properties, model: &Model) -> Option<i32> {
-    let own: Vec<&str> =
-        ["advertised.listeners", "listeners"].into_iter().flat_map(|key| node.list(key)).collect();
-    let found = model.brokers.iter().find(|(_, broker)| {
-        let endpoints = broker.iter().flat_map(|broker| &broker.endpoints);
-        endpoints.into_iter().any(|endpoint| own.contains(&endpoint.as_str()))
-    });
-    found.and_then(|(id, _)| id.parse().ok())
 }
 
 /// Ids that a controller must not have.
@@ -332,10 +419,12 @@ fn taken(brokers: &BTreeMap<i32, &Properties>, model: Option<&Model>) -> BTreeSe
 }
 
 fn version(brokers: &[&Properties], default: &str) -> Result<String, ConfigError> {
+    let known = brokers.iter().filter(|broker| !broker.is_unresolved(PROTOCOL_VERSION));
     let versions: BTreeSet<&str> =
-        brokers.iter().map(|broker| broker.get(PROTOCOL_VERSION).unwrap_or(default)).collect();
+        known.map(|broker| broker.get(PROTOCOL_VERSION).unwrap_or(default)).collect();
     let all: Vec<&str> = versions.into_iter().collect();
     match all[..] {
+        [] => Ok(default.to_owned()),
         [version] => Ok(version.to_owned()),
         _ => Err(ConfigError::Versions(all.join(", "))),
     }

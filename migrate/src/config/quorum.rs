@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::fmt;
 use std::str::FromStr;
 
+use super::addresses::normalized;
 use crate::source::properties::Properties;
 
 /// Voters of a proposed quorum.
@@ -57,13 +58,15 @@ pub fn list(voters: &[Voter]) -> String {
 
 /// Proposes three controllers on the brokers' machines, with unused ids and ports.
 ///
-/// Brokers without a host in their file are skipped. If there is no host at all, the controllers get generated host
+/// Brokers in containers, and those without a host in their file, are skipped. If there is no host at all, the controllers get generated host
 /// names.
 pub(super) fn propose(brokers: &[&Properties], taken_ids: &BTreeSet<i32>) -> Vec<Voter> {
-    let listeners = || brokers.iter().flat_map(|broker| broker.listeners("listeners"));
+    let listeners = || {
+        brokers.iter().flat_map(|broker| [broker.bound_listeners(), broker.advertised_listeners()].concat())
+    };
     let mut ports: BTreeSet<(String, u16)> = BTreeSet::new();
     let mut hosts: Vec<String> = Vec::new();
-    for broker in brokers {
+    for broker in brokers.iter().filter(|broker| broker.variables().is_none()) {
         if let Some(host) = broker.address().map(|listener| listener.host)
             && !hosts.iter().any(|known| known == host)
         {
@@ -78,10 +81,11 @@ pub(super) fn propose(brokers: &[&Properties], taken_ids: &BTreeSet<i32>) -> Vec
         .zip(hosts.iter().cycle())
         .map(|(id, host)| {
             let is_free = |port: &u16| {
-                !ports.contains(&(host.clone(), *port)) && listeners().all(|listener| listener.port != *port)
+                !ports.contains(&(normalized(host), *port))
+                    && listeners().all(|listener| listener.port != *port)
             };
             let port = (FIRST_PORT..).find(is_free).expect("fewer listeners than ports");
-            ports.insert((host.clone(), port));
+            ports.insert((normalized(host), port));
             Voter { id, host: host.clone(), port }
         })
         .collect()

@@ -176,3 +176,97 @@ fn diffs_show_no_secret() {
     let kraft = files.files.iter().find(|file| file.stage == Stage::Kraft).expect("the file is generated");
     assert!(kraft.diff.contains("-password.encoder.secret=<secret "), "{}", kraft.diff);
 }
+
+/// A broker on its own host, with its own keystore and SCRAM user.
+fn secured(id: i32) -> Properties {
+    let text = format!(
+        "broker.id={id}\nlisteners=IN://:9092,OUT://:9093\nadvertised.listeners=IN://h{id}:9092,OUT://h{id}:9093\n\
+         listener.security.protocol.map=IN:SASL_SSL,OUT:SASL_SSL\ninter.broker.listener.name=IN\nzookeeper.connect=zk:1\n\
+         sasl.mechanism.inter.broker.protocol=SCRAM-SHA-512\nsasl.enabled.mechanisms=SCRAM-SHA-512\n\
+         listener.name.in.ssl.keystore.location=/own-{id}.p12\nlistener.name.in.ssl.keystore.password=own-{id}\n\
+         listener.name.in.scram-sha-512.sasl.jaas.config=M required username=\"b{id}\" password=\"login-{id}\";\n"
+    );
+    Properties::parse(format!("b{id}"), text.as_bytes())
+}
+
+fn with_voters(given: &[Properties], voters: &str, model: Option<&Model>) -> Result<Files, ConfigError> {
+    let controllers = voters.split(',').map(|voter| voter.parse().expect("a voter")).collect();
+    let options = ConfigOptions { controllers, version: "3.9".to_owned(), model, ..ConfigOptions::default() };
+    files(given, &options, &Mask::default())
+}
+
+fn file<'a>(files: &'a Files, path: &str) -> &'a Properties {
+    &files.files.iter().find(|file| file.path() == path).expect(path).properties
+}
+
+#[test]
+fn each_node_keeps_its_own_keystore_and_login() {
+    let files = with_voters(&[secured(1), secured(2)], "3001@h2:9094,3002@other:9094", None).expect("files");
+    for generated in files.files.iter().filter(|file| file.id == 2) {
+        let text = String::from_utf8(generated.properties.text()).expect("text");
+        assert!(!text.contains("own-1") && !text.contains("login-1"), "{text}");
+    }
+    let controller = file(&files, "B-controllers/controller-3001.properties");
+    assert_eq!(controller.listener_setting("CONTROLLER", "ssl.keystore.location"), Some("/own-2.p12"));
+    let login = controller.get("listener.name.controller.plain.sasl.jaas.config").expect("a login");
+    assert!(
+        login.ends_with(r#"username="b2" password="login-2" user_b1="login-1" user_b2="login-2";"#),
+        "{login}"
+    );
+    let expected =
+        "ssl.keystore.location for the host other, in place of that of b1 (controller-3002.properties)";
+    assert_eq!(files.missing, [expected]);
+}
+
+#[test]
+fn planned_controller_uses_its_own_keystore_for_both_listeners() {
+    let planned = "process.roles=controller\nnode.id=9\nlisteners=C://m:1\ncontroller.listener.names=C\n\
+        listener.security.protocol.map=C:SSL\nlistener.name.c.ssl.keystore.location=/m.p12\n\
+        listener.name.c.ssl.keystore.password=m\n";
+    let given = [secured(1), secured(2), Properties::parse("c", planned.as_bytes())];
+    let files = with_voters(&given, "9@m:1", None).expect("files");
+    let controller = file(&files, "B-controllers/controller-9.properties");
+    assert!(controller.entries().all(|(_, value)| !value.contains("own-")));
+    assert_eq!(controller.listener_setting("IN", "ssl.keystore.location"), Some("/m.p12"));
+    assert_eq!((effective::violations(controller), &files.missing), (vec![], &vec![]));
+}
+
+#[test]
+fn dynamic_settings_that_kraft_needs_are_copied_into_the_files() {
+    let encrypted = include_str!("../../testdata/passwords.txt").lines().next().expect("three lines");
+    let own = [
+        ("listener.name.out.ssl.keystore.location", "/new.p12"),
+        ("listener.name.out.ssl.keystore.password", encrypted),
+        ("num.replica.fetchers", "4"),
+        ("log.retention.ms", "5"),
+    ];
+    let mut model = Model::default();
+    model
+        .configs
+        .brokers
+        .insert("1".to_owned(), Ok(own.map(|(key, value)| (key.to_owned(), value.to_owned())).into()));
+    let values = |broker: Properties| {
+        let files = with_voters(&[broker], "3001@h1:9094", Some(&model)).expect("files");
+        let kraft = file(&files, "F-dual-write/broker-1.properties");
+        (own.map(|(key, _)| kraft.get(key).unwrap_or("-").to_owned()), files.missing.len())
+    };
+    let mut broker = secured(1);
+    assert_eq!(values(broker.clone()), (["-", "-", "4", "-"].map(str::to_owned), 2));
+    broker.set("password.encoder.secret", "encoder-secret", None);
+    assert_eq!(values(broker), (["/new.p12", "zo\u{eb}'s password", "4", "-"].map(str::to_owned), 0));
+}
+
+#[test]
+fn controller_must_not_take_the_port_of_another_node() {
+    for voters in ["3001@h1:9093", "3001@c:1,3002@c:1"] {
+        let error = with_voters(&[secured(1)], voters, None).expect_err(voters);
+        assert!(matches!(error, ConfigError::SameAddress(_)), "{error}");
+    }
+}
+
+#[test]
+fn unresolved_protocol_is_not_taken_for_plaintext() {
+    let mut broker = secured(1);
+    broker.set(PROTOCOL_MAP, "${env:MAP}", None);
+    assert_eq!(made(&[broker]).err(), Some(ConfigError::Unresolved("b1".to_owned(), PROTOCOL_MAP)));
+}

@@ -2,10 +2,9 @@
 //! references, never secrets.
 
 use super::Cluster;
+use crate::config::effective::ENCODER_SECRET;
 use crate::config::{File, Stage};
-use crate::source::properties::Listener;
-
-const ENCODER_SECRET: &str = "password.encoder.secret";
+use crate::source::properties::{Listener, has_placeholder};
 
 /// Options of the command that creates a runbook, as typed. The runbook passes them on.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -99,7 +98,7 @@ impl Cluster<'_> {
         let mut access = self.access.clone();
         let Some(controller) = self.of(Stage::Controllers).next() else { return access };
         let path = self.path(controller);
-        let secret = controller.properties.get(ENCODER_SECRET);
+        let secret = controller.properties.written(ENCODER_SECRET);
         // Servers from the command line were reached without this file, perhaps at a port without TLS.
         let is_usable = match controller.properties.is_true("zookeeper.ssl.client.enable") {
             true => access.zookeeper.servers.is_none(),
@@ -107,7 +106,7 @@ impl Cluster<'_> {
         };
         if access.zookeeper.config.is_none() && is_usable {
             access.zookeeper.config = Some(path.clone());
-        } else if secret.is_some_and(|secret| !secret.contains("${")) {
+        } else if secret.is_some_and(|secret| !has_placeholder(secret)) {
             access.encoder_secret.get_or_insert_with(|| format!("file:{path}#{ENCODER_SECRET}"));
         }
         access.controller_config.get_or_insert(path);

@@ -9,12 +9,13 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::lost::image;
-use crate::checks::{Answer, Facts, Severity, Step, all, is_removed};
+use crate::checks::{Answer, Facts, Severity, Step, all};
 use crate::model::Model;
 use crate::phase::{LogFacts, MAX_IDLE_MS, Migration};
 use crate::source::kafka::Mode;
 use crate::source::metadata_log::MetadataLog;
 use crate::source::properties::Properties;
+use crate::source::properties::keys::is_removed;
 
 /// The last level of `metadata.version` of the releases that migrate (3.9-IV0).
 const LAST_LEVEL: i16 = 21;

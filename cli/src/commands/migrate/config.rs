@@ -3,10 +3,14 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
+use jiff::Timestamp;
+use kr_migrate::checks::{Facts, Step, Verdict};
 use kr_migrate::config::{self, ConfigError, ConfigOptions, File, Files, Stage, Voter, files};
+use kr_migrate::convert::Settings;
 use kr_migrate::model::Model;
 use kr_migrate::runbook::link_old_folders;
 use kr_migrate::secrets::Mask;
+use kr_migrate::source::properties::Properties;
 
 use super::properties::PropertiesArgs;
 use super::source::{SourceArgs, TargetArgs};
@@ -17,6 +21,7 @@ const EXAMPLES: &str = "Examples:
   kr migrate config --properties 'brokers/*/server.properties'
   kr migrate config --properties b1.properties b2.properties b3.properties --out migration
   kr migrate config --properties 'brokers/*' --voters 3001@c1:9093,3002@c2:9093,3003@c3:9093 --out migration
+  kr migrate config --properties compose.yaml --zookeeper localhost:2181 --out migration
 
 The new directory contains the files with which nodes reach each phase:
   B-controllers/controller-ID.properties   controller, ready for the migration; format its storage first
@@ -26,8 +31,10 @@ The new directory contains the files with which nodes reach each phase:
   A-zookeeper/broker-ID.properties         broker back in ZooKeeper mode; from F-dual-write, go through C-brokers first
 The earlier names 1-controllers, 2-migrate, 3-kraft, 5-finalize and rollback are links to these folders.
 
-You can include files of planned controllers in --properties; missing settings are added. The files contain the secrets
-of the brokers and are readable only by you.";
+Specify ZooKeeper, so that the files get the dynamic configs that KRaft needs at startup. A controller is derived from the
+broker on its host, unless --properties includes a file for it. The files contain secrets and are readable only by you.
+Blockers that `kr migrate check` finds in them are shown as warnings. A node that is configured by KAFKA_* variables also
+gets an env file, such as broker-ID.env.";
 
 /// Arguments of `kr migrate config`.
 #[derive(Debug, Args)]
@@ -55,6 +62,25 @@ pub struct ControllerLayoutArgs {
     /// Directory of the controllers' metadata log; {id} is replaced by the node id [default: next to the broker's]
     #[arg(long, value_name = "DIR")]
     controller_dir: Option<String>,
+}
+
+impl ControllerLayoutArgs {
+    /// Returns the input for the new files besides the existing ones.
+    pub(super) fn options<'a>(
+        &self,
+        target: &TargetArgs,
+        settings: &Settings,
+        controllers: Vec<Voter>,
+        model: Option<&'a Model>,
+    ) -> ConfigOptions<'a> {
+        ConfigOptions {
+            controllers,
+            directory: self.controller_dir.clone(),
+            version: target.name().to_owned(),
+            model,
+            password_secret: settings.password_secret.clone(),
+        }
+    }
 }
 
 /// A changed setting.
@@ -160,8 +186,9 @@ pub async fn run(args: &ConfigArgs, context: &mut Context) -> Result<Exit, CliEr
     let source = if args.source.has_tree() { Some(args.source.tree(context).await?) } else { None };
     let model = source.as_ref().map(|source| Model::read(&source.tree));
     let mask = Mask::default();
-    let voters = args.layout.voters.clone();
-    let made = create_files(&args.properties, &args.target, &args.layout, voters, model.as_ref(), &mask)?;
+    let settings = args.target.settings(&args.source, context)?;
+    let options = args.layout.options(&args.target, &settings, args.layout.voters.clone(), model.as_ref());
+    let made = create_files(&args.properties.read(context)?, &options, &mask)?;
     if let Some(directory) = &args.out {
         write_files(directory, &made)?;
     }
@@ -171,38 +198,53 @@ pub async fn run(args: &ConfigArgs, context: &mut Context) -> Result<Exit, CliEr
         let voters = config::list(&made.voters);
         context.note(&format!("proposed controllers: {voters}; use others with --voters"));
     }
-    if let Some(missing) = &made.missing {
+    for missing in &made.missing {
         context.warn(&format!("warning: add manually {missing}"));
     }
+    let zookeeper = source.as_ref().map(|source| &source.tree).zip(model.as_ref());
+    let facts = Facts { zookeeper, ..Facts::new(&settings, Timestamp::now().as_millisecond()) };
+    for blocker in blockers_in(&made, &facts) {
+        context.warn(&format!("warning: the new files do not pass `kr migrate check`: {blocker}"));
+    }
+    if model.is_none() {
+        context.note(
+            "dynamic configs were not read: specify ZooKeeper if brokers have dynamic listeners or secrets",
+        );
+    }
     match &args.out {
-        Some(directory) => {
-            context.note(&format!("{} written to {}", counted(made.files.len(), "file"), directory.display()))
-        }
+        Some(directory) => context.note(&format!(
+            "{} written to {}",
+            counted(contents(&made).count(), "file"),
+            directory.display()
+        )),
         None => context.note("no files were written; use --out DIR to write them"),
     }
     Ok(exit)
 }
 
+/// Describes the blockers in the new files, without those that the other facts have on their own.
+fn blockers_in(made: &Files, facts: &Facts<'_>) -> Vec<String> {
+    let blockers = |facts: &Facts<'_>| -> Vec<String> {
+        let verdict = Verdict::of(facts);
+        verdict.blockers(Step::Later).map(|finding| format!("{finding}; {}", finding.fix())).collect()
+    };
+    let (nodes, others) = (made.migrating(), blockers(facts));
+    let mut found = blockers(&Facts { properties: &nodes, ..*facts });
+    found.retain(|blocker| !others.contains(blocker));
+    found
+}
+
 /// Creates the files of all phases, or returns an error with the preconditions.
 pub(super) fn create_files(
-    properties: &PropertiesArgs,
-    target: &TargetArgs,
-    layout: &ControllerLayoutArgs,
-    voters: Vec<Voter>,
-    model: Option<&Model>,
+    given: &[Properties],
+    options: &ConfigOptions<'_>,
     mask: &Mask,
 ) -> Result<Files, CliError> {
-    if properties.is_empty() {
+    if given.is_empty() {
         return Err(CliError::usage("no settings to convert")
             .hint("specify the server.properties of every broker with --properties FILES"));
     }
-    let options = ConfigOptions {
-        controllers: voters,
-        directory: layout.controller_dir.clone(),
-        version: target.name().to_owned(),
-        model,
-    };
-    files(&properties.read()?, &options, mask).map_err(|error| {
+    files(given, options, mask).map_err(|error| {
         let hint = hint_for_error(&error);
         CliError::failed("cannot create the files for the migration").caused_by(error).hint(hint)
     })
@@ -221,7 +263,20 @@ fn hint_for_error(error: &ConfigError) -> &'static str {
         ConfigError::NoZooKeeper(_) => "use the files that the brokers run with now",
         ConfigError::TakenId(_) => "controllers need ids that no broker uses, such as 3001 and up",
         ConfigError::Versions(_) => "upgrade all brokers to the same version before the migration",
+        ConfigError::Unresolved(..) => "write the value into a copy of the file, and specify the copy",
+        ConfigError::SameAddress(_) => "choose another port for the controller with --voters",
+        ConfigError::SameDirectory(..) => "use {id} in --controller-dir",
     }
+}
+
+/// Returns the relative path and the content of each file to write.
+fn contents(made: &Files) -> impl Iterator<Item = (PathBuf, Vec<u8>)> {
+    made.files.iter().flat_map(|file| {
+        let path = PathBuf::from(file.path());
+        let variables =
+            file.properties.env_file().map(|text| (path.with_extension("env"), text.into_bytes()));
+        std::iter::once((path, file.properties.text())).chain(variables)
+    })
 }
 
 /// Writes the files to a new or empty directory. Only their owner can read them, because they may contain passwords.
@@ -234,11 +289,11 @@ pub(super) fn write_files(directory: &Path, made: &Files) -> Result<(), CliError
         return Err(CliError::usage(format!("{} is not empty", directory.display()))
             .hint("specify a new directory: existing files are never overwritten"));
     }
-    for file in &made.files {
-        let path = directory.join(file.path());
+    for (path, content) in contents(made) {
+        let path = directory.join(path);
         let parent = path.parent().expect("every file is in the directory of its phase");
         fs::create_dir_all(parent).map_err(failed(parent))?;
-        write_private(&path, file.properties.text()).map_err(failed(&path))?;
+        write_private(&path, content).map_err(failed(&path))?;
     }
     link_old_folders(directory).map_err(failed(directory))
 }

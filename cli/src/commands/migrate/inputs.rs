@@ -4,6 +4,7 @@ use std::path::PathBuf;
 
 use jiff::Timestamp;
 use kr_migrate::checks::{self, Facts, Verdict, Waiver};
+use kr_migrate::config::effective::encoder_secrets;
 use kr_migrate::convert::Settings;
 use kr_migrate::model::Model;
 use kr_migrate::source::dump::Dump;
@@ -90,9 +91,14 @@ impl InputArgs {
     /// Returns an error if an input cannot be read.
     pub(super) async fn read_without_cluster_state(&self, context: &mut Context) -> Result<Inputs, CliError> {
         let waivers = self.waivers.as_deref().map(|path| waivers::read(path, context)).transpose()?;
+        let properties = self.properties.read(context)?;
+        let mut settings = self.target.settings(&self.source, context)?;
+        if let ([only], None) = (&encoder_secrets(&properties, None)[..], &settings.password_secret) {
+            settings.password_secret = Some(only.clone());
+        }
         Ok(Inputs {
-            settings: self.target.settings(&self.source, context)?,
-            properties: self.properties.read()?,
+            settings,
+            properties,
             evidence: Evidence::gather(&self.evidence, context).await?,
             waivers: waivers.unwrap_or_default(),
             zookeeper: None,

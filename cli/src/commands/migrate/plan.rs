@@ -1,11 +1,9 @@
 //! `kr migrate plan`: lists the steps of the migration of this cluster.
 
 use kr_migrate::checks::{Facts, Step, Verdict};
-use kr_migrate::config::{Files, Stage};
 use kr_migrate::runbook::{Access, Cluster, Runbook, plan};
 use kr_migrate::secrets::Mask;
 use kr_migrate::source::logs::Logs;
-use kr_migrate::source::properties::Properties;
 
 use super::access::AccessArgs;
 use super::config::create_files;
@@ -59,9 +57,10 @@ pub(super) async fn planned(
     inputs: &Inputs,
     context: &mut Context,
 ) -> Result<Runbook, CliError> {
-    let InputArgs { source, properties, target, metadata, evidence, waivers } = input_args;
+    let InputArgs { source, target, metadata, evidence, waivers, .. } = input_args;
     let (voters, mask) = (args.controllers(metadata, context).await?, Mask::default());
-    let mut files = create_files(properties, target, &args.layout, voters, inputs.model(), &mask)?;
+    let options = args.layout.options(target, &inputs.settings, voters, inputs.model());
+    let mut files = create_files(&inputs.properties, &options, &mask)?;
     args.adopt_written(&mut files)?;
     let mut check_options = evidence.words();
     check_options.extend(target.words());
@@ -70,7 +69,8 @@ pub(super) async fn planned(
         check_options,
         ..AccessArgs { source, target, metadata }.access(&files, context)
     };
-    let nodes = settings_of_copy(&files);
+    // Problems that the generated files solve are not blockers.
+    let nodes = files.migrating();
     let facts = Facts { properties: &nodes, ..inputs.facts() };
     let verdict = Verdict::of(&facts);
     let blockers: Vec<_> =
@@ -85,10 +85,4 @@ pub(super) async fn planned(
         access: &access,
     };
     Ok(plan(&cluster))
-}
-
-/// Returns the settings in effect during the copy, so that problems that the generated files fix are not blockers.
-fn settings_of_copy(files: &Files) -> Vec<Properties> {
-    let of_copy = files.files.iter().filter(|file| matches!(file.stage, Stage::Controllers | Stage::Migrate));
-    of_copy.map(|file| file.properties.clone()).collect()
 }

@@ -53,7 +53,7 @@ published!(CleanupStep, "migrate post");
 /// Runs `kr migrate post`.
 pub async fn run(args: &PostArgs, context: &mut Context) -> Result<Exit, CliError> {
     let settings = Settings::default();
-    let properties = args.properties.read()?;
+    let properties = args.properties.read(context)?;
     let evidence = Evidence::gather(&args.evidence, context).await?;
     let nodes = request_nodes(context).await?;
     let is_alone =

@@ -1,33 +1,74 @@
-//! Option with the properties files of the nodes.
+//! Option with the settings of the nodes: properties files, env files and Compose files.
 
-use clap::Args;
-use kr_migrate::source::properties::Properties;
+use std::path::Path;
+
+use kr_migrate::source::ReadError;
+use kr_migrate::source::properties::{Properties, Variables};
 
 use super::files::expand;
-use crate::error::CliError;
+use crate::commands::prelude::*;
+use crate::config::paths::PathBase;
+use crate::config::providers::{self, Providers};
+use crate::environment::Environment;
 
-/// Properties files to read.
+/// Files with the settings of the nodes.
 #[derive(Debug, Args)]
 pub struct PropertiesArgs {
-    /// server.properties files of brokers and planned controllers, or patterns such as 'nodes/*/server.properties'
+    /// server.properties of brokers and planned controllers, env or Compose files with their KAFKA_* variables, or
+    /// patterns such as 'nodes/*/server.properties'
     #[arg(long = "properties", value_name = "FILES", num_args = 1.., help_heading = "Input")]
     node_files: Vec<String>,
 }
 
 impl PropertiesArgs {
-    /// Returns true if no files were specified.
-    pub fn is_empty(&self) -> bool {
-        self.node_files.is_empty()
-    }
-
-    /// Reads the files, sorted by name and without duplicates.
+    /// Reads the nodes in the files, sorted by file name and without duplicates.
     ///
     /// Returns an error for a name without a match or a file that cannot be read.
-    pub fn read(&self) -> Result<Vec<Properties>, CliError> {
+    pub fn read(&self, context: &Context) -> Result<Vec<Properties>, CliError> {
         let paths = expand(&self.node_files)
             .map_err(|error| error.hint("specify the server.properties of every broker"))?;
-        let failed = || CliError::failed("cannot read the settings of the nodes");
-        let read = |path| Properties::open(path).map_err(|error| failed().caused_by(error));
-        paths.iter().map(|path| read(path)).collect()
+        let shell = context.environment.variables().map(|(name, value)| (name.to_owned(), value.to_owned()));
+        let shell: Variables = shell.collect();
+        let failed = |error| CliError::failed("cannot read the settings of the nodes").caused_by(error);
+        let mut nodes = Vec::new();
+        for path in paths {
+            nodes.extend(open_nodes(&path, &shell).map_err(failed)?);
+        }
+        forget_values_of_one_machine(&mut nodes);
+        Ok(nodes)
+    }
+}
+
+/// Reads the first node in a file, like [`open_nodes`].
+pub(super) fn open_node(path: &Path) -> Result<Properties, ReadError> {
+    Ok(open_nodes(path, &Variables::new())?.swap_remove(0))
+}
+
+/// Reads the nodes in a file, at least one, and resolves the placeholders whose values are available on this machine.
+fn open_nodes(path: &Path, shell: &Variables) -> Result<Vec<Properties>, ReadError> {
+    let mut nodes = Properties::open_all(path, shell)?;
+    for node in &mut nodes {
+        let written = node.clone();
+        let providers = Providers::of(written.entries());
+        // The environment of a node is not that of this process, and the files of a container are not on this machine.
+        let environment = Environment::of(written.variables().cloned().unwrap_or_default());
+        let base = PathBase { environment: &environment, beside: path.parent() };
+        let is_available = |value: &str| written.variables().is_none() || !providers::refers_to_files(value);
+        node.resolve(|value| is_available(value).then(|| providers.expand(value, base).ok()).flatten());
+    }
+    Ok(nodes)
+}
+
+/// Nodes that get one id or address from the same placeholder have a file each on their own machines. The values on this
+/// machine are those of at most one node, so all are unknown.
+fn forget_values_of_one_machine(nodes: &mut [Properties]) {
+    let is_shared = |key: &&str| {
+        let from_files =
+            nodes.iter().filter(|node| node.written(key).is_some_and(providers::refers_to_files));
+        let values: Vec<_> = from_files.map(|node| (node.written(key), node.is_kraft())).collect();
+        values.iter().enumerate().any(|(at, value)| values[..at].contains(value))
+    };
+    if ["broker.id", "node.id", "advertised.listeners"].iter().any(is_shared) {
+        nodes.iter_mut().for_each(|node| node.resolve(|_| None));
     }
 }

@@ -161,8 +161,9 @@ async fn plan(args: &RollbackArgs, context: &mut Context) -> Result<Exit, CliErr
         }
     };
     let (voters, mask) = (options.controllers(&args.metadata, context).await?, Mask::default());
-    let mut files =
-        create_files(&args.properties, &args.target, &options.layout, voters, model.as_ref(), &mask)?;
+    let settings = args.target.settings(&args.source, context)?;
+    let config = options.layout.options(&args.target, &settings, voters, model.as_ref());
+    let mut files = create_files(&args.properties.read(context)?, &config, &mask)?;
     if files.is_proposed && from != Stage::Finalize {
         return Err(CliError::usage("cannot determine the hosts of the controllers").hint(
             "specify them with --voters ID@HOST:PORT,..., the directory of their files with --files DIR, or running ones \

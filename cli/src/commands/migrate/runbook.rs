@@ -10,6 +10,7 @@ use kr_migrate::source::properties::Properties;
 use super::config::ControllerLayoutArgs;
 use super::metadata::MetadataArgs;
 use super::nodes::NODE_WAIT;
+use super::properties::open_node;
 use super::report::{self, Form};
 use crate::commands::prelude::*;
 
@@ -54,7 +55,7 @@ impl RunbookArgs {
             if path.exists() {
                 let failed =
                     |error| CliError::failed("cannot read the files of the migration").caused_by(error);
-                file.properties = Properties::open(&path).map_err(failed)?;
+                file.properties = open_node(&path).map_err(failed)?;
             }
         }
         Ok(())

@@ -6,12 +6,14 @@ use std::time::{Duration, Instant};
 use indicatif::{HumanCount, ProgressBar, ProgressStyle};
 use kr_client::options::security::Protocol;
 use kr_client::options::{Secret, jaas};
+use kr_migrate::config::effective::ENCODER_SECRET;
 use kr_migrate::runbook::ZooKeeperAccess;
 use kr_migrate::source::properties::Properties;
 use kr_migrate::source::zookeeper::{
     DigestLogin, IN_FLIGHT, Options, Progress, Reading, ZooKeeper, ZooKeeperError, parse_connect,
 };
 
+use super::properties::open_node;
 use super::source::HEADING;
 use crate::commands::prelude::*;
 use crate::config::SecretResolver;
@@ -78,12 +80,15 @@ impl ZooKeeperArgs {
     /// Returns the `password.encoder.secret` in the properties file, if there is one.
     pub fn password_secret(&self) -> Result<Option<Secret>, CliError> {
         let config = self.config()?;
-        Ok(config.as_ref().and_then(|config| config.get("password.encoder.secret")).map(Secret::new))
+        let config = config.filter(|config| !config.is_unresolved(ENCODER_SECRET));
+        Ok(config.as_ref().and_then(|config| config.get(ENCODER_SECRET)).map(Secret::new))
     }
 
     fn config(&self) -> Result<Option<Properties>, CliError> {
-        let config = self.zk_config.as_deref().map(Properties::open).transpose();
-        config.map_err(|error| CliError::new(Kind::Config, "cannot use --zk-config").caused_by(error))
+        let Some(path) = &self.zk_config else { return Ok(None) };
+        let node = open_node(path)
+            .map_err(|error| CliError::new(Kind::Config, "cannot use --zk-config").caused_by(error))?;
+        Ok(Some(node.resolved()))
     }
 
     /// Creates a reader for the ensemble. It does not connect yet.

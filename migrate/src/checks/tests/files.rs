@@ -58,9 +58,20 @@ pub(super) const FAILING: &[(&str, &str, &str)] = &[
     ("B26", "log.retension.ms=5", ""),
     ("B26", "listener.name.plaintext.ssl.keystore.locatoin=/k", ""),
     ("B26", "our.own.plugin=5", ""),
+    ("B30", "listeners=PLAINTEXT://a:9092,OTHER://a:9092", ""),
+    ("B31", "listeners=PLAINTEXT://x:1", ""),
+    ("B32", "ssl.key.password=${vault:secret-in-a-file}", ""),
+    ("B33", "log.retention.hours=8760", "process.roles=broker\nnode.id=1"),
+    ("B34", "max.connections.per.ip.overrides=gone.invalid:5", ""),
     ("S01", "", "authorizer.class.name=x"),
     ("S02", "authorizer.class.name=x\nsuper.users=User:admin", ""),
     ("O08", "zookeeper.session.timeout.ms=30000", ""),
+];
+
+/// Dynamic configs that trigger a check together with the healthy files. Broker 2 has no file.
+pub(super) const FAILING_DYNAMIC: &[(&str, &[(&str, &str)])] = &[
+    ("B28", &[("/config/brokers/2", r#"{"config":{"listener.name.a.ssl.client.auth":"required"}}"#)]),
+    ("B29", &[("/config/brokers/1", r#"{"config":{"num.replica.fetchers":"4"}}"#)]),
 ];
 
 pub(super) fn files(broker: &str, controller: &str) -> [Properties; 2] {

@@ -98,6 +98,7 @@ impl World {
 fn failing_cases() -> impl Iterator<Item = (&'static str, String, World)> {
     let trees = trees::FAILING
         .iter()
+        .chain(files::FAILING_DYNAMIC)
         .map(|(id, changes)| (*id, format!("{changes:?}"), World::with(|world| world.tree = tree(changes))));
     let files = files::FAILING.iter().map(|(id, broker, controller)| {
         let world = World::with(|world| world.files = files::files(broker, controller).into());
@@ -137,7 +138,7 @@ fn every_check_has_a_case() {
 /// Groups of checks, with the number of checks in each.
 #[test]
 fn check_ids_are_unique_and_complete() {
-    let groups = [("V", 10), ("Q", 17), ("B", 27), ("T", 20), ("C", 15), ("F", 6), ("S", 8), ("O", 12)];
+    let groups = [("V", 10), ("Q", 17), ("B", 34), ("T", 20), ("C", 15), ("F", 6), ("S", 8), ("O", 12)];
     let wanted =
         groups.into_iter().flat_map(|(letter, last)| (1..=last).map(move |n| format!("{letter}{n:02}")));
     assert_eq!(all().map(|check| check.id.to_owned()).collect::<Vec<_>>(), wanted.collect::<Vec<_>>());

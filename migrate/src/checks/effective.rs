@@ -1,0 +1,388 @@
+//! Checks of the effective configuration: settings that Kafka rejects, or that change when a node goes to KRaft mode.
+//!
+//! [`crate::config::effective`] computes the settings. This file gives its results their numbers and severities.
+
+use std::collections::BTreeSet;
+
+use super::{Check, Facts, Input, Severity, Step, Symptom, registered, some};
+use crate::config::effective::{
+    DynamicConfig, EffectiveConfig, ListenerEffect, NodeMode, Violation, broker_id, encoder_secrets,
+    ignored_reason, is_listener_setting, is_same, listener_changes, listener_violations, main_synonym,
+    value_of, violations,
+};
+use crate::model::DEFAULT_ENTITY;
+use crate::secrets::is_secret;
+use crate::source::names::Lookup;
+use crate::source::properties::{PROTOCOL_MAP, Properties, has_placeholder, keys, listener_prefix};
+
+use Severity::{Blocker, Error, Warning};
+
+/// Settings that define the listeners of a node.
+const LISTENER_KEYS: [&str; 3] = ["listeners", "advertised.listeners", PROTOCOL_MAP];
+const COPY_TO_FILE: &str = "copy the dynamic values into the node's file; `kr migrate config` does so if it can read \
+    ZooKeeper. Then check the generated files";
+const READ_FILE: &str = "specify the broker's file with --properties: it must have the same values";
+
+pub(super) const CHECKS: &[Check] = &[
+    Check {
+        id: "B25",
+        severity: Blocker,
+        title: "dynamic listener configurations, which KRaft does not support",
+        step: Step::Migrate,
+        needs: &[Input::ZooKeeper],
+        fix: COPY_TO_FILE,
+        reference: "DynamicListenerConfig",
+        judge: dynamic_listeners,
+    },
+    Check {
+        id: "B28",
+        severity: Blocker,
+        title: "security settings that are only in ZooKeeper: in KRaft mode, listeners start from the file alone",
+        step: Step::Kraft,
+        needs: &[Input::ZooKeeper],
+        fix: COPY_TO_FILE,
+        reference: "BrokerServer, SocketServer",
+        judge: listener_security,
+    },
+    Check {
+        id: "B29",
+        severity: Blocker,
+        title: "dynamic configurations that KRaft rejects, together with all others of the node",
+        step: Step::Kraft,
+        needs: &[Input::ZooKeeper],
+        fix: COPY_TO_FILE,
+        reference: "DynamicBrokerConfig",
+        judge: rejected_settings,
+    },
+    Check {
+        id: "B30",
+        severity: Blocker,
+        title: "settings with which a node does not start",
+        step: Step::Prepare,
+        needs: &[Input::Properties],
+        fix: "correct them in the file",
+        reference: "KafkaConfig, ChannelBuilders",
+        judge: invalid_files,
+    },
+    Check {
+        id: "B33",
+        severity: Error,
+        title: "a broker's files for ZooKeeper mode and for KRaft mode give it different settings",
+        step: Step::Kraft,
+        needs: &[Input::Properties],
+        fix: "use the same values in both; change settings before or after the migration",
+        reference: "KafkaConfig",
+        judge: changed_files,
+    },
+    Check {
+        id: "C15",
+        severity: Warning,
+        title: "invalid configuration values of brokers: brokers ignore them in both modes",
+        step: Step::Migrate,
+        needs: &[Input::ZooKeeper],
+        fix: "correct or delete them",
+        reference: "DynamicBrokerConfig",
+        judge: ignored_settings,
+    },
+    Check {
+        id: "B34",
+        severity: Error,
+        title: "connection limits for hosts that do not resolve",
+        step: Step::Migrate,
+        needs: &[Input::ZooKeeperOrProperties],
+        fix: "remove the host from max.connections.per.ip.overrides, or make it resolve on every node",
+        reference: "ConnectionQuotas",
+        judge: unresolved_hosts,
+    },
+];
+
+/// A node with its settings in both modes.
+pub(super) struct ConfiguredNode<'a> {
+    pub(super) file: &'a Properties,
+    dynamic: DynamicConfig,
+    pub(super) zookeeper: EffectiveConfig,
+    kraft: EffectiveConfig,
+}
+
+impl ConfiguredNode<'_> {
+    /// Returns the settings that the node has after its start, in the mode of its file.
+    fn running(&self) -> &Properties {
+        if self.file.is_kraft() { &self.kraft.running } else { &self.zookeeper.running }
+    }
+
+    /// Describes reasons for which KRaft rejects the dynamic configs, and the values that are lost with them.
+    fn rejection(&self, is_wanted: impl Fn(&Violation) -> bool) -> Option<Symptom> {
+        let reasons: Vec<&Violation> = self.kraft.rejected.iter().filter(|found| is_wanted(found)).collect();
+        let first = reasons.first()?;
+        let others = self.dynamic.entries().map(|(key, _)| key);
+        let others =
+            others.filter(|key| !is_listener_setting(key) && reasons.iter().all(|found| found.key != *key));
+        let lost: Vec<String> =
+            others.filter_map(|key| change(key, &self.zookeeper.running, self.file)).collect();
+        let effect = if lost.is_empty() { String::new() } else { format!(": {}", some(&lost)) };
+        let evidence = format!("the dynamic {}. The node applies no dynamic config{effect}", some(&reasons));
+        let symptom = Symptom::of(&self.file.name, evidence);
+        if !self.zookeeper.rejected.contains(first) {
+            return Some(symptom);
+        }
+        // ZooKeeper mode rejects it too, but keeps valid cluster defaults.
+        Some(
+            symptom
+                .at(if lost.is_empty() { Error } else { Blocker })
+                .with_fix("correct or delete the dynamic config"),
+        )
+    }
+}
+
+/// Returns the nodes whose files were given.
+pub(super) fn configured_nodes<'a>(facts: &Facts<'a>) -> Vec<ConfiguredNode<'a>> {
+    let model = facts.zookeeper.map(|(_, model)| model);
+    let secrets = encoder_secrets(facts.properties, facts.settings.password_secret.as_ref());
+    let node = |file: &'a Properties| {
+        let id = broker_id(file, model).filter(|_| file.is_broker());
+        let dynamic = model.map(|model| DynamicConfig::of(model, id, &secrets)).unwrap_or_default();
+        let [zookeeper, kraft] =
+            [NodeMode::ZooKeeper, NodeMode::Kraft].map(|mode| EffectiveConfig::of(file, &dynamic, mode));
+        ConfiguredNode { file, dynamic, zookeeper, kraft }
+    };
+    facts.properties.iter().map(node).collect()
+}
+
+/// Returns the dynamic configs of the brokers whose files were not given, with the paths of their own.
+fn without_file(facts: &Facts<'_>) -> Vec<(String, DynamicConfig)> {
+    let model = facts.model();
+    let mut ids = registered(model);
+    ids.extend(model.replicas().map(|id| id.0));
+    for id in facts.broker_files().filter_map(|file| broker_id(file, Some(model))) {
+        ids.remove(&id);
+    }
+    ids.into_iter()
+        .map(|id| (format!("/config/brokers/{id}"), DynamicConfig::of(model, Some(id), &[])))
+        .collect()
+}
+
+/// Reports settings of listeners that cannot be compared with a file.
+fn not_compared(facts: &Facts<'_>, is_wanted: fn(&str) -> bool) -> Vec<Symptom> {
+    let found = without_file(facts).into_iter().filter_map(|(path, dynamic)| {
+        let names: Vec<&String> = dynamic.own.keys().filter(|key| is_wanted(key)).collect();
+        let evidence = format!("{}: the broker's file was not read", some(&names));
+        (!names.is_empty()).then(|| Symptom::of(path, evidence).at(Error).with_fix(READ_FILE))
+    });
+    found.collect()
+}
+
+/// Describes a setting that is known to differ. Shows no secret.
+fn change(key: &str, before: &Properties, after: &Properties) -> Option<String> {
+    let (old, new) = (value_of(before, key), value_of(after, key));
+    if is_same(old.as_deref(), new.as_deref()) != Some(false) {
+        return None;
+    }
+    let shown =
+        |value: Option<String>| value.filter(|value| !value.is_empty()).unwrap_or("not set".to_owned());
+    Some(match keys::is_known(key) && !is_secret(key) && !key.ends_with(".url") {
+        true => format!("{key} changes from {} to {}", shown(old), shown(new)),
+        false if new.is_none() => format!("{key} disappears"),
+        false => format!("{key} changes"),
+    })
+}
+
+fn dynamic_listeners(facts: &Facts<'_>) -> Vec<Symptom> {
+    let mut found = not_compared(facts, |key| LISTENER_KEYS.contains(&key));
+    for node in configured_nodes(facts) {
+        let set: Vec<&str> =
+            LISTENER_KEYS.into_iter().filter(|key| node.dynamic.own.contains_key(*key)).collect();
+        let is_unknown = |key: &&str| is_same(node.file.get(key), node.zookeeper.running.get(key)).is_none();
+        let symptom = |what: &str| Symptom::of(&node.file.name, format!("the dynamic {} {what}", some(&set)));
+        let moved = node.zookeeper.running.bound_listeners().into_iter().find(|now| {
+            let is_moved =
+                |host, port| port != now.port || is_same(Some(host), Some(now.host)) == Some(false);
+            node.file
+                .bound_listeners()
+                .iter()
+                .any(|own| own.is_named(now.name) && is_moved(own.host, own.port))
+        });
+        if let Some(name) = unmapped_controller_listener(facts, &node) {
+            let evidence = format!(
+                "the dynamic {PROTOCOL_MAP} lacks {name}: the broker does not start in migration mode"
+            );
+            let fix =
+                "add the controller listener to the dynamic map, or move the map to the file and delete it";
+            found.push(Symptom::of(&node.file.name, evidence).with_fix(fix));
+        } else if let Some(rejection) = node.rejection(|found| LISTENER_KEYS.contains(&found.key.as_str())) {
+            found.push(rejection);
+        } else if let Some(listener) = moved {
+            let what = format!(
+                "opens {} at {}:{}, but KRaft uses the address in the file",
+                listener.name, listener.host, listener.port
+            );
+            found.push(symptom(&what));
+        } else if set.iter().any(is_unknown) {
+            found.push(symptom("must equal the file, but a placeholder is not resolved").at(Error));
+        } else if !set.is_empty() {
+            let fix = "delete the dynamic config before you change the listeners in the file";
+            found.push(
+                symptom("is accepted as long as the advertised listeners equal the file")
+                    .at(Warning)
+                    .with_fix(fix),
+            );
+        }
+    }
+    found
+}
+
+/// Returns the controller listener if a dynamic protocol map, which replaces that of the file, does not have it.
+fn unmapped_controller_listener<'a>(facts: &Facts<'a>, node: &ConfiguredNode<'_>) -> Option<&'a str> {
+    let map = node.dynamic.own.get(PROTOCOL_MAP).filter(|map| !has_placeholder(map))?;
+    let named =
+        facts.properties.iter().find_map(|file| file.list("controller.listener.names").first().copied());
+    let name = named.unwrap_or("CONTROLLER");
+    let mut mapped = map.split(',').filter_map(|entry| entry.split_once(':'));
+    (!mapped.any(|(listener, _)| listener.trim().eq_ignore_ascii_case(name))).then_some(name)
+}
+
+fn listener_security(facts: &Facts<'_>) -> Vec<Symptom> {
+    let mut found = not_compared(facts, |key| is_listener_setting(key) && !LISTENER_KEYS.contains(&key));
+    for node in configured_nodes(facts) {
+        for change in listener_changes(&node.zookeeper, &node.kraft) {
+            let state = if change.is_missing { "is not in the file" } else { "differs from the file" };
+            let (severity, consequence) = match change.effect {
+                ListenerEffect::FailsToStart => {
+                    (Blocker, format!("{state}: the broker does not start in KRaft mode"))
+                }
+                ListenerEffect::KeepsOtherValue => {
+                    (Blocker, format!("{state}: it has no effect in KRaft mode"))
+                }
+                ListenerEffect::LoadsOtherStore => (
+                    Error,
+                    format!(
+                        "{state}: the store of the file is loaded first, and must exist and have the same names"
+                    ),
+                ),
+                ListenerEffect::Unknown if node.dynamic.is_encrypted(&change.key) => (
+                    Warning,
+                    "must equal the file, but cannot be decrypted without --password-encoder-secret"
+                        .to_owned(),
+                ),
+                ListenerEffect::Unknown => {
+                    (Warning, "must equal the file, but a placeholder is not resolved".to_owned())
+                }
+            };
+            found.push(
+                Symptom::of(&node.file.name, format!("the dynamic {} {consequence}", change.key))
+                    .at(severity),
+            );
+        }
+    }
+    found
+}
+
+fn rejected_settings(facts: &Facts<'_>) -> Vec<Symptom> {
+    let nodes = configured_nodes(facts);
+    let is_other = |found: &Violation| !LISTENER_KEYS.contains(&found.key.as_str());
+    let mut found: Vec<Symptom> = nodes.iter().filter_map(|node| node.rejection(is_other)).collect();
+    let empty = Properties::parse("", b"");
+    for (path, dynamic) in without_file(facts) {
+        let mut rejected = EffectiveConfig::of(&empty, &dynamic, NodeMode::Kraft).rejected;
+        rejected.retain(|found| !is_listener_setting(&found.key));
+        if !rejected.is_empty() {
+            let evidence =
+                format!("the broker's file was not read. With Kafka's defaults, {}", some(rejected));
+            found.push(Symptom::of(path, evidence).at(Warning).with_fix(READ_FILE));
+        }
+    }
+    found
+}
+
+fn invalid_files(facts: &Facts<'_>) -> Vec<Symptom> {
+    let mut found = Vec::new();
+    for node in configured_nodes(facts) {
+        let started = if node.file.is_kraft() { node.file } else { &node.zookeeper.at_start };
+        // Without ZooKeeper, it is unknown whether a dynamic config completes a listener.
+        let is_complete = node.file.is_kraft() || facts.zookeeper.is_some();
+        let of_file = violations(node.file).into_iter().map(|violation| (violation, true));
+        let of_listeners = listener_violations(started).into_iter().map(|violation| (violation, is_complete));
+        for (violation, is_certain) in of_file.chain(of_listeners) {
+            let symptom = Symptom::of(&node.file.name, violation.to_string());
+            // Images add settings of their own.
+            found.push(if is_certain && node.file.variables().is_none() {
+                symptom
+            } else {
+                symptom.at(Error)
+            });
+        }
+    }
+    found
+}
+
+fn changed_files(facts: &Facts<'_>) -> Vec<Symptom> {
+    let nodes = configured_nodes(facts);
+    let mut found = Vec::new();
+    for later in nodes.iter().filter(|node| node.file.is_kraft() && node.file.node_id().is_some()) {
+        let is_earlier =
+            |node: &&ConfiguredNode<'_>| !node.file.is_kraft() && node.file.node_id() == later.file.node_id();
+        let Some(earlier) = nodes.iter().find(is_earlier).filter(|_| later.file.is_broker()) else {
+            continue;
+        };
+        let (before, after) = (earlier.running(), later.running());
+        let controller: Vec<String> =
+            after.list("controller.listener.names").into_iter().map(listener_prefix).collect();
+        let is_migrated = |key: &&str| {
+            let prefixes = ["controller.", "zookeeper.", "authorizer.zookeeper."].into_iter();
+            ["broker.id", "node.id", "process.roles", PROTOCOL_MAP, "sasl.mechanism.controller.protocol"]
+                .contains(key)
+                || keys::is_removed(key)
+                || prefixes.chain(controller.iter().map(String::as_str)).any(|prefix| key.starts_with(prefix))
+                || *key == "authorizer.class.name" && before.get(key).is_some() == after.get(key).is_some()
+        };
+        let names = before.entries().chain(after.entries()).map(|(key, _)| main_synonym(key));
+        let names: BTreeSet<&str> = names.filter(|key| !is_migrated(key)).collect();
+        let changes = names.into_iter().filter_map(|key| change(key, before, after));
+        found.extend(changes.map(|change| Symptom::of(&later.file.name, change)));
+    }
+    found
+}
+
+fn ignored_settings(facts: &Facts<'_>) -> Vec<Symptom> {
+    let found = facts.model().configs.brokers.iter().flat_map(|(name, config)| {
+        let reasons = config
+            .iter()
+            .flatten()
+            .filter_map(|(key, value)| ignored_reason(key, value, *name == DEFAULT_ENTITY));
+        reasons.map(|reason| Symptom::of(format!("/config/brokers/{}", *name), reason)).collect::<Vec<_>>()
+    });
+    found.collect()
+}
+
+fn unresolved_hosts(facts: &Facts<'_>) -> Vec<Symptom> {
+    const KEY: &str = "max.connections.per.ip.overrides";
+    let files = facts
+        .properties
+        .iter()
+        .filter_map(|file| Some((file.name.clone(), file.get(KEY)?, Blocker, "the node does not start")));
+    let dynamic =
+        facts.zookeeper.iter().flat_map(|(_, model)| &model.configs.brokers).filter_map(|(name, config)| {
+            let consequence = "KRaft nodes log an error and apply none of these limits";
+            Some((
+                format!("/config/brokers/{name}"),
+                config.as_ref().ok()?.get(KEY)?.as_str(),
+                Error,
+                consequence,
+            ))
+        });
+    let mut found = Vec::new();
+    for (subject, value, severity, consequence) in
+        files.chain(dynamic).filter(|(_, value, ..)| !has_placeholder(value))
+    {
+        for (host, _) in value.split(',').filter_map(|entry| entry.trim().rsplit_once(':')) {
+            let (evidence, severity) = match (facts.look_up)(host.trim()) {
+                Lookup::Found => continue,
+                Lookup::NotFound => (format!("{host} does not resolve: {consequence}"), severity),
+                Lookup::Unknown => {
+                    (format!("{host} cannot be looked up here: no name server answers"), Warning)
+                }
+            };
+            found.push(Symptom::of(&subject, format!("{KEY}: {evidence}")).at(severity));
+        }
+    }
+    found
+}

@@ -1,0 +1,86 @@
+//! Finds listeners of different nodes that have the same address.
+//!
+//! Two nodes are on one machine if other nodes reach them under the same host. That does not hold for containers and
+//! forwarded ports, where only the advertised addresses are compared.
+
+use crate::source::properties::{Listener, Properties, has_placeholder};
+
+/// Address that two nodes use.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{first} and {second} both use {address}")]
+pub struct Collision {
+    /// Name of one node.
+    pub first: String,
+    /// Name of the other.
+    pub second: String,
+    /// `HOST:PORT`.
+    pub address: String,
+}
+
+/// Returns the collision between the listeners of two nodes, if they have one.
+pub fn collision(first: &Properties, second: &Properties) -> Option<Collision> {
+    let same_address =
+        |one: &Listener<'_>, other: &Listener<'_>| one.port == other.port && host(one) == host(other);
+    let (advertised, others) = (first.advertised_listeners(), second.advertised_listeners());
+    let shared =
+        advertised.iter().find(|own| is_specific(own) && others.iter().any(|other| same_address(own, other)));
+    let address = shared.map(|own| format!("{}:{}", own.host, own.port)).or_else(|| {
+        let shared_machine = machine(first).filter(|own| Some(own) == machine(second).as_ref())?;
+        let overlaps = |own: &Listener<'_>, other: &Listener<'_>| {
+            let is_wildcard = !own.is_one_address() || !other.is_one_address();
+            own.port != 0 && (same_address(own, other) || own.port == other.port && is_wildcard)
+        };
+        let (bound, others) = (first.bound_listeners(), second.bound_listeners());
+        let own = bound.iter().find(|own| others.iter().any(|other| overlaps(own, other)))?;
+        Some(format!("{shared_machine}:{}", own.port))
+    })?;
+    Some(Collision { first: first.name.clone(), second: second.name.clone(), address })
+}
+
+fn is_specific(listener: &Listener<'_>) -> bool {
+    listener.is_one_address() && !has_placeholder(listener.host) && listener.port != 0
+}
+
+fn host(listener: &Listener<'_>) -> String {
+    normalized(listener.host)
+}
+
+/// Returns the form of a host in which two names of it are equal.
+pub(super) fn normalized(host: &str) -> String {
+    if host == "127.0.0.1" { "localhost".to_owned() } else { host.to_lowercase() }
+}
+
+/// Returns the host of the machine on which the node opens its ports, if its settings show it.
+fn machine(node: &Properties) -> Option<String> {
+    let controller = node.list("controller.listener.names").first().copied().filter(|_| !node.is_broker());
+    let name = controller.unwrap_or_else(|| node.inter_broker_listener());
+    let advertised = node.advertised_listeners().into_iter().find(|listener| listener.is_named(name))?;
+    let is_direct =
+        node.bound_listeners().iter().any(|own| own.is_named(name) && own.port == advertised.port);
+    (is_direct && is_specific(&advertised) && node.variables().is_none()).then(|| host(&advertised))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn port_collides_only_on_one_machine() {
+        let node = |bound: &str, advertised: &str| {
+            Properties::parse("n", format!("listeners={bound}\nadvertised.listeners={advertised}").as_bytes())
+        };
+        let first = node("PLAINTEXT://:1,SSL://127.0.0.1:2", "PLAINTEXT://a:1");
+        for (bound, advertised, expected) in [
+            ("PLAINTEXT://:1,SSL://127.0.0.1:2", "PLAINTEXT://b:1", None),
+            ("PLAINTEXT://:9", "PLAINTEXT://A:1", Some("a:1")),
+            ("PLAINTEXT://:2", "PLAINTEXT://a:2", Some("a:2")),
+            ("PLAINTEXT://:3,SSL://localhost:2", "PLAINTEXT://a:3", Some("a:2")),
+            ("PLAINTEXT://a:2", "PLAINTEXT://a:2", None),
+            // The port is forwarded to another machine.
+            ("PLAINTEXT://:1", "PLAINTEXT://a:4", None),
+        ] {
+            let found = collision(&first, &node(bound, advertised));
+            assert_eq!(found.map(|found| found.address).as_deref(), expected, "{bound} {advertised}");
+        }
+    }
+}
