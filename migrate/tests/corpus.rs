@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use kr_migrate::checks::{Facts, Step, blockers};
+use kr_migrate::checks::{Facts, Step, Verdict};
 use kr_migrate::convert::{Conversion, Outcome, Settings, convert};
 use kr_migrate::model::Model;
 use kr_migrate::source::metadata_log::MetadataLog;
@@ -251,7 +251,8 @@ fn checks_agree_with_the_outcome_of_the_driver() {
         let case = unpack(name);
         let settings = Settings::default();
         let facts = Facts { zookeeper: Some((&case.tree, &case.model)), ..Facts::new(&settings, 0) };
-        let found: Vec<String> = blockers(&facts, Step::Migrate).iter().map(ToString::to_string).collect();
+        let found: Vec<String> =
+            Verdict::of(&facts).blockers(Step::Migrate).map(ToString::to_string).collect();
         let is_stopped = ended != Complete || HARMS_LATER.contains(&name);
         assert_eq!(!found.is_empty(), is_stopped, "{name}: {found:?}");
     }

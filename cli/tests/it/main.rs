@@ -22,6 +22,7 @@ mod migrate_files;
 mod migrate_script;
 mod migrate_settings;
 mod migrate_status;
+mod migrate_verdict;
 mod operations;
 mod output;
 mod parity;

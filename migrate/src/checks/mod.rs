@@ -12,6 +12,7 @@ mod evidence;
 mod facts;
 mod identities;
 mod input;
+mod layout;
 mod operations;
 mod properties;
 mod quorum;
@@ -55,6 +56,7 @@ pub fn all() -> impl Iterator<Item = &'static Check> {
         topics::CHECKS,
         topic_configs::CHECKS,
         configs::CHECKS,
+        layout::CHECKS,
         disks::CHECKS,
         security::CHECKS,
         identities::CHECKS,

@@ -12,6 +12,12 @@ const REPLACES_NULL: Release = Release::new(3, 9, 2);
 /// ZooKeeper node with the current controller epoch.
 const EPOCH: &str = "/controller_epoch";
 
+/// Remedy for a node that may belong to a running migration.
+const FIND_OUT_FIRST: &str =
+    "change nothing yet: check again with the current metadata log of the controllers";
+/// Remedy for a `/controller` that belongs to no one.
+const ELECT_AGAIN: &str = "unless a migration is running, delete /controller: a broker takes over";
+
 pub(super) const CHECKS: &[Check] = &[
     Check {
         id: "Q05",
@@ -154,7 +160,11 @@ fn leftover(facts: &Facts<'_>) -> Vec<Symptom> {
                 }
                 Some(_) => "this copy of the metadata log is older than /migration: use a current one",
             };
-            vec![Symptom::of(MIGRATION, format!("{seen}; {evidence}")).at(Severity::Warning)]
+            vec![
+                Symptom::of(MIGRATION, format!("{seen}; {evidence}"))
+                    .at(Severity::Warning)
+                    .with_fix(FIND_OUT_FIRST),
+            ]
         }
     }
 }
@@ -163,6 +173,9 @@ fn unreadable_migration(facts: &Facts<'_>) -> Vec<Symptom> {
     let node = facts.tree().get(MIGRATION);
     match &facts.model().migration {
         Some(Err(unreadable)) => vec![Symptom::of(&unreadable.path, &unreadable.why)],
+        None if facts.tree().children(MIGRATION).next().is_some() => {
+            vec![Symptom::of(MIGRATION, "has no data, but children: controllers cannot replace it")]
+        }
         None if node.is_some() && facts.release.is_some_and(|release| release < REPLACES_NULL) => {
             vec![Symptom::of(MIGRATION, "has no data: controllers before 3.9.2 stop at it")]
         }
@@ -173,7 +186,7 @@ fn unreadable_migration(facts: &Facts<'_>) -> Vec<Symptom> {
 fn persistent_controller(facts: &Facts<'_>) -> Vec<Symptom> {
     const PATH: &str = "/controller";
     match &facts.model().controller {
-        Some(Err(unreadable)) => vec![Symptom::of(PATH, &unreadable.why)],
+        Some(Err(unreadable)) => vec![Symptom::of(PATH, &unreadable.why).with_fix(ELECT_AGAIN)],
         Some(Ok(controller)) if controller.is_kraft() => {
             let seen = format!("KRaft controller {} in epoch {}", controller.id, controller.kraft_epoch);
             match mark(facts).unwrap_or_else(|| copy_mark(facts, controller)) {
@@ -181,13 +194,14 @@ fn persistent_controller(facts: &Facts<'_>) -> Vec<Symptom> {
                 Mark::UnderWay => Vec::new(),
                 Mark::Unknown => {
                     let evidence = format!("{seen}; this is correct during a migration");
-                    vec![Symptom::of(PATH, evidence).at(Severity::Warning)]
+                    vec![Symptom::of(PATH, evidence).at(Severity::Warning).with_fix(FIND_OUT_FIRST)]
                 }
                 Mark::Leftover => vec![Symptom::of(PATH, seen)],
             }
         }
         Some(Ok(controller)) if !controller.is_ephemeral => {
-            vec![Symptom::of(PATH, format!("broker {}, but no session keeps the node alive", controller.id))]
+            let evidence = format!("broker {}, but no session keeps the node alive", controller.id);
+            vec![Symptom::of(PATH, evidence).with_fix(ELECT_AGAIN)]
         }
         _ => Vec::new(),
     }

@@ -7,10 +7,9 @@ use kr_text::count::counted;
 use kr_wire::ids::{NodeId, PartitionId, TopicId};
 
 use super::{Check, Facts, Input, Severity, Step, Symptom, is_copied, registered, some};
+use crate::convert::MAX_STRING_BYTES;
 use crate::model::{Assignment, Model, Topic};
 
-/// Longest value of a record, in bytes.
-const MAX_VALUE_BYTES: usize = 32_767;
 const NEEDS: &[Input] = &[Input::ZooKeeper];
 
 use Severity::{Blocker, Error, Information, Warning};
@@ -402,14 +401,21 @@ fn orphans(facts: &Facts<'_>) -> Vec<Symptom> {
 }
 
 fn values(facts: &Facts<'_>) -> Vec<Symptom> {
-    let configs = &facts.model().configs;
+    let (model, configs) = (facts.model(), &facts.model().configs);
     let mut found = Vec::new();
     for (kind, nodes) in [("topics", &configs.topics), ("brokers", &configs.brokers)] {
         for (name, config) in nodes {
             match config {
-                Err(unreadable) => found.push(Symptom::of(&unreadable.path, &unreadable.why)),
+                Err(unreadable) => {
+                    let fix = "write the value as a JSON string, in quotes";
+                    found.push(Symptom::of(&unreadable.path, &unreadable.why).with_fix(fix));
+                }
+                // The copy skips the configs of missing and deleted topics.
+                Ok(_)
+                    if kind == "topics"
+                        && (!model.topics.contains_key(name) || model.deletions.contains(name)) => {}
                 Ok(config) => {
-                    let long = config.iter().filter(|(_, value)| value.len() > MAX_VALUE_BYTES);
+                    let long = config.iter().filter(|(_, value)| value.len() > MAX_STRING_BYTES);
                     found.extend(long.map(|(key, value)| {
                         Symptom::of(
                             format!("/config/{kind}/{name}"),

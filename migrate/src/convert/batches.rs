@@ -9,7 +9,7 @@ use crate::model::NodeProblem;
 /// Kafka: `zookeeper.metadata.migration.min.batch.size`.
 const MIN_BATCH_RECORDS: usize = 200;
 /// Longest string of a record, in bytes of UTF-8: Kafka's serialisers refuse a longer one.
-const MAX_STRING_BYTES: usize = 32_767;
+pub(crate) const MAX_STRING_BYTES: usize = 32_767;
 /// Maximum size in bytes of one batch of the metadata log (Kafka: `KafkaRaftClient.MAX_BATCH_SIZE_BYTES`).
 const MAX_BATCH_BYTES: usize = 8 << 20;
 /// Number of records at which the controller splits an append.
@@ -20,6 +20,8 @@ const MAX_BATCH_RECORDS: usize = 10_000;
 pub(super) struct Batches {
     open: Vec<(MetadataRecord, String)>,
     done: Vec<Vec<MetadataRecord>>,
+    /// True if a record or a batch did not fit into the log.
+    pub(super) is_too_large: bool,
 }
 
 impl Batches {
@@ -36,7 +38,7 @@ impl Batches {
             return Ok(());
         }
         for chunk in open.chunks(MAX_BATCH_RECORDS) {
-            writable(chunk)?;
+            writable(chunk).inspect_err(|_| self.is_too_large = true)?;
         }
         self.done.push(open.into_iter().map(|(record, _)| record).collect());
         Ok(())

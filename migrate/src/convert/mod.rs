@@ -28,7 +28,9 @@ mod tokens;
 mod topics;
 
 use batches::Batches;
+pub(crate) use batches::MAX_STRING_BYTES;
 pub(crate) use quotas::{is_mechanism, quota_problem, scram};
+pub(crate) use sync::node_problems as sync_problems;
 
 /// Settings of a conversion besides the tree.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -80,6 +82,8 @@ pub struct Conversion {
     pub batches: Vec<Vec<MetadataRecord>>,
     /// Outcome.
     pub outcome: Outcome,
+    /// True if the copy is aborted because a record or a batch does not fit into the metadata log.
+    pub is_too_large: bool,
     /// Problems that the migration ignores, each as a sentence.
     pub warnings: BTreeSet<String>,
     /// Brokers in assignments and of configurations.
@@ -122,6 +126,7 @@ pub fn convert(model: &Model, settings: &Settings) -> Conversion {
     let mut conversion = Conversion {
         batches: Vec::new(),
         outcome: Outcome::Complete,
+        is_too_large: false,
         warnings: BTreeSet::new(),
         brokers: BTreeSet::new(),
     };
@@ -140,9 +145,11 @@ pub fn convert(model: &Model, settings: &Settings) -> Conversion {
     if let Err(stop) = copied {
         conversion.outcome = Outcome::Aborts(stop);
     }
+    conversion.is_too_large = batches.is_too_large;
     conversion.batches = batches.into_done();
     if conversion.outcome == Outcome::Complete
-        && let Some(stop) = sync::stop(&conversion.batches, model)
+        && let Some(stop) =
+            sync::stop(&conversion.batches, model).or_else(|| sync_problems(model).into_iter().next())
     {
         conversion.outcome = Outcome::SyncFails(stop);
     }

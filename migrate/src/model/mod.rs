@@ -13,6 +13,8 @@ mod acls;
 mod cluster;
 mod configs;
 mod json;
+mod shapes;
+mod startup;
 mod tokens;
 mod topics;
 
@@ -21,6 +23,7 @@ pub use acls::{AclBinding, AclEntries, AclNode, LostAcls};
 pub(crate) use cluster::MIGRATION;
 pub use cluster::{BrokerNode, Controller, MigrationNode, ProducerIdBlock, Registrations};
 pub use configs::{Config, Configs, DEFAULT_ENTITY};
+pub use shapes::{Effect, UnknownNode};
 pub use tokens::Token;
 pub use topics::{Assignment, PartitionState, Topic};
 
@@ -72,6 +75,10 @@ pub struct Model {
     pub lost_acls: Vec<LostAcls>,
     /// `/delegation_token/tokens`, by the name of the node; `None` for nodes that are skipped.
     pub tokens: BTreeMap<String, Read<Option<Token>>>,
+    /// Nodes that are not part of Kafka's layout.
+    pub unknown_nodes: Vec<UnknownNode>,
+    /// Problems of `/feature` and of requests in `/admin`, which only brokers in ZooKeeper mode read.
+    pub startup_problems: Vec<NodeProblem>,
 }
 
 impl Model {
@@ -97,6 +104,8 @@ impl Model {
             acls,
             lost_acls,
             tokens: tokens::read(tree),
+            unknown_nodes: shapes::unknown_nodes(tree),
+            startup_problems: startup::problems(tree),
         }
     }
 

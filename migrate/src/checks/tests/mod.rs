@@ -138,7 +138,7 @@ fn every_check_has_a_case() {
 /// Groups of checks, with the number of checks in each.
 #[test]
 fn check_ids_are_unique_and_complete() {
-    let groups = [("V", 10), ("Q", 17), ("B", 34), ("T", 20), ("C", 15), ("F", 6), ("S", 8), ("O", 12)];
+    let groups = [("V", 10), ("Q", 18), ("B", 34), ("T", 20), ("C", 18), ("F", 6), ("S", 8), ("O", 12)];
     let wanted =
         groups.into_iter().flat_map(|(letter, last)| (1..=last).map(move |n| format!("{letter}{n:02}")));
     assert_eq!(all().map(|check| check.id.to_owned()).collect::<Vec<_>>(), wanted.collect::<Vec<_>>());
@@ -273,6 +273,7 @@ fn metadata_that_kafka_accepts_is_not_a_blocker() {
         Verdict::of(&facts).blockers(Step::Migrate).map(|finding| finding.check.id).collect::<Vec<_>>()
     };
     let broker_3 = r#"{"version":3,"partitions":{"0":[3]}}"#;
+    let with_id = r#"{"version":3,"partitions":{"0":[3]},"topic_id":"AAAAAAAAAAAAAAAAAAAAZQ"}"#;
     for changes in [
         &[][..],
         &[("/config/topics/t", r#"{"config":{"message.format.version":"2.0","segment.bytes":"524288"}}"#)],
@@ -280,8 +281,8 @@ fn metadata_that_kafka_accepts_is_not_a_blocker() {
         &[("-/controller", "")],
         &[("/config/brokers/1", trees::PASSWORD)],
         &[("/config/ips/10.0.0.7", r#"{"config":{"connection_creation_rate":"3"}}"#)],
-        // A topic marked for deletion is not migrated, so its problems do not matter.
-        &[("/brokers/topics/going", broker_3), ("/admin/delete_topics/going", "")],
+        // A topic marked for deletion is not migrated, so its brokers do not matter.
+        &[("/brokers/topics/going", with_id), ("/admin/delete_topics/going", "")],
     ] {
         assert_eq!(blockers(changes), [""; 0], "{changes:?}");
     }
@@ -314,4 +315,41 @@ fn waiver_accepts_only_findings_of_its_check_and_subject() {
     assert_eq!(blockers("T02", None), ["orders", "scratch-1"]);
     assert_eq!(blockers("T01", Some("scratch-*")), ["orders"]);
     assert_eq!(blockers("T01", None), [""; 0]);
+}
+
+#[test]
+fn unknown_node_has_the_severity_of_its_effect() {
+    for (path, check, severity) in [
+        ("/kafka-acl/Group/team/app", "C16", Severity::Blocker),
+        ("/admin/delete_topics/gone/note", "C16", Severity::Blocker),
+        ("/isr_change_notification/note", "Q18", Severity::Blocker),
+        ("/kafka-acl/Topic/t/eu", "C17", Severity::Error),
+        ("/config/topics/t/backup", "C17", Severity::Warning),
+        ("/config/clients/a b", "C17", Severity::Warning),
+        ("/config/changes/note", "C17", Severity::Warning),
+        ("/brokers/topics/t/partitions/00", "C17", Severity::Warning),
+        ("/brokers/topics/t/partitions/0/state/note", "C17", Severity::Warning),
+        ("/config/users/alice/note", "C05", Severity::Warning),
+    ] {
+        let (tree, settings) = (tree(&[(path, "")]), Settings::default());
+        let model = Model::read(&tree);
+        let verdict =
+            Verdict::of(&Facts { zookeeper: Some((&tree, &model)), ..Facts::new(&settings, NOW_MS) });
+        let of_node = verdict.findings.iter().filter(|finding| finding.symptom.subject == path);
+        let found: Vec<_> = of_node.map(|finding| (finding.check.id, finding.severity())).collect();
+        assert_eq!(found, [(check, severity)], "{path}");
+    }
+}
+
+#[test]
+fn nodes_of_kafka_and_of_other_applications_are_not_unknown() {
+    let paths = [
+        "/burrow/lock",
+        "/consumers/old/offsets/t/0",
+        "/config/users/CN%3Dbob/clients/<default>",
+        "/config/changes/config_change_0000000007",
+        "/isr_change_notification/isr_change_0000000001",
+        "/kafka-acl-extended/prefixed/Topic/team-",
+    ];
+    assert_eq!(Model::read(&tree(&paths.map(|path| (path, "")))).unknown_nodes, []);
 }

@@ -129,6 +129,12 @@ pub(super) const FAILING: &[Case] = &[
     ("O10", |world| {
         world.logs.large.insert("app".to_owned(), 12_000);
     }),
+    ("C18", |world| {
+        let entry = r#""permissionType":"Allow","operation":"Read","host":"*""#;
+        let acl =
+            format!(r#"{{"version":1,"acls":[{{"principal":"User:{}",{entry}}}]}}"#, "a".repeat(1 << 15));
+        world.tree = tree(&[("/kafka-acl/Topic/t", &acl)]);
+    }),
     ("O11", |world| {
         let fault = "zk migration fault: Unhandled error in MetadataChangeEvent".to_owned();
         world.logs.faults.insert("c1.log".to_owned(), [(FaultKind::Handled, fault)].into());

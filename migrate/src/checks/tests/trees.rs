@@ -142,6 +142,9 @@ pub(super) const FAILING: &[(&str, &[(&str, &str)])] = &[
     ("C15", &[("/config/brokers/1", r#"{"config":{"log.cleaner.threads":"many"}}"#)]),
     ("C14", &[("/config/ips/%3A%3A1", r#"{"config":{"connection_creation_rate":"5"}}"#)]),
     ("C14", &[("/config/ips/::1", r#"{"config":{"connection_creation_rate":"5"}}"#)]),
+    ("C16", &[("/kafka-acl/Group/team/app", ACL)]),
+    ("C17", &[("/brokers/topics/t/note", "")]),
+    ("Q18", &[("/feature", "")]),
     ("S07", &[("/config/brokers/1", PASSWORD)]),
     ("O04", &[("~/consumers/old/ids/c1", "{}")]),
 ];
