@@ -1,5 +1,7 @@
 //! Tests of `kr dev` with real processes. Each test has its own data directory.
 
+#[path = "dev/acls.rs"]
+mod acls;
 #[path = "dev/documents.rs"]
 mod documents;
 #[path = "dev/recovery.rs"]

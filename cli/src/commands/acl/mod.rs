@@ -12,6 +12,7 @@ mod rules;
 mod who_can;
 
 pub use row::AclRow;
+pub use rules::principal;
 
 use crate::commands::prelude::*;
 

@@ -32,7 +32,9 @@ pub(super) fn refuse_unused(command: &DevCommand, global: &GlobalArgs) -> Result
         (DevCommand::Down(args), Some(option)) if args.all => {
             Err(refused(option, "--all selects all local clusters"))
         }
-        (DevCommand::List | DevCommand::Env(_) | DevCommand::Logs(_), _) if global.timeout.is_some() => {
+        (DevCommand::List | DevCommand::Env(_) | DevCommand::Logs(_) | DevCommand::Acls(_), _)
+            if global.timeout.is_some() =>
+        {
             Err(refused("--timeout", "the command only reads files"))
         }
         _ => Ok(()),

@@ -3,6 +3,7 @@
 //! `up` runs the supervisor of `kr-devcluster` in this process, or in its own process with `-d`. The other subcommands
 //! use its control socket, or read its files.
 
+mod acls;
 mod clusters;
 mod detach;
 mod down;
@@ -46,6 +47,8 @@ pub enum DevCommand {
     Run(run::RunArgs),
     /// Show the logs of nodes
     Logs(logs::LogsArgs),
+    /// Show the ACLs that clients needed on a cluster with --learn-acls
+    Acls(acls::AclsArgs),
     /// List local clusters
     List,
     /// Kill nodes without a clean shutdown
@@ -108,6 +111,7 @@ pub async fn run(command: DevCommand, context: &mut Context) -> Result<Exit, Cli
         DevCommand::Env(args) => env::run(&args, context),
         DevCommand::Run(args) => run::run(args, context).await,
         DevCommand::Logs(args) => logs::run(args, context).await,
+        DevCommand::Acls(args) => acls::run(&args, context),
         DevCommand::List => list::run(context),
         DevCommand::Kill(args) => fault::run(Action::Kill, args, context).await,
         DevCommand::Stop(args) => fault::run(Action::Stop, args, context).await,

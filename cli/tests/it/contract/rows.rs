@@ -47,6 +47,7 @@ use Effect::{Changes, Local, LosesData, Reads, Streams};
 
 /// Commands that other tests cover, with the location of these tests.
 pub const TESTED_ELSEWHERE: &[(&str, &str)] = &[
+    ("dev acls", "cli/tests/dev.rs"),
     ("dev down", "cli/tests/dev.rs"),
     ("dev env", "cli/tests/dev.rs"),
     ("dev heal", "cli/tests/dev.rs"),

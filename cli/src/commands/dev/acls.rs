@@ -1,0 +1,83 @@
+//! `kr dev acls`: prints the ACLs that the clients of a cluster needed while it learned them.
+
+use std::io::ErrorKind;
+use std::path::Path;
+
+use kr_security::acl::{LEARNED_FILE, LEARNING_AUTHORIZER, decode_accesses, for_next_run, minimized};
+
+use super::clusters::{WhichArgs, existing};
+use crate::commands::acl::{AclRow, principal};
+use crate::commands::prelude::*;
+
+const EXAMPLES: &str = "\
+Examples:
+  kr dev acls
+  kr dev acls --principal billing -o json > acls.json
+  kr dev acls --reset
+
+Start the cluster with --learn-acls, and run your application first. `kr acl add --file acls.json` adds the ACLs to a cluster.";
+
+/// Arguments of `kr dev acls`.
+#[derive(Debug, Args)]
+#[command(after_help = EXAMPLES)]
+pub struct AclsArgs {
+    #[command(flatten)]
+    name: WhichArgs,
+
+    /// Only show the ACLs of this principal, NAME or User:NAME; may be repeated
+    #[arg(long = "principal", value_name = "PRINCIPAL")]
+    principals: Vec<String>,
+
+    /// Only allow what was seen: no prefixes for generated names, and nothing that Kafka Streams needs later
+    #[arg(long)]
+    exact: bool,
+
+    /// Forget everything that was learned so far
+    #[arg(long, conflicts_with_all = ["principals", "exact"])]
+    reset: bool,
+}
+
+published_as! { AclRow:
+    /// An ACL that a client needed.
+    LearnedAcl = "kr.dev.acls/v1", "dev acls", "no client has needed an ACL; super users need none";
+}
+
+/// Runs `kr dev acls`.
+pub fn run(args: &AclsArgs, context: &mut Context) -> Result<Exit, CliError> {
+    let (cluster_dir, state) = existing(context, &args.name.name(context)?)?;
+    let files = state.nodes.iter().map(|node| cluster_dir.dir().join(node.dir_name()).join(LEARNED_FILE));
+    let mut accesses = Vec::new();
+    for file in files {
+        let content =
+            if args.reset { std::fs::remove_file(&file).map(|()| Vec::new()) } else { std::fs::read(&file) };
+        accesses.extend(decode_accesses(&or_empty(content, &file)?));
+    }
+    if args.reset {
+        context.note("the learned ACLs are deleted");
+        return context.show(&Report::<LearnedAcl>::default());
+    }
+    let class = state.properties.get("authorizer.class.name");
+    if accesses.is_empty() && class.is_none_or(|class| class != LEARNING_AUTHORIZER) {
+        return Err(CliError::failed(format!("cluster \"{}\" has not learned any ACLs", state.name))
+            .hint("start it with `kr dev up --learn-acls`, and run your application"));
+    }
+    let wanted: Vec<String> = args.principals.iter().map(|name| principal(name)).collect();
+    accesses.retain(|access| wanted.is_empty() || wanted.contains(&access.principal));
+    let acls = minimized(if args.exact { accesses } else { for_next_run(accesses) });
+    if let Some(acl) = acls.iter().find(|acl| acl.has_wildcard_name()) {
+        context.warn(&format!(
+            "warning: '{acl}' applies to all names, because a generated name has no fixed prefix"
+        ));
+    }
+    context.show(&Report::of(acls.iter().map(|acl| LearnedAcl::from(AclRow::of(acl))).collect()))
+}
+
+/// Treats a missing file as empty: a node creates it with the first access.
+fn or_empty(content: std::io::Result<Vec<u8>>, file: &Path) -> Result<Vec<u8>, CliError> {
+    match content {
+        Err(error) if error.kind() == ErrorKind::NotFound => Ok(Vec::new()),
+        other => {
+            other.map_err(|error| CliError::failed(format!("cannot use {}", file.display())).caused_by(error))
+        }
+    }
+}
