@@ -9,7 +9,9 @@ use kr_wire::messages::describe_configs_response::{DescribeConfigsResourceResult
 
 use super::key::{Key, Update};
 use super::scope::{BROKER_TIERS, Source, broker_names, convert_unit};
-use super::{CLIENT_METRICS_KEYS, GROUP_KEYS, Scope, TOPIC_KEYS, broker_key, broker_keys};
+use super::{
+    CLIENT_METRICS_KEYS, GROUP_KEYS, REMOVED_TOPIC_KEYS, Scope, TOPIC_KEYS, broker_key, broker_keys,
+};
 use crate::controller::Refusal;
 use crate::image::ResourceType;
 
@@ -115,9 +117,24 @@ impl<'a> Scope<'a> {
         topic: &str,
         options: &DescribeOptions<'_>,
     ) -> Vec<DescribeConfigsResourceResult> {
-        self.describe_keys((ResourceType::Topic, topic, Source::Topic), TOPIC_KEYS, options, |key| {
-            key.synonyms.first().map(|first| self.synonyms(first, false)).unwrap_or_default()
-        })
+        let mut described =
+            self.describe_keys((ResourceType::Topic, topic, Source::Topic), TOPIC_KEYS, options, |key| {
+                key.synonyms.first().map(|first| self.synonyms(first, false)).unwrap_or_default()
+            });
+        for key in REMOVED_TOPIC_KEYS.iter().filter(|key| options.includes(key.name)) {
+            if let Some(value) = self.configs.get(ResourceType::Topic, topic, key.name) {
+                let synonyms = vec![(key.name.to_owned(), Some(value.to_owned()), Source::Topic)];
+                described.push(result(
+                    key.name,
+                    Some(value.to_owned()),
+                    Source::Topic,
+                    synonyms,
+                    Some(key),
+                    options,
+                ));
+            }
+        }
+        described
     }
 
     /// Describes all keys of this node. Includes unknown keys that were set dynamically.

@@ -17,7 +17,7 @@ pub use describe::DescribeOptions;
 pub use key::{InvalidValue, Key, Kind, Rule, Update, iso_duration, list};
 pub use resource_keys::{CLIENT_METRICS_KEYS, GROUP_KEYS};
 pub use scope::Scope;
-pub use topic_keys::TOPIC_KEYS;
+pub use topic_keys::{REMOVED_TOPIC_KEYS, TOPIC_KEYS};
 pub use validate::{validate_broker_change, validate_client_metrics, validate_group, validate_topic};
 
 /// Returns the topic key with this name.

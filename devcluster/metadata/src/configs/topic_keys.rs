@@ -22,6 +22,28 @@ const fn inert(key: Key) -> Key {
     Key { has_effect: false, ..key }
 }
 
+/// Keys that Kafka 4.0 removed. Only topics from a migrated cluster have them: they are shown and can be deleted, but
+/// cannot be set.
+pub const REMOVED_TOPIC_KEYS: &[Key] = &[
+    inert(key(
+        "message.downconversion.enable",
+        Kind::Boolean,
+        None,
+        &[],
+        Rule::Any,
+        "Converts records for old consumers.",
+    )),
+    inert(key("message.format.version", Kind::String, None, &[], Rule::Any, "Format of the stored records.")),
+    inert(key(
+        "message.timestamp.difference.max.ms",
+        Kind::Long,
+        None,
+        &[],
+        Rule::Any,
+        "Limit for the age of timestamps.",
+    )),
+];
+
 /// Config keys of topics.
 pub const TOPIC_KEYS: &[Key] = &[
     key(

@@ -177,7 +177,10 @@ impl Controller {
         self.check_resource(kind, name)?;
         match kind {
             ResourceType::Topic => {
-                validate_topic(&wanted, &self.scope()).map_err(|e| invalid_config(e.to_string()))?;
+                let is_removed = |name: &str| configs::REMOVED_TOPIC_KEYS.iter().any(|key| key.name == name);
+                let mut checked = wanted.clone();
+                checked.retain(|name, value| !is_removed(name) || current.get(name) != Some(value));
+                validate_topic(&checked, &self.scope()).map_err(|e| invalid_config(e.to_string()))?;
             }
             ResourceType::Group => {
                 validate_group(&wanted, &self.scope()).map_err(|e| invalid_config(e.to_string()))?;
