@@ -286,7 +286,12 @@ fn reserve_ports(
     }
     let mut hosts = Vec::new();
     for NodePlan { mut node, broker_port, controller_port } in planned {
-        let take = |rule: PortRule, addresses: &[IpAddr]| take(rule, addresses, &promised, others);
+        // Linux may let a second socket bind a port that does not listen yet, so binding alone does not exclude it.
+        let mut take = |rule: PortRule, addresses: &[IpAddr]| {
+            let port = take(rule, addresses, &promised, others)?;
+            promised.insert(port.number());
+            Ok::<_, PortError>(port)
+        };
         let broker = broker_port.map(|rule| take(rule, &for_brokers)).transpose()?;
         let controller = controller_port.map(|rule| take(rule, &for_controllers)).transpose()?;
         node.broker_port = broker.as_ref().map_or(0, Port::number);
