@@ -10,8 +10,10 @@
 use std::collections::BTreeMap;
 use std::num::NonZeroU32;
 
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD;
 use cbc::cipher::block_padding::Pkcs7;
-use cbc::cipher::{BlockModeDecrypt, KeyIvInit};
+use cbc::cipher::{BlockModeDecrypt, BlockModeEncrypt, KeyIvInit};
 use kr_client::options::Secret;
 use ring::aead::{AES_128_GCM, AES_256_GCM, Aad, LessSafeKey, Nonce, UnboundKey};
 use ring::pbkdf2;
@@ -91,6 +93,28 @@ pub fn decode(encoded: &str, secret: &Secret) -> Result<String, PasswordError> {
     }
 }
 
+/// Encrypts a password with Kafka's default settings.
+pub fn encode(password: &str, secret: &Secret) -> String {
+    const ITERATIONS: NonZeroU32 = NonZeroU32::new(4096).expect("it is not zero");
+    const BLOCK: usize = 16;
+    let (salt, iv): ([u8; 32], [u8; BLOCK]) = (rand::random(), rand::random());
+    let mut key = [0; 16];
+    pbkdf2::derive(pbkdf2::PBKDF2_HMAC_SHA512, ITERATIONS, &salt, secret.expose().as_bytes(), &mut key);
+    let cipher =
+        cbc::Encryptor::<aes::Aes128>::new_from_slices(&key, &iv).expect("both have the size of AES-128");
+    let mut buffer = [password.as_bytes(), &[0; BLOCK]].concat();
+    let encrypted =
+        cipher.encrypt_padded::<Pkcs7>(&mut buffer, password.len()).expect("the padding fits into a block");
+    format!(
+        "keyFactoryAlgorithm:PBKDF2WithHmacSHA512,cipherAlgorithm:AES/CBC/PKCS5Padding,keyLength:128,\
+         iterations:{ITERATIONS},salt:{},initializationVector:{},encryptedPassword:{},passwordLength:{}",
+        STANDARD.encode(salt),
+        STANDARD.encode(iv),
+        STANDARD.encode(encrypted),
+        password.encode_utf16().count(),
+    )
+}
+
 fn decrypt_cbc<'a>(key: &[u8], iv: &[u8], data: &'a mut [u8]) -> Result<&'a [u8], PasswordError> {
     fn with<C: KeyIvInit + BlockModeDecrypt>(
         cipher: Result<C, impl Sized>,
@@ -133,6 +157,14 @@ mod tests {
             assert_eq!(decode(line, &wrong), Err(PasswordError::Secret));
         }
         assert_eq!(ENCODED.lines().count(), 3);
+    }
+
+    #[test]
+    fn encoded_password_is_decoded() {
+        let secret = Secret::new("s");
+        for password in ["", "sixteen bytes ..", "zo\u{eb} \u{1f511}"] {
+            assert_eq!(decode(&encode(password, &secret), &secret).as_deref(), Ok(password));
+        }
     }
 
     #[test]

@@ -58,8 +58,8 @@ pub(crate) use opening::decode;
 pub use prepared::{PrepareError, PreparedSecurity, prepared};
 pub use sasl::assertion::Algorithm;
 pub use sasl::oauth::Token;
-pub use tls::TlsView;
 pub use tls::certificate::{CertificateView, is_name_of};
+pub use tls::{TlsView, authorities, identity};
 
 /// Maximum number of requests that wait to be sent on a connection.
 const QUEUE: usize = 64;

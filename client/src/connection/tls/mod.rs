@@ -30,7 +30,7 @@ use crate::options::security::TlsOptions;
 use certificate::CertificateView;
 use verify::CertificateVerifier;
 
-pub use store::private_key;
+pub use store::{authorities, identity, private_key};
 
 /// TLS settings that are ready for use. Cheap to clone.
 #[derive(Clone, Debug)]
