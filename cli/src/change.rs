@@ -27,6 +27,7 @@ use kr_client::safety::Operation;
 use kr_client::undo::UndoData;
 
 use crate::args::ChangeArgs;
+use crate::cluster_identity::cluster_identity;
 use crate::confirm::{Question, confirm};
 use crate::context::Context;
 use crate::error::{CliError, Exit, Kind, with_causes};
@@ -263,7 +264,7 @@ async fn check_and_confirm(
     for operation in plan.operations {
         client.options().guard.consent(*operation);
     }
-    Ok(Some(PermittedChange { cluster_id }))
+    Ok(Some(PermittedChange { cluster_id: cluster_identity(&client, &context.environment) }))
 }
 
 /// Returns an error if the context expects another cluster, or allows only smaller changes.

@@ -90,6 +90,11 @@ impl Environment {
         self.user_dir("XDG_DATA_HOME", ".local/share")
     }
 
+    /// Returns the directory of the clusters of `kr dev`: `$KR_DATA_DIR`, or the data directory.
+    pub fn clusters_dir(&self) -> Option<PathBuf> {
+        self.var("KR_DATA_DIR").map(PathBuf::from).or_else(|| self.data_dir())
+    }
+
     /// Returns the directory of the journal: `$XDG_STATE_HOME/kr` or `~/.local/state/kr`.
     pub fn state_dir(&self) -> Option<PathBuf> {
         self.user_dir("XDG_STATE_HOME", ".local/state")

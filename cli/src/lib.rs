@@ -6,6 +6,7 @@
 pub mod args;
 pub mod ask;
 pub mod change;
+mod cluster_identity;
 pub mod command_runner;
 pub mod commands;
 pub mod complete;

@@ -8,6 +8,15 @@ pub enum Error {
     /// A directory does not contain the programs of Kafka and ZooKeeper.
     #[error("there is no Kafka with ZooKeeper in {}", .0.display())]
     NoDistribution(PathBuf),
+    /// The directory for the files contains others.
+    #[error("{} is not empty", .0.display())]
+    NotEmpty(PathBuf),
+    /// No broker is registered, has replicas or has a file.
+    #[error("the cluster has no brokers")]
+    NoBroker,
+    /// The files of the nodes do not allow a migration, for this reason.
+    #[error("cannot create the files for the migration: {0}")]
+    Files(String),
     /// A port of a node is in use.
     #[error("cannot use port {port}")]
     Port {

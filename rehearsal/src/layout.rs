@@ -1,205 +1,117 @@
-//! Ports, files and shell functions of Apache Kafka on one machine, with stand-ins for the brokers of a cluster.
-//!
-//! The scripts of `plan` and `rollback` run here unchanged except for the gates: a
-//! rehearsal shows what Kafka does, regardless of the findings of `kr`.
+//! Directories, ports and shell scripts of Apache Kafka on one machine.
 
-use std::collections::BTreeMap;
-
-use kr_migrate::config::{Files, Stage, Voter};
+use kr_migrate::config::{Files, Stage};
 use kr_text::shell::quoted;
 
-/// Number of controllers.
-const CONTROLLERS: usize = 3;
-/// First id of a controller that is tried.
-const FIRST_CONTROLLER: i32 = 3001;
+/// Address of every node.
+pub(crate) const HOST: &str = "127.0.0.1";
+/// Shell functions that start and stop nodes.
+const FUNCTIONS: &str = include_str!("functions.sh");
+/// First lines of every script.
+const PREAMBLE: &str = "set -eu\n. ./functions.sh\n";
 
-/// Nodes of a cluster on this machine.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Layout {
+/// Location of a cluster on this machine.
+#[derive(Clone, Debug)]
+pub(crate) struct Layout {
     /// Directory of the Kafka distribution.
-    pub kafka: String,
-    /// Directory of all files of the rehearsal.
-    pub home: String,
-    /// ZooKeeper's port; those of the brokers and the controllers follow.
-    pub first_port: u16,
+    pub(crate) kafka: String,
+    /// Directory of all files.
+    pub(crate) home: String,
     /// Chroot of the cluster, `/` for none.
-    pub chroot: String,
-    /// Ids of the brokers with their racks.
-    pub brokers: BTreeMap<i32, Option<String>>,
-    /// A topic of the cluster: brokers that know it know all others.
-    pub topic: Option<String>,
-    /// `password.encoder.secret` of the cluster.
-    pub password_secret: Option<String>,
+    pub(crate) chroot: String,
+    /// Port of ZooKeeper, which is the first of the cluster.
+    first_port: u16,
+    /// Node id and listener name for each of the following ports.
+    listeners: Vec<(i32, String)>,
 }
 
 impl Layout {
-    /// `zookeeper.connect` of all nodes.
-    pub fn zookeeper(&self) -> String {
-        format!("127.0.0.1:{}{}", self.first_port, self.chroot.trim_end_matches('/'))
+    /// Creates a layout in which only ZooKeeper has a port.
+    pub(crate) fn new(kafka: String, home: String, chroot: &str, first_port: u16) -> Self {
+        Self { kafka, home, chroot: chroot.to_owned(), first_port, listeners: Vec::new() }
     }
 
-    /// Addresses of the brokers, separated by commas.
-    pub fn bootstrap(&self) -> String {
-        let ports = (0..self.brokers.len()).map(|index| format!("127.0.0.1:{}", self.port(index + 1)));
-        ports.collect::<Vec<_>>().join(",")
+    /// Returns the port of a listener. The first call assigns the next free one.
+    pub(crate) fn port(&mut self, node: i32, listener: &str) -> u16 {
+        let key = (node, listener.to_uppercase());
+        let index = self.listeners.iter().position(|known| *known == key).unwrap_or_else(|| {
+            self.listeners.push(key);
+            self.listeners.len() - 1
+        });
+        self.first_port.saturating_add(u16::try_from(index + 1).unwrap_or(u16::MAX))
     }
 
-    /// Number of ports from the first.
-    pub fn ports(&self) -> usize {
-        1 + self.brokers.len() + CONTROLLERS
+    /// Returns the address of a listener.
+    pub(crate) fn address(&mut self, node: i32, listener: &str) -> String {
+        format!("{HOST}:{}", self.port(node, listener))
     }
 
-    fn port(&self, index: usize) -> u16 {
-        self.first_port.saturating_add(u16::try_from(index).unwrap_or(u16::MAX))
+    /// Returns the first and the last assigned port. The last one may be beyond the valid ports.
+    pub(crate) fn port_range(&self) -> (u16, usize) {
+        (self.first_port, usize::from(self.first_port) + self.listeners.len())
     }
 
-    /// The controllers, with ids that no broker has.
-    pub fn voters(&self) -> Vec<Voter> {
-        let free = (FIRST_CONTROLLER..).filter(|id| !self.brokers.contains_key(id));
-        let port = |index| self.port(1 + self.brokers.len() + index);
-        let voter = |(index, id)| Voter { id, host: "127.0.0.1".to_owned(), port: port(index) };
-        free.take(CONTROLLERS).enumerate().map(voter).collect()
+    /// Returns `zookeeper.connect` of all nodes.
+    pub(crate) fn zookeeper(&self) -> String {
+        format!("{HOST}:{}{}", self.first_port, self.chroot.trim_end_matches('/'))
     }
 
-    /// Settings of the ZooKeeper server.
-    pub fn zookeeper_properties(&self) -> String {
+    /// Returns the settings of the ZooKeeper server.
+    pub(crate) fn zookeeper_properties(&self) -> String {
         format!(
-            "dataDir={}/zookeeper\nclientPort={}\nclientPortAddress=127.0.0.1\ntickTime=2000\nmaxClientCnxns=0\n\
+            "dataDir=zookeeper\nclientPort={}\nclientPortAddress={HOST}\ntickTime=2000\nmaxClientCnxns=0\n\
              admin.enableServer=false\n",
-            self.home, self.first_port
+            self.first_port
         )
     }
 
-    /// Settings of a broker stand-in before the migration.
-    pub fn broker_properties(&self, id: i32) -> String {
-        let index = self.brokers.keys().position(|broker| *broker == id).unwrap_or_default();
-        let replicas = self.brokers.len().min(3);
-        let address = format!("PLAINTEXT://127.0.0.1:{}", self.port(index + 1));
-        let mut text = format!(
-            "broker.id={id}\nlisteners={address}\nadvertised.listeners={address}\nlog.dirs={}/broker-{id}/data\n\
-             zookeeper.connect={}\ninter.broker.protocol.version=3.9\nbroker.id.generation.enable=false\n\
-             authorizer.class.name=kafka.security.authorizer.AclAuthorizer\nsuper.users=User:ANONYMOUS\n\
-             offsets.topic.replication.factor={replicas}\ntransaction.state.log.replication.factor={replicas}\n\
-             log.cleaner.enable=false\n",
-            self.home,
-            self.zookeeper(),
-        );
-        if let Some(rack) = self.brokers.get(&id).and_then(Option::as_ref) {
-            text.push_str(&format!("broker.rack={rack}\n"));
-        }
-        if let Some(secret) = &self.password_secret {
-            text.push_str(&format!("password.encoder.secret={secret}\n"));
-        }
-        text
-    }
-
-    /// The functions of the scripts for this machine, to be read by a shell.
-    pub fn functions(&self) -> String {
-        let (kafka, home, zookeeper) = (quoted(&self.kafka), quoted(&self.home), quoted(&self.zookeeper()));
+    /// Returns the variables and functions of all scripts. `client_options` select the brokers.
+    pub(crate) fn functions(&self, brokers: &[i32], client_options: &str) -> String {
+        let conditions: String = brokers.iter().map(|id| format!(" --for broker={id}:unfenced")).collect();
         format!(
-            "KAFKA={kafka}\nREHEARSAL={home}\n{FUNCTIONS}zk()      {{ \"$KAFKA/bin/zookeeper-shell.sh\" {zookeeper} \"$@\"; }}\n"
+            "KAFKA={}\nZOOKEEPER={}\n{FUNCTIONS}\
+             wait_for_brokers() {{ kr wait{conditions} \"$@\" --timeout \"${{WAIT_MINUTES}}m\" {client_options}; }}\n",
+            quoted(&self.kafka),
+            quoted(&self.zookeeper()),
         )
     }
-
-    /// Commands that start ZooKeeper and the brokers as they are before the migration.
-    pub fn start(&self) -> String {
-        let mut text =
-            format!("set -eu\n. {}\nstart_zookeeper\n", quoted(&format!("{}/functions.sh", self.home)));
-        for id in self.brokers.keys() {
-            text.push_str(&format!(
-                "put broker-{id} - \"$REHEARSAL/before/broker-{id}.properties\"\nstart broker-{id}\n"
-            ));
-        }
-        let topic = self.topic.iter().map(|topic| format!("--for {} ", quoted(&format!("topic={topic}"))));
-        text.push_str(&self.wait(&format!("{}--for isr-full", topic.collect::<String>())));
-        text
-    }
-
-    /// Commands that start a new KRaft cluster with the files that nodes have at the end of a migration. `directory` is
-    /// the directory of the files.
-    pub fn start_kraft(&self, files: &Files, directory: &str, cluster_id: &str) -> String {
-        let mut text = format!("set -eu\n. {}\n", quoted(&format!("{}/functions.sh", self.home)));
-        for file in files.files.iter().filter(|file| matches!(file.stage, Stage::Kraft | Stage::Finalize)) {
-            let role = if file.is_controller { "controller" } else { "broker" };
-            let (node, path) =
-                (format!("{role}-{}", file.id), quoted(&format!("{directory}/{}", file.path())));
-            text.push_str(&format!(
-                "put {node} - {path}\nformat {node} - {cluster_id} {}\nstart {node}\n",
-                files.version
-            ));
-        }
-        text.push_str(&self.wait("--for quorum "));
-        text
-    }
-
-    /// Commands that start a node, whose name is the argument of the script.
-    pub fn start_node(&self) -> String {
-        format!("set -eu\n. {}\nstart \"$1\"\n", quoted(&format!("{}/functions.sh", self.home)))
-    }
-
-    /// The command that waits until all brokers are up and any additional conditions hold.
-    fn wait(&self, more: &str) -> String {
-        let brokers = self.brokers.keys().map(|id| format!("--for broker={id}:unfenced "));
-        let brokers: String = brokers.collect();
-        format!("kr wait {brokers}{more} --timeout {WAIT_TIMEOUT} -b {}\n", self.bootstrap())
-    }
 }
 
-/// Timeout for each wait in a rehearsal. It is short because there is no data to copy.
-const WAIT_TIMEOUT: &str = "3m";
+/// Returns the script that starts ZooKeeper and the brokers, and waits for them and for more options of `kr wait`.
+pub(crate) fn start_with_zookeeper(brokers: &[i32], conditions: &str) -> String {
+    let start = |id: &i32| format!("put broker-{id} - before/broker-{id}.properties\nstart broker-{id}\n");
+    let nodes: String = brokers.iter().map(start).collect();
+    format!("{PREAMBLE}start_zookeeper\n{nodes}wait_for_brokers {conditions}\n")
+}
 
-/// Shell functions that run small nodes, each in its own directory.
-const FUNCTIONS: &str = r#"export KAFKA_HEAP_OPTS='-Xms64m -Xmx384m'
-export KAFKA_JVM_PERFORMANCE_OPTS='-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Djava.awt.headless=true'
-WAIT_MINUTES=3
-judge()   { :; }
-retire()  { :; }
-put()     { mkdir -p "$REHEARSAL/$1" && cp "$3" "$REHEARSAL/$1/server.properties"; }
-run()     {
-  LOG_DIR="$REHEARSAL/$1/logs" "$KAFKA/bin/$2" "$3" >>"$REHEARSAL/$1/server.log" 2>&1 </dev/null &
-  echo $! >"$REHEARSAL/$1/pid"
+/// Returns the script that starts a new KRaft cluster with the files that nodes have at the end of a migration.
+pub(crate) fn start_with_kraft(files: &Files, cluster_id: &str) -> String {
+    let mut text = PREAMBLE.to_owned();
+    for file in files.files.iter().filter(|file| matches!(file.stage, Stage::Kraft | Stage::Finalize)) {
+        let role = if file.is_controller { "controller" } else { "broker" };
+        let (node, path, version) = (format!("{role}-{}", file.id), file.path(), &files.version);
+        text.push_str(&format!(
+            "put {node} - migration/{path}\nformat {node} - {cluster_id} {version}\nstart {node}\n"
+        ));
+    }
+    text + "wait_for_brokers --for quorum\n"
 }
-start_zookeeper() { run zookeeper zookeeper-server-start.sh "$REHEARSAL/zookeeper.properties"; }
-start()   { run "$1" kafka-server-start.sh "$REHEARSAL/$1/server.properties"; }
-stop()    {
-  pid=$(cat "$REHEARSAL/$1/pid") && kill "$pid" 2>/dev/null || return 0
-  tries=0
-  while kill -0 "$pid" 2>/dev/null; do
-    tries=$((tries + 1))
-    [ "$tries" -lt 600 ] || kill -9 "$pid"
-    sleep 0.1
-  done
+
+/// Returns the script that starts the node whose name is its argument.
+pub(crate) fn start_node() -> String {
+    format!("{PREAMBLE}start \"$1\"\n")
 }
-restart() { stop "$1" && start "$1"; }
-format()  {
-  rm -rf "$REHEARSAL/$1/data"
-  "$KAFKA/bin/kafka-storage.sh" format --cluster-id="$3" --release-version "$4" -c "$REHEARSAL/$1/server.properties"
-}
-"#;
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
     #[test]
-    fn controllers_and_brokers_have_ids_and_ports_of_their_own() {
-        let layout = Layout {
-            kafka: "/opt/kafka".to_owned(),
-            home: "/tmp/x y".to_owned(),
-            first_port: 23000,
-            chroot: "/kafka".to_owned(),
-            brokers: [(1, None), (3001, Some("b".to_owned()))].into(),
-            topic: Some("orders".to_owned()),
-            password_secret: None,
-        };
-        let voters = kr_migrate::config::list(&layout.voters());
-        assert_eq!(voters, "3002@127.0.0.1:23003,3003@127.0.0.1:23004,3004@127.0.0.1:23005");
-        assert_eq!((layout.bootstrap().as_str(), layout.ports()), ("127.0.0.1:23001,127.0.0.1:23002", 6));
-        let broker = layout.broker_properties(3001);
-        assert!(
-            broker.contains("listeners=PLAINTEXT://127.0.0.1:23002\n") && broker.contains("broker.rack=b\n")
-        );
-        assert!(layout.start().contains("--for broker=3001:unfenced --for topic=orders --for isr-full"));
-        assert!(layout.functions().contains("REHEARSAL='/tmp/x y'\n"));
+    fn each_listener_keeps_a_port_of_its_own() {
+        let mut layout = Layout::new("/opt/a b".to_owned(), "/tmp/x".to_owned(), "/kafka/", 23_000);
+        let ports = [(1, "IN"), (2, "IN"), (1, "OUT"), (1, "in")].map(|(node, name)| layout.port(node, name));
+        assert_eq!(ports, [23_001, 23_002, 23_003, 23_001]);
+        assert_eq!(layout.port_range(), (23_000, 23_003));
+        assert!(layout.functions(&[], "").starts_with("KAFKA='/opt/a b'\nZOOKEEPER=127.0.0.1:23000/kafka\n"));
     }
 }

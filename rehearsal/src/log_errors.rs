@@ -1,4 +1,4 @@
-//! Errors that Kafka's nodes have logged since the last read, grouped by message.
+//! Errors that Kafka's nodes have logged since the last read, grouped by message, and the ones that are harmless.
 
 use std::collections::BTreeMap;
 use std::fs::File;
@@ -6,93 +6,120 @@ use std::io::{self, Read, Seek, SeekFrom};
 use std::path::{Path, PathBuf};
 
 /// Maximum length of a message in characters.
-const MAX_CHARS: usize = 200;
+const MAX_CHARS: usize = 300;
 
-/// Readers of growing logs.
-#[derive(Debug, Default)]
-pub(crate) struct LogErrors {
-    read: BTreeMap<PathBuf, u64>,
+/// Messages that Kafka logs below the level ERROR, although they explain why a migration does not go on.
+const QUIET: [&str; 3] =
+    ["Still waiting for ZK brokers", "Encountered ZooKeeper error", "could not be applied"];
+
+/// Messages of a healthy migration: parts that all occur in the message, and the explanation.
+const HARMLESS: [(&[&str], &str); 1] =
+    [(&["Still waiting for ZK brokers"], "the copy starts after the last broker has restarted")];
+
+/// A message in the logs.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct LogError {
+    /// The message with its cause, without time, node and logger.
+    pub message: String,
+    /// Number of times that it was logged.
+    pub count: usize,
+    /// Explanation, if a healthy migration logs it too.
+    pub harmless: Option<&'static str>,
 }
 
-impl LogErrors {
-    /// Reads the new lines of the logs and returns each error with its count.
-    ///
-    /// # Errors
-    /// A log cannot be read.
-    pub(crate) fn read_new(&mut self, logs: &[PathBuf]) -> io::Result<BTreeMap<String, usize>> {
-        let mut found = BTreeMap::new();
+/// Reader of growing logs.
+#[derive(Debug, Default)]
+pub(crate) struct LogReader {
+    positions: BTreeMap<PathBuf, u64>,
+}
+
+impl LogReader {
+    /// Reads the new lines of the logs and returns their errors. Those of a failed step are harmless only if they
+    /// cannot explain the failure.
+    pub(crate) fn read_new(&mut self, logs: &[PathBuf], has_failed: bool) -> io::Result<Vec<LogError>> {
+        let mut counts: BTreeMap<String, usize> = BTreeMap::new();
         for path in logs {
             let text = self.added(path)?;
             let mut lines = text.lines().peekable();
             while let Some(line) = lines.next() {
-                let Some(mut what) = error_message(line) else { continue };
+                let Some(mut message) = error_message(line) else { continue };
                 // The cause of an error is on the next line.
                 if let Some(cause) = lines.peek().filter(|next| is_cause(next)) {
-                    what = format!("{what}: {}", cause.trim());
+                    message = format!("{message}: {}", cause.trim());
                 }
-                let what: String = what.chars().take(MAX_CHARS).collect();
-                *found.entry(what).or_default() += 1;
+                *counts.entry(message.chars().take(MAX_CHARS).collect()).or_default() += 1;
             }
         }
-        Ok(found)
+        let classify = |(message, count): (String, usize)| {
+            let known = HARMLESS.iter().find(|(parts, _)| parts.iter().all(|part| message.contains(part)));
+            let may_be_cause = has_failed && QUIET.iter().any(|quiet| message.contains(quiet));
+            LogError { harmless: known.filter(|_| !may_be_cause).map(|(_, why)| *why), message, count }
+        };
+        Ok(counts.into_iter().map(classify).collect())
     }
 
+    /// Returns the complete lines that were added to a file.
     fn added(&mut self, path: &Path) -> io::Result<String> {
         let mut file = File::open(path)?;
-        let from = self.read.entry(path.to_owned()).or_default();
-        file.seek(SeekFrom::Start(*from))?;
+        let position = self.positions.entry(path.to_owned()).or_default();
+        file.seek(SeekFrom::Start(*position))?;
         let mut bytes = Vec::new();
-        *from += file.read_to_end(&mut bytes)? as u64;
+        file.read_to_end(&mut bytes)?;
+        bytes.truncate(bytes.iter().rposition(|byte| *byte == b'\n').map_or(0, |at| at + 1));
+        *position += bytes.len() as u64;
         Ok(String::from_utf8_lossy(&bytes).into_owned())
     }
 }
 
 /// Returns the message of an error line, without time, node and logger.
 fn error_message(line: &str) -> Option<String> {
-    let waits = || {
-        line.split_once("Still waiting for ZK brokers")
-            .map(|(_, rest)| format!("Still waiting for ZK brokers{rest}"))
-    };
-    let errors = [" ERROR ", " FATAL "].iter().find_map(|level| line.split_once(level));
-    let message = errors.map(|(_, message)| message.to_owned()).or_else(waits)?;
-    let message = message.rsplit_once(" (").map_or(message.as_str(), |(message, _)| message);
+    let (_time, entry) = line.strip_prefix('[')?.split_once("] ")?;
+    let (level, message) = entry.split_once(' ')?;
+    if !["ERROR", "FATAL"].contains(&level) && !QUIET.iter().any(|quiet| message.contains(quiet)) {
+        return None;
+    }
+    let message = message.rsplit_once(" (").map_or(message, |(message, _logger)| message);
     let message = match message.split_once("] ") {
         Some((node, rest)) if node.starts_with('[') => rest,
         _ => message,
     };
     // The details of a request differ each time.
-    let message = message.split(", apiVersion=").next().unwrap_or_default();
-    Some(message.trim().to_owned())
+    Some(message.split(", apiVersion=").next().unwrap_or_default().trim().to_owned())
 }
 
 fn is_cause(line: &str) -> bool {
-    !line.starts_with('[')
-        && ["Exception", "Error"].iter().any(|word| line.contains(word))
-        && !line.starts_with("\tat ")
+    !line.starts_with(['[', '\t']) && ["Exception", "Error"].iter().any(|word| line.contains(word))
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
+    const LOG: &str = "[2026-01-01 00:00:00,000] INFO [KafkaServer id=1] starting (kafka.server.KafkaServer)\n\
+        [2026-01-01 00:00:00,000] ERROR [KafkaServer id=1] Fatal error during startup. (kafka.server.KafkaServer)\n\
+        java.lang.IllegalArgumentException: Unable to resolve address gone\n\
+        \tat kafka.server.IpConfigHandler.processConfigChanges(ConfigHandler.scala:1)\n\
+        [2026-01-01 00:00:00,000] INFO [D id=3001] Still waiting for ZK brokers [42] to register with KRaft. (o.a.K)\n";
+
+    fn read(has_failed: bool) -> Vec<(String, bool)> {
+        let log = tempfile::NamedTempFile::new().unwrap();
+        std::fs::write(&log, LOG).unwrap();
+        let (mut reader, logs) = (LogReader::default(), [log.path().to_owned()]);
+        let found = reader.read_new(&logs, has_failed).unwrap();
+        assert_eq!(reader.read_new(&logs, has_failed).unwrap(), []);
+        found.into_iter().map(|error| (error.message, error.harmless.is_some())).collect()
+    }
+
     #[test]
     fn errors_are_reported_once_with_their_cause() {
-        let directory = tempfile::tempdir().expect("a temporary directory");
-        let log = directory.path().join("server.log");
-        let text = "[2026-01-01 00:00:00,000] INFO [KafkaServer id=1] starting (kafka.server.KafkaServer)\n\
-            [2026-01-01 00:00:00,000] ERROR [KafkaServer id=1] Fatal error during startup. (kafka.server.KafkaServer)\n\
-            java.lang.IllegalArgumentException: Unable to resolve address gone\n\
-            \tat kafka.server.IpConfigHandler.processConfigChanges(ConfigHandler.scala:1)\n\
-            [2026-01-01 00:00:00,000] INFO [D id=3001] Still waiting for ZK brokers [42] to register with KRaft. (o.a.K)\n";
-        std::fs::write(&log, text).expect("it is writable");
-        let mut errors = LogErrors::default();
-        let found = errors.read_new(std::slice::from_ref(&log)).expect("readable");
-        let found: Vec<&str> = found.keys().map(String::as_str).collect();
-        let expected = [
-            "Fatal error during startup.: java.lang.IllegalArgumentException: Unable to resolve address gone",
-            "Still waiting for ZK brokers [42] to register with KRaft.",
-        ];
-        assert_eq!(found, expected);
-        assert_eq!(errors.read_new(&[log]).expect("readable").len(), 0);
+        let fatal =
+            "Fatal error during startup.: java.lang.IllegalArgumentException: Unable to resolve address gone";
+        let waiting = "Still waiting for ZK brokers [42] to register with KRaft.";
+        assert_eq!(read(false), [(fatal.to_owned(), false), (waiting.to_owned(), true)]);
+    }
+
+    #[test]
+    fn waiting_is_not_harmless_in_a_failed_step() {
+        assert!(read(true).iter().all(|(_, is_harmless)| !is_harmless));
     }
 }

@@ -1,7 +1,7 @@
-//! Files and processes of real Kafka on this machine, for a rehearsal. All files are in one directory; each step runs in
-//! its own shell.
+//! Files and processes of Apache Kafka on this machine. All files are in one directory, and all processes are in one
+//! process group, which a shell script supervises.
 
-use std::fs::{self, OpenOptions};
+use std::fs::{self, File, OpenOptions};
 use std::io::{self, Read, Seek, SeekFrom, Write};
 use std::net::TcpListener;
 use std::os::unix::fs::OpenOptionsExt;
@@ -9,26 +9,34 @@ use std::path::{Path, PathBuf};
 use std::process::Stdio;
 use std::time::{Duration, Instant};
 
-use kr_migrate::config::{ConfigOptions, File, Files, files};
-use kr_migrate::model::Model;
+use kr_migrate::config::Files;
 use kr_migrate::runbook::link_old_folders;
-use kr_migrate::secrets::Mask;
-use kr_migrate::source::properties::Properties;
 use kr_migrate::source::zk_files::write;
 use kr_migrate::tree::Tree;
+use rustix::process::{Pid, Signal, kill_process, kill_process_group};
 use tempfile::TempDir;
-use tokio::process::Command;
+use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader, Lines};
+use tokio::process::{Child, ChildStdin, ChildStdout, Command};
 
 use crate::error::Error;
-use crate::layout::Layout;
-
-/// File with the output of all steps.
-const STEPS: &str = "steps.log";
-/// Number of its last lines that are shown when a step fails.
-const LAST_LINES: usize = 4;
+use crate::isolation::Isolation;
+use crate::layout::{HOST, Layout};
 
 /// Default first port, below the kernel's ephemeral port range.
 pub const FIRST_PORT: u16 = 23_100;
+/// File with the output of all steps.
+const STEPS_LOG: &str = "steps.log";
+/// Number of the last lines of a step that are shown when it fails.
+const LAST_LINES: usize = 8;
+/// Logs in the folder of a node.
+const LOGS: [&str; 3] = ["server.log", "logs/controller.log", "logs/state-change.log"];
+/// Pause between two searches for nodes that have ended.
+const POLL: Duration = Duration::from_millis(200);
+/// Timeout of each wait in minutes. It is short because there are no records to copy.
+const WAIT_MINUTES: &str = "3";
+/// Variables that the scripts inherit. Others, such as `KAFKA_OPTS` or `KR_CONTEXT`, can contain addresses.
+const INHERITED: [&str; 8] =
+    ["HOME", "JAVA_HOME", "LANG", "LC_ALL", "LD_LIBRARY_PATH", "TMPDIR", "TZ", "WAIT_MINUTES"];
 
 /// Directory of an unpacked Apache Kafka that includes ZooKeeper.
 #[derive(Clone, Debug)]
@@ -47,181 +55,213 @@ impl Distribution {
     }
 }
 
-/// Returns a path that scripts can use from every directory.
-pub(crate) fn absolute(path: &Path) -> Result<String, Error> {
+fn absolute(path: &Path) -> Result<String, Error> {
     let path = std::path::absolute(path).map_err(Error::failed("cannot find the current directory"))?;
     Ok(path.display().to_string())
 }
 
-/// Creates a directory that is deleted when the result is dropped.
-pub(crate) fn temporary_directory() -> Result<TempDir, Error> {
-    tempfile::tempdir().map_err(Error::failed("cannot create a temporary directory"))
+/// Directory with all files of a cluster. Only their owner can read them.
+pub(crate) struct Directory {
+    path: String,
+    _temporary: Option<TempDir>,
 }
 
-/// Rejects ports that are in use: the nodes would exit, and the first step would time out.
-fn check_ports(layout: &Layout) -> Result<(), Error> {
-    for port in (layout.first_port..).take(layout.ports()) {
-        TcpListener::bind(("127.0.0.1", port)).map_err(|source| Error::Port { port, source })?;
+impl Directory {
+    /// Uses a new or empty directory that stays, or else a temporary one.
+    pub(crate) fn new(keep: Option<&Path>) -> Result<Self, Error> {
+        if let Some(keep) = keep {
+            if fs::read_dir(keep).is_ok_and(|mut entries| entries.next().is_some()) {
+                return Err(Error::NotEmpty(keep.to_owned()));
+            }
+            return Ok(Self { path: absolute(keep)?, _temporary: None });
+        }
+        let temporary = tempfile::tempdir().map_err(Error::failed("cannot create a temporary directory"))?;
+        Ok(Self { path: absolute(temporary.path())?, _temporary: Some(temporary) })
+    }
+
+    /// Returns the absolute path.
+    pub(crate) fn path(&self) -> &str {
+        &self.path
+    }
+
+    /// Returns the path of a file.
+    pub(crate) fn join(&self, name: &str) -> PathBuf {
+        Path::new(&self.path).join(name)
+    }
+
+    /// Writes a file.
+    pub(crate) fn write(&self, name: &str, content: impl AsRef<[u8]>) -> Result<(), Error> {
+        self.create(name).and_then(|mut file| file.write_all(content.as_ref())).map_err(self.failed())
+    }
+
+    /// Writes the files of all phases.
+    pub(crate) fn write_phase_files(&self, files: &Files) -> Result<(), Error> {
+        let mut files = files.files.iter();
+        files
+            .try_for_each(|file| self.write(&format!("migration/{}", file.path()), file.properties.text()))?;
+        link_old_folders(&self.join("migration")).map_err(self.failed())
+    }
+
+    /// Writes the settings and the data of ZooKeeper.
+    pub(crate) fn write_zookeeper(&self, layout: &Layout, tree: &Tree, zxid: i64) -> Result<(), Error> {
+        self.write("zookeeper.properties", layout.zookeeper_properties())?;
+        let snapshot = self.create(&format!("zookeeper/version-2/{}", write::file_name(zxid.max(1))));
+        snapshot
+            .and_then(|file| write::write(tree, &layout.chroot, io::BufWriter::new(file)))
+            .map_err(self.failed())
+    }
+
+    /// Returns the folders of the nodes, among other entries.
+    pub(crate) fn entries(&self) -> Vec<PathBuf> {
+        let mut paths: Vec<PathBuf> =
+            fs::read_dir(&self.path).into_iter().flatten().flatten().map(|entry| entry.path()).collect();
+        paths.sort();
+        paths
+    }
+
+    /// Returns the log files of the nodes.
+    pub(crate) fn logs(&self) -> Vec<PathBuf> {
+        let nodes = self.entries().into_iter().filter(|entry| entry.join(LOGS[0]).is_file());
+        nodes.flat_map(|node| LOGS.map(|log| node.join(log))).filter(|log| log.is_file()).collect()
+    }
+
+    /// Describes the nodes that have ended by themselves, each with its last line of output.
+    fn ended_nodes(&self) -> Vec<String> {
+        let describe = |node: PathBuf| {
+            let code = kr_text::file::read(&node.join("exit")).ok()?;
+            let name = node.file_name()?.to_string_lossy().into_owned();
+            // Without a log entry, only the output of the start script shows the cause.
+            let log = kr_text::file::read_or_latin1(&node.join(LOGS[0])).unwrap_or_default();
+            let last = log.lines().next_back().filter(|line| !line.starts_with(['[', '\t']));
+            let cause = last.map(|line| format!(": {line}")).unwrap_or_default();
+            Some(format!("{name} has ended with exit code {}{cause}", code.trim()))
+        };
+        self.entries().into_iter().filter_map(describe).collect()
+    }
+
+    fn create(&self, name: &str) -> io::Result<File> {
+        let path = self.join(name);
+        fs::create_dir_all(path.parent().unwrap_or(&path))?;
+        OpenOptions::new().write(true).create(true).truncate(true).mode(0o600).open(path)
+    }
+
+    fn failed(&self) -> impl FnOnce(io::Error) -> Error {
+        Error::failed(format!("cannot rehearse in {}", self.path))
+    }
+}
+
+/// Rejects ports that are in use. In a new namespace, all are free.
+pub(crate) fn check_ports(layout: &Layout, isolation: &Isolation) -> Result<(), Error> {
+    let (first, last) = layout.port_range();
+    let Ok(last) = u16::try_from(last) else {
+        return Err(Error::Port {
+            port: first,
+            source: io::Error::other(format!("the nodes need the ports up to {last}")),
+        });
+    };
+    for port in (first..=last).filter(|_| !isolation.is_namespace()) {
+        TcpListener::bind((HOST, port)).map_err(|source| Error::Port { port, source })?;
     }
     Ok(())
-}
-
-/// Creates the files of all phases for the nodes of a layout, as `kr migrate config` does.
-pub(crate) fn phase_files(layout: &Layout, model: Option<&Model>) -> Result<Files, Error> {
-    let broker = |id: &i32| {
-        Properties::parse(format!("before/broker-{id}.properties"), layout.broker_properties(*id).as_bytes())
-    };
-    let brokers: Vec<Properties> = layout.brokers.keys().map(broker).collect();
-    let options = ConfigOptions {
-        controllers: layout.voters(),
-        directory: Some(format!("{}/controller-{{id}}/data", layout.home)),
-        version: "3.9".to_owned(),
-        model,
-        ..ConfigOptions::default()
-    };
-    files(&brokers, &options, &Mask::default())
-        .map_err(Error::failed("cannot create the files for the migration"))
-}
-
-/// Nodes of Kafka with their files. Dropping this kills them.
-pub(crate) struct Processes {
-    layout: Layout,
-    home: PathBuf,
 }
 
 /// Result of a step.
 pub(crate) struct StepResult {
     /// Duration of the step.
-    pub took: Duration,
-    /// True if every command succeeded.
-    pub is_done: bool,
-    /// Last lines of the output.
-    pub output: String,
+    pub(crate) duration: Duration,
+    /// Nodes that have ended, or the last lines of output, if the step failed.
+    pub(crate) failure: Option<String>,
+}
+
+/// Supervisor of the nodes. Dropping it kills them, then deletes temporary files.
+pub(crate) struct Processes {
+    supervisor: Child,
+    scripts: ChildStdin,
+    exit_codes: Lines<BufReader<ChildStdout>>,
+    /// Files of the nodes.
+    pub(crate) directory: Directory,
 }
 
 impl Processes {
-    /// Writes the files that the nodes need to start.
-    pub(crate) fn prepare(layout: Layout, tree: &Tree, zxid: i64) -> Result<Self, Error> {
-        check_ports(&layout)?;
-        let home = PathBuf::from(&layout.home);
-        let processes = Self { layout, home };
-        processes.write_start_files(tree, zxid).map_err(|error| failed(&processes.home, error))?;
-        Ok(processes)
+    /// Starts the supervisor in a directory that contains the scripts.
+    pub(crate) fn start(directory: Directory, isolation: &Isolation) -> Result<Self, Error> {
+        directory.write("log4j.properties", include_str!("log4j.properties"))?;
+        directory.write("config.toml", "")?;
+        directory.write(STEPS_LOG, "")?;
+        let mut supervisor = spawn_supervisor(&directory, isolation).map_err(directory.failed())?;
+        let scripts = supervisor.stdin.take().expect("it is piped");
+        let exit_codes = BufReader::new(supervisor.stdout.take().expect("it is piped")).lines();
+        Ok(Self { supervisor, scripts, exit_codes, directory })
     }
 
-    fn write_start_files(&self, tree: &Tree, zxid: i64) -> io::Result<()> {
-        let data = self.home.join("zookeeper/version-2");
-        for directory in [&data, &self.home.join("before"), &self.home.join("bin")] {
-            fs::create_dir_all(directory)?;
-        }
-        let snapshot = io::BufWriter::new(fs::File::create(data.join(write::file_name(zxid.max(1))))?);
-        write::write(tree, &self.layout.chroot, snapshot)?;
-        self.write_private("zookeeper.properties", self.layout.zookeeper_properties().as_bytes())?;
-        self.write_private("functions.sh", self.layout.functions().as_bytes())?;
-        self.write_private("config.toml", b"")?;
-        self.write_private("start.sh", self.layout.start().as_bytes())?;
-        for id in self.layout.brokers.keys() {
-            self.write_private(
-                &format!("before/broker-{id}.properties"),
-                self.layout.broker_properties(*id).as_bytes(),
-            )?;
-        }
-        // The scripts call `kr` by its name.
-        std::os::unix::fs::symlink(std::env::current_exe()?, self.home.join("bin/kr"))?;
-        Ok(())
-    }
-
-    /// Writes the files of all phases.
-    pub(crate) fn write_phase_files(&self, files: &Files) -> Result<(), Error> {
-        let write = |file: &File| self.write(&format!("migration/{}", file.path()), &file.properties.text());
-        files.files.iter().try_for_each(write)?;
-        link_old_folders(&self.home.join("migration")).map_err(|error| failed(&self.home, error))
-    }
-
-    /// Writes a file that only its owner can read.
-    pub(crate) fn write(&self, name: &str, content: &impl AsRef<[u8]>) -> Result<(), Error> {
-        self.write_private(name, content.as_ref()).map_err(|error| failed(&self.home, error))
-    }
-
-    fn write_private(&self, name: &str, bytes: &[u8]) -> io::Result<()> {
-        let path = self.home.join(name);
-        fs::create_dir_all(path.parent().unwrap_or(&self.home))?;
-        OpenOptions::new().write(true).create(true).truncate(true).mode(0o600).open(path)?.write_all(bytes)
-    }
-
-    /// Runs a script, or one step of it, and waits until it ends.
-    pub(crate) async fn run(&self, script: &str, step: &str) -> Result<StepResult, Error> {
+    /// Runs a script with an optional argument. Returns when it ends, or as soon as a node ends by itself.
+    pub(crate) async fn run(&mut self, script: &str, argument: &str) -> Result<StepResult, Error> {
         let began = Instant::now();
-        let path = std::env::var_os("PATH").unwrap_or_default();
-        let bin = self.home.join("bin");
-        let path = std::env::join_paths(std::iter::once(bin).chain(std::env::split_paths(&path)));
-        let log = self.home.join(STEPS);
-        let before = fs::metadata(&log).map_or(0, |file| file.len());
-        let log = || OpenOptions::new().create(true).append(true).open(&log);
-        let ran = async {
-            let mut child = Command::new("sh")
-                .arg(self.home.join(script))
-                .args((!step.is_empty()).then_some(step))
-                .env("PATH", path.map_err(io::Error::other)?)
-                .env("FUNCTIONS", self.home.join("functions.sh"))
-                .env("LOGS", "")
-                // The contexts of the user must not select another cluster.
-                .env("KR_CONFIG", self.home.join("config.toml"))
-                .current_dir(&self.home)
-                .stdin(Stdio::null())
-                .stdout(log()?)
-                .stderr(log()?)
-                .kill_on_drop(true)
-                .spawn()?;
-            let status = child.wait().await?;
-            let mut output = Vec::new();
-            let mut log = fs::File::open(self.home.join(STEPS))?;
-            log.seek(SeekFrom::Start(before))?;
-            log.read_to_end(&mut output)?;
-            Ok((status.success(), String::from_utf8_lossy(&output).into_owned()))
-        };
-        let ran: io::Result<(bool, String)> = ran.await;
-        let (is_done, output) = ran.map_err(|error| failed(&self.home, error))?;
-        let lines: Vec<&str> = output.lines().filter(|line| !line.trim().is_empty()).collect();
-        let output = lines[lines.len().saturating_sub(LAST_LINES)..].join("\n");
-        Ok(StepResult { took: began.elapsed(), is_done, output })
-    }
-
-    /// Returns the log files of the nodes.
-    pub(crate) fn logs(&self) -> Vec<PathBuf> {
-        let entries = fs::read_dir(&self.home).into_iter().flatten().flatten();
-        let mut logs: Vec<PathBuf> = entries.map(|entry| entry.path().join("server.log")).collect();
-        logs.retain(|path| path.is_file());
-        logs.sort();
-        logs
-    }
-
-    /// Directory that contains all files.
-    pub(crate) fn home(&self) -> &Path {
-        &self.home
+        let failure = self.failure_of(script, argument).await.map_err(self.directory.failed())?;
+        Ok(StepResult { duration: began.elapsed(), failure })
     }
 
     /// Kills a node, such as `broker-1`, without a shutdown.
-    pub(crate) fn kill(&self, node: &str) {
-        if let Ok(pid) = kr_text::file::read(&self.home.join(node).join("pid")) {
-            let _ =
-                std::process::Command::new("kill").args(["-9", pid.trim()]).stderr(Stdio::null()).status();
-        }
+    pub(crate) fn kill(&self, node: &str) -> Result<(), Error> {
+        self.directory.write(&format!("{node}/stopping"), "")?;
+        let killed = kr_text::file::read(&self.directory.join(node).join("pid")).and_then(|text| {
+            let pid = text.trim().parse().ok().and_then(Pid::from_raw).ok_or(io::ErrorKind::InvalidData)?;
+            Ok(kill_process(pid, Signal::KILL)?)
+        });
+        killed.map_err(Error::failed(format!("cannot kill {node}")))
     }
 
-    /// Kills all processes of the nodes.
-    fn kill_all(&self) {
-        let entries = fs::read_dir(&self.home).into_iter().flatten().flatten();
-        entries.for_each(|entry| self.kill(&entry.file_name().to_string_lossy()));
+    async fn failure_of(&mut self, script: &str, argument: &str) -> io::Result<Option<String>> {
+        let mut log = File::open(self.directory.join(STEPS_LOG))?;
+        log.seek(SeekFrom::End(0))?;
+        self.scripts.write_all(format!("{script} {argument}\n").as_bytes()).await?;
+        let exit_code = loop {
+            let line = tokio::time::timeout(POLL, self.exit_codes.next_line()).await;
+            let ended = self.directory.ended_nodes();
+            if !ended.is_empty() {
+                return Ok(Some(ended.join("\n")));
+            }
+            if let Ok(line) = line {
+                break line?.ok_or_else(|| io::Error::other("the shell that runs the nodes has ended"))?;
+            }
+        };
+        let mut output = Vec::new();
+        log.read_to_end(&mut output)?;
+        let output = String::from_utf8_lossy(&output);
+        let lines: Vec<&str> = output.lines().filter(|line| !line.trim().is_empty()).collect();
+        Ok((exit_code != "0").then(|| lines[lines.len().saturating_sub(LAST_LINES)..].join("\n")))
     }
+}
+
+fn spawn_supervisor(directory: &Directory, isolation: &Isolation) -> io::Result<Child> {
+    // The scripts call `kr` by its name.
+    let bin = directory.join("bin");
+    fs::create_dir_all(&bin)?;
+    std::os::unix::fs::symlink(std::env::current_exe()?, bin.join("kr"))?;
+    let path = std::env::var_os("PATH").unwrap_or_default();
+    let path = std::env::join_paths(std::iter::once(bin).chain(std::env::split_paths(&path)));
+    Command::from(isolation.shell(include_str!("supervisor.sh")))
+        .env_clear()
+        .env("WAIT_MINUTES", WAIT_MINUTES)
+        .envs(INHERITED.into_iter().filter_map(|name| Some((name, std::env::var_os(name)?))))
+        .env("PATH", path.map_err(io::Error::other)?)
+        .env("FUNCTIONS", "./functions.sh")
+        // The contexts of the user must not select another cluster.
+        .env("KR_CONFIG", directory.join("config.toml"))
+        .current_dir(directory.path())
+        // Ctrl-C does not reach this group, and one signal ends all of it.
+        .process_group(0)
+        .stdin(Stdio::piped())
+        .stdout(Stdio::piped())
+        .stderr(Stdio::null())
+        .spawn()
 }
 
 impl Drop for Processes {
     fn drop(&mut self) {
-        self.kill_all();
+        // The supervisor is never waited for, so no other process can have its id.
+        if let Some(group) = self.supervisor.id().and_then(|id| Pid::from_raw(id.try_into().ok()?)) {
+            let _ = kill_process_group(group, Signal::KILL);
+        }
     }
-}
-
-fn failed(path: &Path, error: io::Error) -> Error {
-    Error::failed(format!("cannot rehearse in {}", path.display()))(error)
 }

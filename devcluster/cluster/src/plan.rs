@@ -249,7 +249,9 @@ fn plan_new(spec: &Spec, taken: &BTreeSet<u16>, new_id: String) -> Result<Plan, 
         }
     }
     let profile = spec.profile.unwrap_or_default();
-    let mut state = State::new(spec.name.clone(), new_id, profile, spec.ephemeral);
+    let mut state =
+        State::new(spec.name.clone(), spec.copy_of.clone().unwrap_or(new_id), profile, spec.ephemeral);
+    state.is_copy = spec.copy_of.is_some();
     state.properties = spec.properties.clone();
     state.log_dirs = check_count("log directories", spec.log_dirs.unwrap_or(1), MAX_LOG_DIRS)?;
     Ok(Plan { state, nodes })

@@ -57,6 +57,8 @@ pub struct Spec {
     /// Metadata snapshot that a new cluster begins with: its brokers, racks, topics, configurations, users, ACLs and
     /// quotas.
     pub metadata: Option<PathBuf>,
+    /// Id of the cluster that a new cluster is a copy of. The copy gets the same id.
+    pub copy_of: Option<String>,
 }
 
 impl Spec {

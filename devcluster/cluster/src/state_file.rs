@@ -27,6 +27,9 @@ pub struct State {
     pub name: String,
     /// `cluster.id` of its nodes.
     pub cluster_id: String,
+    /// True if the id is that of another cluster, of which this one is a copy.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_copy: bool,
     /// True if the data is deleted when the cluster ends.
     pub ephemeral: bool,
     /// Profile, which selects the timeouts.
@@ -111,6 +114,7 @@ impl State {
             version: VERSION,
             name,
             cluster_id,
+            is_copy: false,
             ephemeral,
             profile,
             properties: BTreeMap::new(),

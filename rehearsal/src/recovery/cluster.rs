@@ -3,14 +3,16 @@
 use std::time::Duration;
 
 use kr_devcluster::{Action, Cluster, Target};
-use kr_migrate::tree::Tree;
 use kr_wire::ids::NodeId;
-use tempfile::TempDir;
 
 use crate::error::Error;
-use crate::layout::Layout;
-use crate::processes::{Distribution, Processes, absolute, phase_files, temporary_directory};
+use crate::isolation::Isolation;
+use crate::layout::{Layout, start_node, start_with_kraft, start_with_zookeeper};
+use crate::processes::{Directory, Distribution, Processes, check_ports};
+use crate::stand_ins::StandIns;
 
+/// Ids of the brokers.
+pub(super) const BROKERS: [i32; 3] = [1, 2, 3];
 /// Maximum time until the nodes of `kr dev` are ready.
 const READY_TIMEOUT: Duration = Duration::from_secs(60);
 /// Script that starts the cluster.
@@ -31,9 +33,7 @@ pub enum TestCluster {
 /// Processes of Apache Kafka. Dropping this kills them, then deletes their files.
 pub struct Kafka {
     processes: Processes,
-    brokers: Vec<i32>,
     bootstrap: String,
-    _directory: TempDir,
 }
 
 impl TestCluster {
@@ -42,34 +42,25 @@ impl TestCluster {
     /// # Errors
     /// A port is in use, or the files cannot be written.
     pub fn kafka(kafka: &Distribution, is_kraft: bool, first_port: u16) -> Result<Self, Error> {
-        let directory = temporary_directory()?;
-        let layout = Layout {
-            kafka: kafka.0.clone(),
-            home: absolute(directory.path())?,
-            first_port,
-            chroot: "/".to_owned(),
-            brokers: [(1, None), (2, None), (3, None)].into(),
-            topic: None,
-            password_secret: None,
+        let directory = Directory::new(None)?;
+        let mut layout = Layout::new(kafka.0.clone(), directory.path().to_owned(), "/", first_port);
+        let nodes = StandIns::of_new_cluster(&BROKERS, &mut layout)?;
+        let isolation = Isolation::Shared("this process connects to the nodes".to_owned());
+        check_ports(&layout, &isolation)?;
+        nodes.write(&directory, &layout, 1)?;
+        let start = match is_kraft {
+            true => start_with_kraft(&nodes.phase_files, CLUSTER_ID),
+            false => start_with_zookeeper(&BROKERS, "--for isr-full"),
         };
-        let files = phase_files(&layout, None)?;
-        let start = if is_kraft {
-            layout.start_kraft(&files, &format!("{}/migration", layout.home), CLUSTER_ID)
-        } else {
-            layout.start()
-        };
-        let start_node = layout.start_node();
-        let (brokers, bootstrap) = (layout.brokers.keys().copied().collect(), layout.bootstrap());
-        let processes = Processes::prepare(layout, &Tree::default(), 1)?;
-        processes.write_phase_files(&files)?;
-        for (name, script) in [(START, start), (START_NODE, start_node)] {
-            processes.write(name, &script)?;
-        }
-        Ok(Self::Kafka(Box::new(Kafka { processes, brokers, bootstrap, _directory: directory })))
+        directory.write(START, start)?;
+        directory.write(START_NODE, start_node())?;
+        directory.write("functions.sh", layout.functions(&BROKERS, &nodes.client_options()))?;
+        let processes = Processes::start(directory, &isolation)?;
+        Ok(Self::Kafka(Box::new(Kafka { processes, bootstrap: nodes.bootstrap.join(",") })))
     }
 
     /// Waits until all nodes run.
-    pub(super) async fn ready(&self) -> Result<(), Error> {
+    pub(super) async fn ready(&mut self) -> Result<(), Error> {
         match self {
             Self::Dev(cluster) => Ok(cluster.ready(READY_TIMEOUT).await?),
             Self::Kafka(kafka) => kafka.run(START, "").await,
@@ -88,18 +79,15 @@ impl TestCluster {
     pub(super) async fn kill(&self, node: NodeId) -> Result<(), Error> {
         match self {
             Self::Dev(cluster) => act(cluster, Action::Kill, node).await,
-            Self::Kafka(kafka) => {
-                kafka.processes.kill(&kafka.name(node));
-                Ok(())
-            }
+            Self::Kafka(kafka) => kafka.processes.kill(&node_name(node)),
         }
     }
 
     /// Starts a node that was killed.
-    pub(super) async fn start(&self, node: NodeId) -> Result<(), Error> {
+    pub(super) async fn start(&mut self, node: NodeId) -> Result<(), Error> {
         match self {
             Self::Dev(cluster) => act(cluster, Action::Start, node).await,
-            Self::Kafka(kafka) => kafka.run(START_NODE, &kafka.name(node)).await,
+            Self::Kafka(kafka) => kafka.run(START_NODE, &node_name(node)).await,
         }
     }
 
@@ -112,19 +100,19 @@ impl TestCluster {
 }
 
 impl Kafka {
-    /// Name of a node in the scripts.
-    fn name(&self, node: NodeId) -> String {
-        let role = if self.brokers.contains(&node.0) { "broker" } else { "controller" };
-        format!("{role}-{node}")
+    async fn run(&mut self, script: &str, argument: &str) -> Result<(), Error> {
+        self.processes
+            .run(script, argument)
+            .await?
+            .failure
+            .map_or(Ok(()), |output| Err(Error::NotStarted(output)))
     }
+}
 
-    async fn run(&self, script: &str, step: &str) -> Result<(), Error> {
-        let ran = self.processes.run(script, step).await?;
-        if ran.is_done {
-            return Ok(());
-        }
-        Err(Error::NotStarted(ran.output))
-    }
+/// Returns the name of a node in the scripts.
+fn node_name(node: NodeId) -> String {
+    let role = if BROKERS.contains(&node.0) { "broker" } else { "controller" };
+    format!("{role}-{node}")
 }
 
 async fn act(cluster: &Cluster, action: Action, node: NodeId) -> Result<(), Error> {

@@ -27,7 +27,7 @@ pub struct Options {
 /// # Errors
 /// The cluster does not start or does not recover.
 pub async fn measure(
-    cluster: &TestCluster,
+    cluster: &mut TestCluster,
     options: Options,
     mut progress: impl FnMut(&str),
 ) -> Result<[(Killed, Vec<Duration>); 2], Error> {

@@ -10,7 +10,7 @@ use kr_wire::ids::{NodeId, PartitionId};
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::cluster::TestCluster;
+use super::cluster::{BROKERS, TestCluster};
 use crate::error::Error;
 
 /// Topic with the partitions whose leaders are killed.
@@ -19,8 +19,6 @@ const TOPIC: &str = "recovery";
 const RECOVERY_TIMEOUT: Duration = Duration::from_secs(180);
 /// Pause between two checks of the cluster.
 const POLL: Duration = Duration::from_millis(100);
-/// Ids of the brokers.
-const BROKERS: [NodeId; 3] = [NodeId(1), NodeId(2), NodeId(3)];
 
 /// Role of the killed node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, JsonSchema)]
@@ -80,7 +78,8 @@ impl Probe {
             ProducerOptions { delivery_timeout: RECOVERY_TIMEOUT, ..Default::default() },
         );
         let probe = Self { client, producer, requested: 0 };
-        let replicas = |first| BROKERS.into_iter().cycle().skip(first % BROKERS.len()).take(BROKERS.len());
+        let replicas =
+            |first| BROKERS.map(NodeId).into_iter().cycle().skip(first % BROKERS.len()).take(BROKERS.len());
         let assignments = (0..partitions).map(|first| replicas(first).collect()).collect();
         let topic = NewTopic { name: TOPIC.to_owned(), assignments, ..NewTopic::default() };
         match probe.create(topic).await {
@@ -169,7 +168,11 @@ impl Probe {
 
     /// Creates a topic whose only replica is not on the killed node. The request succeeds when it has a leader.
     async fn request_topic(&mut self, killed: NodeId) -> Result<(), Error> {
-        let replica = BROKERS.into_iter().find(|broker| *broker != killed).expect("there are three brokers");
+        let replica = BROKERS
+            .map(NodeId)
+            .into_iter()
+            .find(|broker| *broker != killed)
+            .expect("there are three brokers");
         let began = Instant::now();
         loop {
             // The controller may have created a topic without an answer, so each attempt has its own.

@@ -9,7 +9,7 @@ _MAINS = {
     "zookeeper-shell.sh": "org.apache.zookeeper.ZooKeeperMainWithTlsSupportForKafka -server",
 }
 _SCRIPT = """#!/bin/sh
-exec java $KAFKA_HEAP_OPTS $KAFKA_JVM_PERFORMANCE_OPTS $KAFKA_OPTS -cp '{jars}/*' {main} "$@"
+exec java $KAFKA_HEAP_OPTS $KAFKA_JVM_PERFORMANCE_OPTS $KAFKA_LOG4J_OPTS $KAFKA_OPTS -cp '{jars}/*' {main} "$@"
 """
 
 

@@ -23,6 +23,7 @@ LONG = {
     "migration_secure",
     "partial_rights",
     "recovery",
+    "rehearsal",
     "share_groups",
     "share_state",
     "streams_groups",

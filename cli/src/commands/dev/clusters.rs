@@ -70,11 +70,7 @@ impl WhichArgs {
 
 /// Returns the directory of all clusters: `$KR_DATA_DIR`, or the user's data directory.
 pub(super) fn root(context: &Context) -> Result<PathBuf, CliError> {
-    let dir = match context.environment.var("KR_DATA_DIR") {
-        Some(dir) => Some(PathBuf::from(dir)),
-        None => context.environment.data_dir(),
-    };
-    let dir = dir.ok_or_else(|| {
+    let dir = context.environment.clusters_dir().ok_or_else(|| {
         CliError::new(Kind::Config, "cannot find the data directory: neither $KR_DATA_DIR nor $HOME is set")
     })?;
     std::path::absolute(&dir).map_err(|error| {

@@ -80,6 +80,8 @@ pub struct ClusterFromMetadata {
     pub detach: bool,
     /// The metadata snapshot.
     pub metadata: PathBuf,
+    /// Id of the cluster that the snapshot comes from.
+    pub cluster_id: Option<String>,
 }
 
 /// Starts such a cluster as `kr dev up` does.
@@ -89,6 +91,7 @@ pub async fn up_seeded(seeded: ClusterFromMetadata, context: &mut Context) -> Re
         shape: up::ShapeArgs::default(),
         port: seeded.port,
         metadata: Some(seeded.metadata),
+        copy_of: seeded.cluster_id,
         ephemeral: false,
         fresh: true,
         detach: seeded.detach,

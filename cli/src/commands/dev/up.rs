@@ -88,6 +88,10 @@ pub struct UpArgs {
     #[arg(long, value_name = "FILE")]
     pub metadata: Option<PathBuf>,
 
+    /// Id of the cluster that the snapshot comes from; the new cluster gets the same id
+    #[arg(long, value_name = "ID", requires = "metadata", hide = true)]
+    pub copy_of: Option<String>,
+
     /// Delete the cluster when it stops
     #[arg(long)]
     pub ephemeral: bool,
@@ -251,6 +255,7 @@ impl UpArgs {
             ephemeral: self.ephemeral,
             fresh: self.fresh,
             metadata: self.metadata.clone(),
+            copy_of: self.copy_of.clone(),
             ..self.shape.spec(self.name.as_str())
         }
     }
@@ -263,6 +268,7 @@ impl UpArgs {
         // The supervisor runs in a directory of its own.
         let absolute = |path: &PathBuf| std::path::absolute(path).unwrap_or_else(|_| path.clone());
         args.extend(self.metadata.as_ref().map(|path| format!("--metadata={}", absolute(path).display())));
+        args.extend(self.copy_of.as_ref().map(|id| format!("--copy-of={id}")));
         args.extend(self.ephemeral.then(|| "--ephemeral".to_owned()));
         args.extend(self.fresh.then(|| "--fresh".to_owned()));
         args.push(format!("--wait={}ms", self.ready_timeout().as_millis()));

@@ -150,7 +150,7 @@ pub async fn run(args: &RecoveryArgs, context: &mut Context) -> Result<Exit, Cli
         Signals::take().map_err(|error| CliError::internal("cannot handle signals").caused_by(error))?;
     let mut rows = Vec::new();
     for system in systems {
-        let cluster = match kafka.as_ref().filter(|_| system != System::KrDev) {
+        let mut cluster = match kafka.as_ref().filter(|_| system != System::KrDev) {
             Some(kafka) => TestCluster::kafka(kafka, system == System::Kraft, args.port)?,
             None => {
                 let shape = ShapeArgs { roles: Some(RolesArg::Separate), ..ShapeArgs::default() };
@@ -159,7 +159,7 @@ pub async fn run(args: &RecoveryArgs, context: &mut Context) -> Result<Exit, Cli
         };
         let options = Options { name: system.name(), rounds: args.rounds, partitions: args.partitions };
         let measured = tokio::select! {
-            measured = measure(&cluster, options, |progress| context.note(progress)) => measured.map_err(CliError::from),
+            measured = measure(&mut cluster, options, |progress| context.note(progress)) => measured.map_err(CliError::from),
             () = signals.next() => Err(CliError::new(Kind::Interrupted, "interrupted")),
         };
         cluster.end().await;

@@ -14,6 +14,7 @@ use kr_client::undo::ConfigsBefore;
 use kr_wire::ids::NodeId;
 use tokio::time::timeout;
 
+use crate::cluster_identity::cluster_identity;
 use crate::commands::config::get::own_source;
 use crate::commands::config::key_change::{restoring, target};
 use crate::commands::prelude::*;
@@ -278,7 +279,7 @@ fn resource(
 }
 
 fn file(context: &Context, client: &Client) -> Option<PathBuf> {
-    let cluster = client.view().cluster_id.clone()?;
+    let cluster = cluster_identity(client, &context.environment)?;
     let is_plain = |c: char| c.is_ascii_alphanumeric() || c == '-' || c == '_';
     let name: String = cluster.chars().filter(|c| is_plain(*c)).collect();
     Some(context.environment.state_dir()?.join("throttles").join(format!("{name}.json")))

@@ -8,6 +8,7 @@ use kr_text::shell;
 
 use super::undo_plan::{RestoredValue, UndoPlan};
 use super::{find_change, review};
+use crate::cluster_identity::cluster_identity;
 use crate::commands::prelude::*;
 
 /// Arguments of `kr undo show`.
@@ -130,7 +131,7 @@ fn undo_data_of(entry: &JournalEntry) -> Result<UndoData, CliError> {
 
 /// Returns an error unless this is the cluster on which the change was made.
 async fn check_cluster(entry: &JournalEntry, context: &mut Context) -> Result<(), CliError> {
-    let here = context.client().await?.view().cluster_id.clone();
+    let here = cluster_identity(&context.client().await?, &context.environment);
     match (&entry.begun.cluster_id, &here) {
         (Some(there), Some(here)) if there != here => {
             let message = format!("{} was made on cluster {there}, but this is {here}", entry.id);

@@ -3,46 +3,56 @@
 
 mod embedded;
 mod real;
+mod report;
 
 use std::path::PathBuf;
 
+use kr_migrate::config::Voter;
 use kr_rehearsal::Error;
 
-use super::source::{SourceArgs, TargetArgs};
+use super::inputs::InputArgs;
 use crate::commands::dev::up_error;
 use crate::commands::prelude::*;
 
-const HELP: &str = "Without --kafka, the migrated cluster starts on this machine: the same broker ids, racks, topics, configs, users, ACLs
-and quotas, and no records. Use it with `kr`, `kr tui` and your own tools, run your automation against it, and stop
-brokers with `kr dev stop`. Users, ACLs and quotas are stored and shown, but not enforced: every client has full access.
-Passwords in broker configs are left out.
+const HELP: &str = "Without --kafka, the migrated cluster starts on this machine: the same cluster id, broker ids, racks, topics, configs,
+users, ACLs and quotas, and no records. Use it with `kr -c rehearsal`, `kr tui` and your own tools, and stop brokers with
+`kr dev stop`. Users, ACLs and quotas are stored and shown, but not enforced: every client has full access. Passwords and
+addresses in broker configs are left out.
 
-With --kafka, ZooKeeper, three controllers and a stand-in for each broker run on this machine, from the distribution of
-Kafka 3.9 in that directory. They go through every phase with the files and scripts that `kr migrate config` and `kr
-migrate plan` write: to dual write, back to ZooKeeper, and then to the end. The report shows the duration of each step,
-errors in the logs of Kafka, and differences after the migration. It takes minutes and 400 MB of memory per node.
+With --kafka, ZooKeeper, the controllers and a stand-in for each running broker start on this machine, from the
+distribution of Kafka 3.9 in that directory. They go through every phase with the files and scripts that `kr migrate
+config` and `kr migrate plan` write: to dual write, back to ZooKeeper, and then to the end. It takes minutes and 400 MB of
+memory per node. With --properties, the stand-ins have the listeners, security and other settings of your files.
+
+The stand-ins cannot reach your cluster: addresses and plugins are replaced or removed, and on Linux the nodes get their
+own network namespace. Keystores and secrets that are not available are generated. The report lists each replacement.
 
 Examples:
   kr migrate rehearse --zk-data /backup/zk1 --chroot /kafka
   kr migrate rehearse --zk-dump cluster.json.gz --detach
-  kr migrate rehearse --zk-dump cluster.json.gz --kafka /opt/kafka_2.13-3.9.2
+  kr migrate rehearse --zk-dump cluster.json.gz --kafka /opt/kafka_2.13-3.9.2 --properties 'brokers/*'
 
-Exit code 3 means that Kafka could not migrate the metadata.";
+Exit code 3 means that Kafka could not migrate the metadata or, with --kafka, that the checks found a blocker.";
 
 /// Arguments of `kr migrate rehearse`.
 #[derive(Debug, Args)]
 #[command(after_help = HELP)]
 pub struct RehearseArgs {
     #[command(flatten)]
-    source: SourceArgs,
-    #[command(flatten)]
-    target: TargetArgs,
+    inputs: InputArgs,
     /// Directory of a Kafka 3.9 distribution: go through the whole migration with it
     #[arg(long, value_name = "DIR")]
     kafka: Option<PathBuf>,
     /// Keep all files of the rehearsal in this new directory [default: delete them]
     #[arg(long, value_name = "DIR", requires = "kafka")]
     keep: Option<PathBuf>,
+    /// Planned controllers as ID@HOST:PORT, separated by commas; only their ids are used [default: those of the files,
+    /// or three]
+    #[arg(long, value_name = "VOTERS", value_delimiter = ',', requires = "kafka")]
+    voters: Vec<Voter>,
+    /// Do not use a network namespace, so that other programs on this machine can connect to the nodes
+    #[arg(long, requires = "kafka")]
+    no_namespace: bool,
     /// Name of the local cluster; an earlier one with this name is replaced
     #[arg(long, value_name = "NAME", default_value = "rehearsal", conflicts_with = "kafka")]
     name: String,
@@ -68,6 +78,11 @@ impl From<Error> for CliError {
         match error {
             Error::NoDistribution(_) => Self::usage(message)
                 .hint("use the directory of an unpacked Kafka 3.9, which contains bin and libs"),
+            Error::NotEmpty(_) => {
+                Self::usage(message).hint("specify a new directory: existing files are never overwritten")
+            }
+            Error::NoBroker | Error::Files(_) => Self::failed(message)
+                .hint("specify the files that the brokers run with now with --properties FILES"),
             Error::Port { source, .. } => Self::failed(message)
                 .caused_by(source)
                 .hint("specify the first of some free ports with --port"),

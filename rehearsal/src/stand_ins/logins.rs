@@ -1,0 +1,161 @@
+//! SASL of the stand-ins. PLAIN and SCRAM logins stay, with only their users and passwords. Logins that are not available
+//! or that need another service, such as Kerberos or an OAuth server, are replaced by a generated one.
+
+use std::collections::BTreeSet;
+
+use kr_client::options::jaas;
+use kr_migrate::source::properties::{has_placeholder, keys, listener_prefix};
+
+use super::node::{Layer, Node, USER};
+
+const JAAS: &str = "sasl.jaas.config";
+const ENABLED: &str = "sasl.enabled.mechanisms";
+const INTER_BROKER: &str = "sasl.mechanism.inter.broker.protocol";
+const CONTROLLER: &str = "sasl.mechanism.controller.protocol";
+/// Mechanisms that need no other service.
+const LOCAL: [&str; 3] = ["PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512"];
+const PLAIN_MODULE: &str = "org.apache.kafka.common.security.plain.PlainLoginModule";
+const SCRAM_MODULE: &str = "org.apache.kafka.common.security.scram.ScramLoginModule";
+
+/// Returns the PLAIN login of the generated user, which also accepts that user.
+pub(super) fn plain_login(password: &str) -> String {
+    format!("{PLAIN_MODULE} required username=\"{USER}\" password=\"{password}\" user_{USER}=\"{password}\";")
+}
+
+/// Adapts the logins of all nodes, and returns true if a SCRAM login was generated. Nodes log in to each other, so a
+/// login that one node cannot keep is replaced on all of them. `replace_all` replaces even the usable ones.
+pub(super) fn adapt(nodes: &mut [Node], password: &str, replace_all: bool) -> bool {
+    let mut replaced = BTreeSet::new();
+    for node in nodes.iter_mut() {
+        replaced.extend(use_local_mechanisms(node));
+        for key in required_logins(node) {
+            if node.dynamic.get(&key).is_none() {
+                node.file.values.entry(key).or_default();
+            }
+        }
+        for layer in node.layers() {
+            let unusable = |key: &str| replace_all || layer.get(key).and_then(reduced).is_none();
+            replaced.extend(layer.keys(|key| key.ends_with(JAAS) && unusable(key)));
+            // Without its callback handler, a login does not know the users.
+            let handlers = layer.changes.keys().filter_map(|key| key.strip_suffix(".callback.handler.class"));
+            replaced
+                .extend(handlers.filter_map(|key| Some(format!("{}{JAAS}", key.rsplit_once("sasl.")?.0))));
+        }
+    }
+    let mut has_scram = false;
+    for layer in nodes.iter_mut().flat_map(Node::layers) {
+        for key in layer.keys(|key| replaced.contains(key)) {
+            let login = match mechanism_of(&key).as_deref() {
+                Some("PLAIN") => plain_login(password),
+                Some(mechanism) if LOCAL.contains(&mechanism) => {
+                    has_scram = true;
+                    format!("{SCRAM_MODULE} required username=\"{USER}\" password=\"{password}\";")
+                }
+                _ => continue,
+            };
+            let change = format!(
+                "generated for user {USER}: the login is not available here, or needs another service"
+            );
+            layer.set(&key, &login, &change);
+        }
+        reduce(layer);
+    }
+    has_scram
+}
+
+/// Removes all options except users and passwords from the logins of a layer, and all logins of other kinds.
+pub(super) fn reduce(layer: &mut Layer) {
+    for key in layer.keys(|key| key.ends_with(JAAS)) {
+        match layer.get(&key).and_then(reduced) {
+            Some((login, true)) => drop(layer.values.insert(key, login)),
+            Some((login, false)) => layer.set(&key, &login, "only users and passwords are kept"),
+            None => layer.remove(&key, "the login is not available here, or needs another service"),
+        }
+    }
+}
+
+/// Returns a PLAIN or SCRAM login with only its users and passwords, and true if it had no other options.
+fn reduced(login: &str) -> Option<(String, bool)> {
+    let entry = jaas::parse(login).ok().filter(|_| !has_placeholder(login))?;
+    let module = [PLAIN_MODULE, SCRAM_MODULE]
+        .into_iter()
+        .find(|class| class.rsplit('.').next() == Some(&entry.module))?;
+    let is_kept =
+        |name: &str| ["username", "password", "tokenauth"].contains(&name) || name.starts_with("user_");
+    let quoted = |text: &str| format!("\"{}\"", text.replace('\\', "\\\\").replace('"', "\\\""));
+    let option = |(name, value): &(String, String)| {
+        let is_word = name.chars().all(|c| c.is_alphanumeric() || "_-.$".contains(c));
+        format!(" {}={}", if is_word { name.clone() } else { quoted(name) }, quoted(value))
+    };
+    let options: String = entry.options.iter().filter(|(name, _)| is_kept(name)).map(option).collect();
+    Some((format!("{module} required{options};"), entry.options.iter().all(|(name, _)| is_kept(name))))
+}
+
+/// Returns the mechanism in a key such as `listener.name.internal.plain.sasl.jaas.config`.
+fn mechanism_of(key: &str) -> Option<String> {
+    let (_, rest) = keys::split_listener(key)?;
+    Some(rest.strip_suffix(JAAS)?.strip_suffix('.')?.to_uppercase())
+}
+
+fn login_key(listener: &str, mechanism: &str) -> String {
+    format!("{}{}.{JAAS}", listener_prefix(listener), mechanism.to_lowercase())
+}
+
+/// Returns the names of the listeners of a node that use SASL.
+fn sasl_listeners(node: &Node) -> Vec<String> {
+    let settings = node.effective();
+    let names = settings.bound_listeners().into_iter().map(|listener| listener.name);
+    let is_sasl = |name: &&str| settings.protocol(name).is_some_and(|protocol| protocol.starts_with("SASL_"));
+    names.filter(is_sasl).map(str::to_owned).collect()
+}
+
+/// Returns the keys of the logins that a node needs. Those that it lacks are in a JAAS file on its machine.
+fn required_logins(node: &Node) -> Vec<String> {
+    let settings = node.effective();
+    let of_listener = |name: &String| -> Vec<String> {
+        let mechanisms =
+            settings.listener_setting(name, ENABLED).unwrap_or_default().split(',').map(str::trim);
+        mechanisms
+            .filter(|mechanism| !mechanism.is_empty())
+            .map(|mechanism| login_key(name, mechanism))
+            .collect()
+    };
+    sasl_listeners(node).iter().flat_map(of_listener).collect()
+}
+
+/// Replaces other mechanisms by PLAIN. Returns the keys of the logins that the node now uses to connect to others.
+fn use_local_mechanisms(node: &mut Node) -> Vec<String> {
+    let (listeners, settings) = (sasl_listeners(node), node.effective());
+    let between = settings.inter_broker_listener();
+    let controller = settings.list("controller.listener.names").first().copied();
+    let uses_sasl = |name: &str| listeners.iter().any(|listener| listener.eq_ignore_ascii_case(name));
+    // Kafka's default is Kerberos.
+    let defaults = [
+        (ENABLED, listeners.iter().any(|name| settings.listener_setting(name, ENABLED).is_none())),
+        (INTER_BROKER, uses_sasl(between)),
+        (CONTROLLER, controller.is_some_and(uses_sasl)),
+    ];
+    for (key, _) in defaults.into_iter().filter(|(key, is_used)| *is_used && settings.get(key).is_none()) {
+        node.file.values.insert(key.to_owned(), "GSSAPI".to_owned());
+    }
+    for layer in node.layers() {
+        for key in layer.keys(|key| [ENABLED, INTER_BROKER, CONTROLLER].contains(&keys::base_name(key))) {
+            let given =
+                layer.get(&key).unwrap_or_default().split(',').map(str::trim).filter(|name| !name.is_empty());
+            if given.clone().all(|name| LOCAL.contains(&name)) {
+                continue;
+            }
+            let local: BTreeSet<&str> =
+                given.map(|name| if LOCAL.contains(&name) { name } else { "PLAIN" }).collect();
+            let local = Vec::from_iter(local).join(",");
+            layer.set(&key, &local, "PLAIN replaces the mechanisms that need another service");
+        }
+    }
+    let is_replaced =
+        |key: &str| node.file.changes.contains_key(key) || node.dynamic.changes.contains_key(key);
+    let outgoing = [(INTER_BROKER, Some(between)), (CONTROLLER, controller)].into_iter();
+    outgoing
+        .filter(|(key, _)| is_replaced(key))
+        .filter_map(|(_, name)| Some(login_key(name?, "PLAIN")))
+        .collect()
+}

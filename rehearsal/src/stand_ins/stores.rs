@@ -1,0 +1,266 @@
+//! Keystores and truststores of the stand-ins. A store stays if it can be opened here with the node's passwords.
+//! Otherwise a generated one of the same format replaces it, and then all truststores also accept the generated key.
+
+use std::collections::BTreeSet;
+
+use kr_client::Options;
+use kr_client::connection::{authorities, identity};
+use kr_migrate::source::properties::{has_placeholder, keys};
+
+use super::certificates::Certificates;
+use super::node::{Layer, Node, USER};
+use crate::error::Error;
+
+const KEY_PASSWORD: &str = "ssl.key.password";
+const HOST_CHECK: &str = "ssl.endpoint.identification.algorithm";
+const MAPPING_RULES: &str = "ssl.principal.mapping.rules";
+
+/// Settings of one kind of store.
+#[derive(PartialEq, Eq)]
+struct StoreKeys {
+    location: &'static str,
+    password: &'static str,
+    format: &'static str,
+    /// Settings that contain the store itself, as PEM.
+    inline: &'static [&'static str],
+}
+
+const KEYSTORE: StoreKeys = StoreKeys {
+    location: "ssl.keystore.location",
+    password: "ssl.keystore.password",
+    format: "ssl.keystore.type",
+    inline: &["ssl.keystore.key", "ssl.keystore.certificate.chain"],
+};
+const TRUSTSTORE: StoreKeys = StoreKeys {
+    location: "ssl.truststore.location",
+    password: "ssl.truststore.password",
+    format: "ssl.truststore.type",
+    inline: &["ssl.truststore.certificates"],
+};
+
+/// A store in the settings of a node.
+struct Store {
+    keys: &'static StoreKeys,
+    /// Index of the node.
+    node: usize,
+    is_dynamic: bool,
+    /// Prefix of a listener; empty for all listeners.
+    prefix: String,
+}
+
+/// A generated file: its path in the directory of the rehearsal, and its content.
+pub(crate) type GeneratedFile = (String, Vec<u8>);
+
+/// Adapts the stores of all nodes and returns the generated files. `replace_all` replaces even usable keystores.
+pub(super) fn adapt(
+    nodes: &mut [Node],
+    home: &str,
+    password: &str,
+    replace_all: bool,
+) -> Result<Vec<GeneratedFile>, Error> {
+    let stores = find_stores(nodes);
+    let contents: Vec<Option<Vec<Vec<u8>>>> = stores
+        .iter()
+        .map(|store| store.read(nodes).filter(|_| !(replace_all && store.is_keystore())))
+        .collect();
+    let keystores = || stores.iter().zip(&contents).filter(|(store, _)| store.is_keystore());
+    if keystores().any(|(_, content)| content.is_some()) {
+        nodes.iter_mut().for_each(skip_host_check);
+    }
+    if keystores().any(|(_, content)| content.is_none()) {
+        nodes.iter_mut().for_each(accept_generated_key);
+    }
+    let mut files = Vec::new();
+    if contents.iter().any(Option::is_none) {
+        let trusted: BTreeSet<&Vec<u8>> = contents.iter().flatten().flatten().collect();
+        let certificates = Certificates::generate(trusted.into_iter().cloned().collect())?;
+        let truststores = all_truststores(nodes);
+        let missing = keystores().filter(|(_, content)| content.is_none()).map(|(store, _)| store);
+        for (index, store) in missing.chain(&truststores).enumerate() {
+            let path =
+                format!("stores/{}-{index}", if store.is_keystore() { "keystore" } else { "truststore" });
+            let content = store.replace(nodes, &certificates, &format!("{home}/{path}"), password)?;
+            files.extend(content.map(|content| (path, content)));
+        }
+    }
+    nodes.iter_mut().flat_map(Node::layers).for_each(make_paths_absolute);
+    Ok(files)
+}
+
+/// Returns the stores that the nodes configure: those of the files before the dynamic ones.
+fn find_stores(nodes: &[Node]) -> Vec<Store> {
+    let mut stores = Vec::new();
+    for (index, node) in nodes.iter().enumerate() {
+        for (layer, is_dynamic) in [(&node.file, false), (&node.dynamic, true)] {
+            for keys in [&KEYSTORE, &TRUSTSTORE] {
+                let names = [keys.location, keys.password].into_iter().chain(keys.inline.iter().copied());
+                let prefix =
+                    |key: &String| names.clone().find_map(|name| key.strip_suffix(name)).map(str::to_owned);
+                let prefixes: BTreeSet<String> = layer.values.keys().filter_map(prefix).collect();
+                // Kafka ignores dynamic stores without a listener.
+                let used = prefixes.into_iter().filter(|prefix| !is_dynamic || !prefix.is_empty());
+                stores.extend(used.map(|prefix| Store { keys, node: index, is_dynamic, prefix }));
+            }
+        }
+    }
+    stores.retain(|store| store.get(nodes, store.keys.location).is_some() || store.is_inline(nodes));
+    stores
+}
+
+/// Returns the configured truststores, and one for each node that would use the authorities of Java.
+fn all_truststores(nodes: &[Node]) -> Vec<Store> {
+    let mut stores = find_stores(nodes);
+    stores.retain(|store| !store.is_keystore());
+    for node in 0..nodes.len() {
+        let has_default =
+            stores.iter().any(|store| store.node == node && !store.is_dynamic && store.prefix.is_empty());
+        // A location for all listeners would conflict with the inline certificates of one.
+        let has_inline = stores.iter().any(|store| store.node == node && store.is_inline(nodes));
+        if !has_default && !has_inline {
+            stores.insert(0, Store { keys: &TRUSTSTORE, node, is_dynamic: false, prefix: String::new() });
+        }
+    }
+    stores
+}
+
+impl Store {
+    fn is_keystore(&self) -> bool {
+        *self.keys == KEYSTORE
+    }
+
+    fn is_inline(&self, nodes: &[Node]) -> bool {
+        self.get(nodes, self.keys.inline[0]).is_some()
+    }
+
+    /// Returns the value of a setting for this store: the dynamic one, that of the listener, or that of the node.
+    fn get<'a>(&self, nodes: &'a [Node], name: &str) -> Option<&'a str> {
+        let (node, own) = (&nodes[self.node], format!("{}{name}", self.prefix));
+        let dynamic = node.dynamic.get(&own).filter(|_| self.is_dynamic);
+        dynamic
+            .or_else(|| node.file.get(&own))
+            .or_else(|| node.file.get(name))
+            .filter(|value| !value.is_empty())
+    }
+
+    fn layer<'a>(&self, nodes: &'a mut [Node]) -> &'a mut Layer {
+        let node = &mut nodes[self.node];
+        if self.is_dynamic { &mut node.dynamic } else { &mut node.file }
+    }
+
+    /// Opens the store and returns its certificates in DER; `None` if that is not possible on this machine.
+    fn read(&self, nodes: &[Node]) -> Option<Vec<Vec<u8>>> {
+        let mut options = Options::default();
+        for name in [self.keys.location, self.keys.password, KEY_PASSWORD].iter().chain(self.keys.inline) {
+            match self.get(nodes, name) {
+                Some(value) if has_placeholder(value) => return None,
+                Some(value) => options.set_property(name, value).ok()?,
+                None => {}
+            }
+        }
+        let tls = options.security.tls();
+        let certificates = if self.is_keystore() {
+            identity(tls).ok()??.chain
+        } else {
+            authorities(tls.trust.as_ref()?, tls.trust_password.as_ref()).ok()?
+        };
+        Some(certificates.iter().map(|der| der.to_vec()).collect())
+    }
+
+    /// Changes the settings to a generated store at `path`, and returns its content unless it is inline. The store gets
+    /// the password that is configured, because other listeners may share that setting.
+    fn replace(
+        &self,
+        nodes: &mut [Node],
+        certificates: &Certificates,
+        path: &str,
+        generated_password: &str,
+    ) -> Result<Option<Vec<u8>>, Error> {
+        let (change, texts) = if self.is_keystore() {
+            (
+                "generated: the keystore cannot be used here",
+                vec![certificates.key_pem(), certificates.chain_pem()],
+            )
+        } else {
+            (
+                "generated: it accepts the available certificates and the generated one",
+                vec![certificates.trusted_pem()],
+            )
+        };
+        let is_inline = self.is_inline(nodes);
+        let format = self.get(nodes, self.keys.format).unwrap_or("JKS").to_uppercase();
+        let password = self.get(nodes, self.keys.password).unwrap_or(generated_password).to_owned();
+        let has_key_password = self.is_keystore() && self.get(nodes, KEY_PASSWORD).is_some();
+        let key = |name: &str| format!("{}{name}", self.prefix);
+        if has_key_password && (is_inline || format == "PEM") {
+            let node = &mut nodes[self.node];
+            let name = if node.effective().get(&key(KEY_PASSWORD)).is_some() {
+                key(KEY_PASSWORD)
+            } else {
+                KEY_PASSWORD.to_owned()
+            };
+            node.layers()
+                .into_iter()
+                .for_each(|layer| layer.remove(&name, "the generated key is not encrypted"));
+        }
+        let layer = self.layer(nodes);
+        if is_inline {
+            self.keys.inline.iter().zip(&texts).for_each(|(name, text)| layer.set(&key(name), text, change));
+            return Ok(None);
+        }
+        layer.set(&key(self.keys.location), path, change);
+        if format == "PEM" {
+            return Ok(Some(texts.concat().into_bytes()));
+        }
+        if !["JKS", "PKCS12"].contains(&format.as_str()) {
+            layer.set(&key(self.keys.format), "PKCS12", "type of the generated store");
+        }
+        if password == generated_password {
+            layer.set(&key(self.keys.password), &password, "password of the generated store");
+        }
+        if has_key_password {
+            layer.set(&key(KEY_PASSWORD), &password, "password of the generated store");
+        }
+        let content = if self.is_keystore() {
+            certificates.keystore(&password)
+        } else {
+            certificates.truststore(&password)
+        };
+        content.map(Some)
+    }
+}
+
+/// Disables the check of host names, because the certificates of the cluster are not valid for this machine.
+fn skip_host_check(node: &mut Node) {
+    const CHANGE: &str = "disabled: the certificates name the hosts of the cluster";
+    node.file.set(HOST_CHECK, "", CHANGE);
+    for layer in node.layers() {
+        layer
+            .keys(|key| keys::base_name(key) == HOST_CHECK)
+            .iter()
+            .for_each(|key| layer.set(key, "", CHANGE));
+    }
+}
+
+/// Lets the generated key work with the cipher suites, mapping rules and ACLs of a node.
+fn accept_generated_key(node: &mut Node) {
+    node.add_super_user(&format!("User:CN={USER}"));
+    for layer in node.layers() {
+        for key in layer.keys(|key| keys::base_name(key) == "ssl.cipher.suites") {
+            layer.remove(&key, "the generated key may need other cipher suites");
+        }
+        for key in layer.keys(|key| keys::base_name(key) == MAPPING_RULES) {
+            let rules = format!("RULE:^CN={USER}$/{USER}/,{}", layer.get(&key).unwrap_or_default());
+            layer.set(&key, &rules, "also maps the generated certificate");
+        }
+    }
+}
+
+/// Makes the paths of stores independent of the current directory, which the nodes do not share.
+fn make_paths_absolute(layer: &mut Layer) {
+    let locations = layer.values.iter_mut().filter(|(key, _)| key.ends_with("store.location"));
+    for (_, location) in locations {
+        if let Ok(path) = std::path::absolute(location.trim()) {
+            *location = path.display().to_string();
+        }
+    }
+}
