@@ -61,6 +61,10 @@ fn brokers_of_a_compose_file_get_env_files_that_pass_the_check() {
         assert!(kraft.lines().any(|found| found == line), "{line} in {kraft}");
     }
     assert!(!kraft.contains("ZOOKEEPER") && !kraft.contains("BROKER_ID"), "{kraft}");
+    let controller =
+        fs::read_to_string(format!("{out}/B-controllers/controller-3001.env")).expect("it was written");
+    assert!(controller.contains("KAFKA_LISTENERS=CONTROLLER://controller-3001:9093\n"), "{controller}");
+    assert!(!controller.contains("ADVERTISED"), "{controller}");
     for phases in [["B-controllers", "C-brokers"], ["G-final", "F-dual-write"]] {
         let [controllers, brokers] = phases.map(|phase| format!("{out}/{phase}/*.env"));
         let ran = check(&[&controllers, &brokers]);

@@ -178,6 +178,8 @@ fn advertised(facts: &Facts<'_>) -> Vec<Symptom> {
         Some(value) if is_old => {
             Some(Symptom::of(&node.name, format!("{key}={value}, which 3.8 and older reject")).at(Blocker))
         }
+        // Container images reject the setting on a controller.
+        None if node.variables().is_some() && node.address().is_some() => None,
         None if !is_old => Some(Symptom::of(&node.name, format!("no {key}"))),
         Some(value) if !node.listeners(key).iter().all(|listener| listener.is_one_address()) => {
             Some(Symptom::of(&node.name, format!("{key}={value} contains no address")))

@@ -121,9 +121,19 @@ fn listen(draft: &mut Draft, broker: &Properties, voter: &Voter, cluster: &Clust
     }
     // Bind like the broker: to one address or to all interfaces.
     let is_bound = broker.listeners("listeners").iter().any(|listener| listener.is_one_address());
-    let host = if is_bound { voter.host.as_str() } else { "" };
+    let is_container = broker.variables().is_some();
+    let host = if is_bound || is_container { voter.host.as_str() } else { "" };
     let own = format!("{name}://{host}:{}", voter.port);
     draft.set("listeners", &own, "a controller has only the controller listener");
+    if is_container {
+        // Images convert these variables only for nodes that advertise a TLS listener.
+        if broker.get("ssl.keystore.filename").is_some() {
+            draft.require(
+                "the locations and passwords of the stores, instead of KAFKA_SSL_*_FILENAME".to_owned(),
+            );
+        }
+        return draft.remove("advertised.listeners", "container images reject it on a controller");
+    }
     let advertised = format!("{name}://{}:{}", voter.host, voter.port);
     draft.set("advertised.listeners", &advertised, "address for other nodes; 3.8 and older reject this key");
 }
