@@ -106,7 +106,7 @@ pub(super) struct ConfiguredNode<'a> {
 
 impl ConfiguredNode<'_> {
     /// Returns the settings that the node has after its start, in the mode of its file.
-    fn running(&self) -> &Properties {
+    pub(super) fn running(&self) -> &Properties {
         if self.file.is_kraft() { &self.kraft.running } else { &self.zookeeper.running }
     }
 

@@ -5,6 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use super::effective::configured_nodes;
 use super::{Check, Facts, Input, Severity, Step, Symptom, some};
 use crate::config::{ACL_AUTHORIZER, FLAG};
 use crate::source::kafka::KafkaNode;
@@ -444,7 +445,8 @@ fn defaults(facts: &Facts<'_>) -> Vec<Symptom> {
         "leader.imbalance.check.interval.seconds",
         "delete.topic.enable",
     ];
-    keys.into_iter().filter_map(|key| differing(facts.properties, key)).collect()
+    let nodes = configured_nodes(facts);
+    keys.into_iter().filter_map(|key| differing(nodes.iter().map(|node| node.running()), key)).collect()
 }
 
 fn plugins(facts: &Facts<'_>) -> Vec<Symptom> {
