@@ -4,12 +4,14 @@
 
 use std::collections::BTreeMap;
 use std::fs;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use kr_client::options::Secret;
-use kr_migrate::checks::{Facts, Step, Verdict};
+use kr_migrate::checks::{Facts, Severity, Step, Verdict};
+use kr_migrate::config::{self, ConfigOptions};
 use kr_migrate::convert::Settings;
 use kr_migrate::model::Model;
+use kr_migrate::secrets::Mask;
 use kr_migrate::source::properties::Properties;
 use kr_migrate::tree::{Acl, Stat, Tree};
 use serde::Deserialize;
@@ -31,6 +33,16 @@ struct Case {
     /// Error that Kafka reported.
     #[serde(default)]
     detail: String,
+    /// Values of the placeholders that can be resolved outside the nodes.
+    #[serde(default)]
+    placeholders: BTreeMap<String, String>,
+    /// True if the verdict depends on the content of a keystore, so that an error is enough.
+    #[serde(default)]
+    needs_stores: bool,
+    /// Value of `--voters`.
+    voters: Option<String>,
+    /// Verdict on the files that `kr migrate config` generates from those of the brokers.
+    generated: Option<KafkaVerdict>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Deserialize)]
@@ -38,6 +50,8 @@ struct Case {
 enum KafkaVerdict {
     Takes,
     Stumbles,
+    /// `kr migrate config` wrote no files that Kafka could judge.
+    Refused,
 }
 
 fn tree(base: &Case, case: &Case) -> Tree {
@@ -64,31 +78,47 @@ fn tree(base: &Case, case: &Case) -> Tree {
 
 fn files(base: &Case, case: &Case) -> Vec<Properties> {
     let files: BTreeMap<_, _> = base.files.iter().chain(&case.files).collect();
-    files
-        .into_iter()
-        .filter_map(|(name, text)| Some(Properties::parse(name, text.as_ref()?.as_bytes())))
-        .collect()
+    let parse = |(name, text): (&String, &Option<String>)| {
+        let mut file = Properties::parse(name, text.as_ref()?.as_bytes());
+        file.resolve(|value| base.placeholders.get(value).cloned());
+        Some(file)
+    };
+    files.into_iter().filter_map(parse).collect()
 }
 
-fn blockers(base: &Case, case: &Case) -> Vec<String> {
-    let (tree, files) = (tree(base, case), files(base, case));
+/// Returns the unchanged cluster and its mutations.
+fn read(path: &Path) -> (Case, Vec<Case>) {
+    let text = fs::read_to_string(path).expect("a text file");
+    let mut cases = text.lines().map(|line| serde_json::from_str::<Case>(line).expect("a case"));
+    (cases.next().expect("the first line is the unchanged cluster"), cases.collect())
+}
+
+fn directory() -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("testdata/mutations")
+}
+
+fn findings(base: &Case, case: &Case, files: &[Properties], severity: Severity) -> Vec<String> {
+    let tree = tree(base, case);
     let model = Model::read(&tree);
     let password_secret = case.secret.as_deref().or(base.secret.as_deref()).map(Secret::new);
     let settings = Settings { password_secret, ..Settings::default() };
-    let facts = Facts { zookeeper: Some((&tree, &model)), properties: &files, ..Facts::new(&settings, 0) };
-    Verdict::of(&facts).blockers(Step::Later).map(ToString::to_string).collect()
+    let facts = Facts { zookeeper: Some((&tree, &model)), properties: files, ..Facts::new(&settings, 0) };
+    Verdict::of(&facts).at_least(severity, Step::Later).map(ToString::to_string).collect()
 }
 
 #[test]
 fn checks_find_a_blocker_exactly_if_kafka_stumbles() {
-    let directory = Path::new(env!("CARGO_MANIFEST_DIR")).join("testdata/mutations");
     let (mut wrong, mut judged) = (Vec::new(), 0);
-    for file in fs::read_dir(directory).expect("the directory exists") {
-        let text = fs::read_to_string(file.expect("an entry").path()).expect("a text file");
-        let mut cases = text.lines().map(|line| serde_json::from_str::<Case>(line).expect("a case"));
-        let base = cases.next().expect("the first line is the unchanged cluster");
+    for file in fs::read_dir(directory()).expect("the directory exists") {
+        let (base, cases) = read(&file.expect("an entry").path());
         for case in cases {
-            let (found, kafka) = (blockers(&base, &case), case.kafka.expect("Kafka has judged the case"));
+            let severity = if case.needs_stores { Severity::Error } else { Severity::Blocker };
+            let mut found = findings(&base, &case, &files(&base, &case), severity);
+            if case.needs_stores {
+                let unchanged = findings(&base, &base, &files(&base, &base), severity);
+                found.retain(|finding| !unchanged.contains(finding));
+            }
+            let kafka = case.kafka.expect("Kafka has judged the case");
             if found.is_empty() != (kafka == KafkaVerdict::Takes) {
                 wrong.push(format!(
                     "{}: Kafka {kafka:?} ({}), but the blockers are {found:?}",
@@ -99,5 +129,35 @@ fn checks_find_a_blocker_exactly_if_kafka_stumbles() {
         }
     }
     assert!(judged >= 100, "only {judged} cases");
+    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
+}
+
+#[test]
+fn generated_files_have_a_blocker_exactly_if_kafka_stumbles_with_them() {
+    let (base, cases) = read(&directory().join("configs.jsonl"));
+    let voter = base.voters.as_deref().and_then(|voter| voter.parse::<config::Voter>().ok());
+    let mut wrong = Vec::new();
+    for case in &cases {
+        let model = Model::read(&tree(&base, case));
+        let controllers = Vec::from_iter(voter.clone());
+        let version = "3.9".to_owned();
+        let options = ConfigOptions { controllers, version, model: Some(&model), ..ConfigOptions::default() };
+        let mut brokers = files(&base, case);
+        brokers.retain(Properties::is_broker);
+        let generated = config::files(&brokers, &options, &Mask::default());
+        let found = generated.map(|files| findings(&base, case, &files.migrating(), Severity::Blocker));
+        let verdict = match &found {
+            Ok(blockers) if blockers.is_empty() => KafkaVerdict::Takes,
+            Ok(_) => KafkaVerdict::Stumbles,
+            Err(_) => KafkaVerdict::Refused,
+        };
+        if Some(verdict) != case.generated {
+            wrong.push(format!(
+                "{}: recorded {:?}, but the blockers are {found:?}",
+                case.name, case.generated
+            ));
+        }
+    }
+    assert!(cases.len() >= 70, "only {} cases", cases.len());
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
 }
