@@ -3,5 +3,7 @@
 //! The crate is pure: it has no I/O, no clock and no source of randomness.
 
 pub mod acl;
+pub mod jaas;
 pub mod quota;
+pub mod scram;
 mod wire_enum;

@@ -103,7 +103,7 @@ pub fn is_literal(key: &str, value: &str) -> bool {
     }
     // A login module may contain no secrets, or only references. An invalid one is treated as a secret.
     jaas::parse(value).map_or(true, |entry| {
-        let is_secret = |name: &str, value: &str| jaas::JaasEntry::is_secret(name) || redact(value) != value;
+        let is_secret = |name: &str, value: &str| jaas::is_secret(name) || redact(value) != value;
         // Comments may contain earlier passwords.
         let has_comment = value.contains("/*") || value.contains(" //") || value.contains(";//");
         has_comment || entry.options.iter().any(|(name, value)| is_secret(name, value) && !is_indirect(value))
@@ -139,7 +139,7 @@ impl SecretResolver<'_> {
         let Ok(entry) = jaas::parse(value) else { return Ok(value.to_owned()) };
         let mut options = Vec::with_capacity(entry.options.len());
         for (name, value) in &entry.options {
-            let reference = jaas::JaasEntry::is_secret(name).then(|| SecretReference::parse(value)).flatten();
+            let reference = jaas::is_secret(name).then(|| SecretReference::parse(value)).flatten();
             let value = match reference {
                 Some(reference) => self.get(&reference, &format!("{key} {name}"), beside)?,
                 None => value.clone(),

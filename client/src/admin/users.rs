@@ -10,9 +10,9 @@ use kafka_protocol::messages::alter_user_scram_credentials_request::{
 };
 use kafka_protocol::messages::describe_user_scram_credentials_request::UserName;
 use kafka_protocol::messages::{AlterUserScramCredentialsRequest, DescribeUserScramCredentialsRequest};
+use kr_security::scram::Hash;
 use kr_security::wire_enum;
 use kr_wire::error_code::ErrorCode;
-use ring::pbkdf2;
 
 use super::{check_code, fail_if_temporary, wire_text};
 use crate::Client;
@@ -34,14 +34,12 @@ impl ScramMechanism {
     /// Salts a password according to RFC 5802: PBKDF2 with HMAC and the hash function of the mechanism. Returns `None`
     /// for an unknown mechanism.
     pub fn salted(self, password: &str, salt: &[u8], iterations: NonZeroU32) -> Option<Vec<u8>> {
-        let (algorithm, size) = match self {
-            Self::Sha256 => (pbkdf2::PBKDF2_HMAC_SHA256, 32),
-            Self::Sha512 => (pbkdf2::PBKDF2_HMAC_SHA512, 64),
+        let hash = match self {
+            Self::Sha256 => Hash::Sha256,
+            Self::Sha512 => Hash::Sha512,
             Self::Other(_) => return None,
         };
-        let mut salted = vec![0; size];
-        pbkdf2::derive(algorithm, iterations, salt, password.as_bytes(), &mut salted);
-        Some(salted)
+        Some(hash.salted_password(password, salt, iterations))
     }
 }
 

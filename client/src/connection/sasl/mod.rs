@@ -13,8 +13,9 @@ use super::failure::SecurityError;
 use super::prepared::PrepareError;
 use crate::options::Secret;
 use crate::options::security::SaslOptions;
+use kr_security::scram::Hash;
 use oauth::TokenSource;
-use scram::{Hash, Scram};
+use scram::Scram;
 
 /// Supported mechanisms, for error messages.
 pub const BUILT_IN: &str = "PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 and OAUTHBEARER";

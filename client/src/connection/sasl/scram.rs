@@ -12,13 +12,10 @@ use std::num::NonZeroU32;
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
-use ring::{digest, hmac, pbkdf2};
+use kr_security::scram::{Hash, MIN_ITERATIONS, is_same_secret};
 
 use super::{ClientMessage, Credentials};
 use crate::connection::failure::SecurityError;
-
-/// Minimum number of iterations, as in RFC 7677 and Kafka. With fewer, an attacker could guess the password.
-const MIN_ITERATIONS: u32 = 4096;
 
 /// Maximum number of iterations. More would take seconds. Kafka itself allows 16,384.
 const MAX_ITERATIONS: u32 = 1_000_000;
@@ -29,46 +26,6 @@ const MAX_MESSAGE_BYTES: usize = 16 * 1024;
 /// Header for "no channel binding", plain and as base64.
 const GS2_HEADER: &str = "n,,";
 const GS2_HEADER_BASE64: &str = "biws";
-
-/// Hash function.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Hash {
-    /// SHA-256.
-    Sha256,
-    /// SHA-512.
-    Sha512,
-}
-
-impl Hash {
-    /// Returns the mechanism that uses the hash function.
-    pub fn mechanism(self) -> &'static str {
-        match self {
-            Self::Sha256 => "SCRAM-SHA-256",
-            Self::Sha512 => "SCRAM-SHA-512",
-        }
-    }
-
-    fn hmac(self) -> hmac::Algorithm {
-        match self {
-            Self::Sha256 => hmac::HMAC_SHA256,
-            Self::Sha512 => hmac::HMAC_SHA512,
-        }
-    }
-
-    fn pbkdf2(self) -> pbkdf2::Algorithm {
-        match self {
-            Self::Sha256 => pbkdf2::PBKDF2_HMAC_SHA256,
-            Self::Sha512 => pbkdf2::PBKDF2_HMAC_SHA512,
-        }
-    }
-
-    fn digest(self) -> &'static digest::Algorithm {
-        match self {
-            Self::Sha256 => &digest::SHA256,
-            Self::Sha512 => &digest::SHA512,
-        }
-    }
-}
 
 /// State of an authentication.
 pub struct Scram {
@@ -81,7 +38,7 @@ pub struct Scram {
 enum State {
     Begin,
     First { client_first_bare: String },
-    Final { server_key: hmac::Key, auth_message: String },
+    Final { server_key: Vec<u8>, auth_message: String },
     Done,
 }
 
@@ -127,16 +84,9 @@ impl Scram {
             return Err(self.broken("the broker's nonce does not start with ours"));
         }
         let salted = self.salted_password(&challenge).await?;
-        let algorithm = self.hash.hmac();
-        let salted = hmac::Key::new(algorithm, &salted);
-        let client_key = hmac::sign(&salted, b"Client Key");
-        let stored_key = digest::digest(self.hash.digest(), client_key.as_ref());
         let without_proof = format!("c={GS2_HEADER_BASE64},r={}", challenge.nonce);
         let auth_message = format!("{client_first_bare},{server_first},{without_proof}");
-        let signature = hmac::sign(&hmac::Key::new(algorithm, stored_key.as_ref()), auth_message.as_bytes());
-        let proof: Vec<u8> =
-            client_key.as_ref().iter().zip(signature.as_ref()).map(|(key, mask)| key ^ mask).collect();
-        let server_key = hmac::Key::new(algorithm, hmac::sign(&salted, b"Server Key").as_ref());
+        let (proof, server_key) = (self.hash.proof(&salted, &auth_message), self.hash.server_key(&salted));
         self.state = State::Final { server_key, auth_message };
         Ok(ClientMessage::Send(format!("{without_proof},p={}", STANDARD.encode(proof)).into_bytes()))
     }
@@ -146,17 +96,13 @@ impl Scram {
     async fn salted_password(&self, challenge: &Challenge) -> Result<Vec<u8>, SecurityError> {
         let (hash, password) = (self.hash, self.credentials.password.clone());
         let (salt, iterations) = (challenge.salt.clone(), challenge.iterations);
-        let derive = move || {
-            let mut salted = vec![0; hash.digest().output_len()];
-            pbkdf2::derive(hash.pbkdf2(), iterations, &salt, password.expose().as_bytes(), &mut salted);
-            salted
-        };
+        let derive = move || hash.salted_password(password.expose(), &salt, iterations);
         tokio::task::spawn_blocking(derive).await.map_err(|_| self.broken("the connection is closing"))
     }
 
     fn verify(
         &self,
-        server_key: &hmac::Key,
+        server_key: &[u8],
         auth_message: &str,
         server_final: &str,
     ) -> Result<ClientMessage, SecurityError> {
@@ -167,9 +113,9 @@ impl Scram {
         let signature = server_final.strip_prefix("v=").map(|rest| rest.split(',').next().unwrap_or(rest));
         let signature = signature.and_then(|text| STANDARD.decode(text).ok());
         let signature = signature.ok_or_else(|| self.broken("the last message of the broker is invalid"))?;
-        hmac::verify(server_key, auth_message.as_bytes(), &signature).map_err(|_| {
-            self.broken("the signature of the broker is wrong: it does not know the password")
-        })?;
+        if !is_same_secret(&self.hash.sign(server_key, auth_message), &signature) {
+            return Err(self.broken("the signature of the broker is wrong: it does not know the password"));
+        }
         Ok(ClientMessage::Done)
     }
 
@@ -194,7 +140,7 @@ impl Challenge {
         let salt = salt.ok_or("the first message of the broker has no salt")?;
         let iterations = next("i=").and_then(|count| count.parse::<u32>().ok());
         let iterations = iterations.ok_or("the first message of the broker has no iteration count")?;
-        if iterations < MIN_ITERATIONS {
+        if iterations < MIN_ITERATIONS.get() {
             return Err("the broker requests fewer than 4096 iterations, which would expose the password");
         }
         if iterations > MAX_ITERATIONS {
