@@ -59,6 +59,7 @@ pub use prepared::{PrepareError, PreparedSecurity, prepared};
 pub use sasl::assertion::Algorithm;
 pub use sasl::oauth::Token;
 pub use tls::certificate::{CertificateView, is_name_of};
+pub use tls::server::{ClientAuth, distinguished_name, server_config};
 pub use tls::{TlsView, authorities, identity};
 
 /// Maximum number of requests that wait to be sent on a connection.

@@ -7,6 +7,7 @@ pub mod certificate;
 mod jks;
 mod path;
 mod pem;
+pub mod server;
 mod store;
 mod verify;
 

@@ -1,4 +1,4 @@
-//! Verifies server certificates that webpki rejects because of their format, but Java accepts: X.509 version 1, as
+//! Verifies certificates that webpki rejects because of their format, but Java accepts: X.509 version 1, as
 //! created by `openssl x509 -req`, and server certificates that are also marked as an authority.
 //!
 //! The rules are those of Java's PKIX validator (RFC 5280, 6.1) or stricter. Issuers outside the trust store must be
@@ -22,19 +22,39 @@ const MAX_SIGNATURES: u32 = 64;
 /// Accepted signature algorithms.
 pub type Algorithms = &'static [&'static dyn SignatureVerificationAlgorithm];
 
-/// Returns true if webpki rejects the format of a server certificate, whatever its chain.
+/// Side of a connection that a certificate must be valid for.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Purpose {
+    /// `serverAuth`.
+    Server,
+    /// `clientAuth`.
+    Client,
+}
+
+/// Requirements for a certificate.
+#[derive(Clone, Copy)]
+pub struct Policy<'a> {
+    /// Certificates in the trust store.
+    pub trusted: &'a [CertificateDer<'a>],
+    /// Accepted signature algorithms.
+    pub algorithms: Algorithms,
+    /// Required purpose.
+    pub purpose: Purpose,
+}
+
+/// Returns true if webpki rejects the format of a certificate, whatever its chain.
 pub fn is_needed(end_entity: &CertificateDer<'_>) -> bool {
     parsed(end_entity).is_some_and(|certificate| is_old(&certificate) || certificate.is_ca())
 }
 
-/// Verifies dates, purpose and chain of a server certificate, but not its name.
+/// Verifies dates, purpose and chain of a certificate, but not its name.
 pub fn verify(
     end_entity: &CertificateDer<'_>,
     shown: &[CertificateDer<'_>],
-    trusted: &[CertificateDer<'_>],
-    algorithms: Algorithms,
+    policy: Policy<'_>,
     now: i64,
 ) -> Result<(), CertificateError> {
+    let Policy { trusted, algorithms, purpose } = policy;
     let now = ASN1Time::from_timestamp(now).map_err(|_| CertificateError::Expired)?;
     let server = parsed(end_entity).ok_or(CertificateError::BadEncoding)?;
     if !server.validity().is_valid_at(now) {
@@ -43,12 +63,13 @@ pub fn verify(
     if !has_known_extensions(&server) {
         return Err(CertificateError::UnhandledCriticalExtension);
     }
-    if !is_for_servers(&server) {
+    if !may_authenticate(&server, purpose) {
         return Err(CertificateError::InvalidPurpose);
     }
     let shown: Vec<X509Certificate<'_>> = shown.iter().filter_map(parsed).collect();
     let trusted: Vec<X509Certificate<'_>> = trusted.iter().filter_map(parsed).collect();
-    let mut search = Search { shown: &shown, trusted: &trusted, algorithms, now, signatures: MAX_SIGNATURES };
+    let mut search =
+        Search { shown: &shown, trusted: &trusted, algorithms, purpose, now, signatures: MAX_SIGNATURES };
     if search.leads_to_trust(&server, 0) {
         return Ok(());
     }
@@ -73,6 +94,7 @@ struct Search<'a> {
     shown: &'a [X509Certificate<'a>],
     trusted: &'a [X509Certificate<'a>],
     algorithms: Algorithms,
+    purpose: Purpose,
     now: ASN1Time,
     /// Remaining number of signature checks.
     signatures: u32,
@@ -91,12 +113,12 @@ impl<'a> Search<'a> {
         if trusted.iter().filter(is_issuer).any(|issuer| self.is_signed_by(certificate, issuer)) {
             return true;
         }
-        let now = self.now;
+        let (now, purpose) = (self.now, self.purpose);
         let is_usable = |issuer: &&X509Certificate<'_>| {
             !is_old(issuer)
                 && issuer.validity().is_valid_at(now)
                 && has_known_extensions(issuer)
-                && has_purpose_of_servers(issuer)
+                && has_purpose(issuer, purpose)
         };
         below < MAX_AUTHORITIES
             && shown.iter().filter(is_issuer).filter(is_usable).any(|issuer| {
@@ -155,19 +177,22 @@ fn has_known_extensions(certificate: &X509Certificate<'_>) -> bool {
     })
 }
 
-/// Returns true if the certificate may authenticate a TLS server.
-fn is_for_servers(certificate: &X509Certificate<'_>) -> bool {
+/// Returns true if the certificate may authenticate this side of a connection.
+fn may_authenticate(certificate: &X509Certificate<'_>, purpose: Purpose) -> bool {
     let signs = match certificate.key_usage() {
         Ok(usage) => usage.is_none_or(|usage| usage.value.digital_signature()),
         Err(_) => false,
     };
-    signs && has_purpose_of_servers(certificate)
+    signs && has_purpose(certificate, purpose)
 }
 
-fn has_purpose_of_servers(certificate: &X509Certificate<'_>) -> bool {
-    let includes_servers = |usage: &ExtendedKeyUsage<'_>| usage.server_auth || usage.any;
+fn has_purpose(certificate: &X509Certificate<'_>, purpose: Purpose) -> bool {
+    let includes_purpose = |usage: &ExtendedKeyUsage<'_>| match purpose {
+        Purpose::Server => usage.server_auth || usage.any,
+        Purpose::Client => usage.client_auth || usage.any,
+    };
     match certificate.extended_key_usage() {
-        Ok(usage) => usage.is_none_or(|usage| includes_servers(usage.value)),
+        Ok(usage) => usage.is_none_or(|usage| includes_purpose(usage.value)),
         Err(_) => false,
     }
 }

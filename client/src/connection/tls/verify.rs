@@ -155,8 +155,9 @@ impl PresentedChain<'_> {
             };
         }
         if path::is_needed(end_entity) {
-            let verified =
-                path::verify(end_entity, intermediates, &chain.trusted, chain.algorithms, self.seconds());
+            let (trusted, algorithms) = (&chain.trusted[..], chain.algorithms);
+            let policy = path::Policy { trusted, algorithms, purpose: path::Purpose::Server };
+            let verified = path::verify(end_entity, intermediates, policy, self.seconds());
             return verified.map_err(Error::InvalidCertificate);
         }
         match chain.verifier.verify_server_cert(end_entity, intermediates, server_name, ocsp_response, now) {
