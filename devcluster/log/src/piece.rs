@@ -57,6 +57,22 @@ impl Piece {
         }
     }
 
+    /// Fills a buffer with the first bytes.
+    ///
+    /// # Errors
+    /// The file cannot be read or has been truncated.
+    ///
+    /// # Panics
+    /// If the buffer is longer than the piece.
+    pub fn copy_start(&self, buffer: &mut [u8]) -> io::Result<()> {
+        assert!(buffer.len() <= self.len(), "no more is copied than there is");
+        match self {
+            Self::Memory(bytes) => buffer.copy_from_slice(&bytes[..buffer.len()]),
+            Self::File(range) => range.read_into(buffer)?,
+        }
+        Ok(())
+    }
+
     /// Returns the bytes. Reads them from the file if necessary.
     ///
     /// # Errors
@@ -110,11 +126,15 @@ impl FileRange {
 
     fn read(&self) -> io::Result<Bytes> {
         let mut bytes = vec![0; self.len];
-        let read = self.file.read_at(&mut bytes, self.at)?;
-        if read < self.len {
+        self.read_into(&mut bytes)?;
+        Ok(bytes.into())
+    }
+
+    fn read_into(&self, buffer: &mut [u8]) -> io::Result<()> {
+        if self.file.read_at(buffer, self.at)? < buffer.len() {
             return Err(io::ErrorKind::UnexpectedEof.into());
         }
-        Ok(bytes.into())
+        Ok(())
     }
 }
 

@@ -3,6 +3,9 @@
 //! Contains only names, types and defaults.
 
 mod groups;
+pub(crate) mod listeners;
+pub(crate) mod login;
+mod principal_rules;
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -11,7 +14,11 @@ use std::time::Duration;
 
 use kr_coordinator::{GroupConfig, ShareStateConfig, TxnConfig};
 use kr_wire::ids::NodeId;
+use kr_wire::metadata_records::MetadataRecord;
 
+use self::listeners::{ListenerConfig, Listeners};
+use self::login::ListenerError;
+use crate::network::login::node::NodeSecret;
 use crate::seed::Seed;
 
 pub(crate) use groups::list_entries;
@@ -70,6 +77,9 @@ pub struct Voter {
     pub port: u16,
 }
 
+/// Function of the driver that loads the key stores and trust stores of listeners, and describes the first failure.
+pub type StoreCheck = fn(&Listeners) -> Result<(), String>;
+
 /// Configuration that a cluster passes to one of its nodes.
 #[derive(Clone, Debug)]
 pub struct NodeConfig {
@@ -84,8 +94,10 @@ pub struct NodeConfig {
     pub host: String,
     /// Host and port for clients that connected to an address other than 127.0.0.1 or ::1.
     pub advertised: Option<(String, u16)>,
-    /// Port of the broker listener, if the node is a broker.
+    /// Port of the first broker listener, if the node is a broker.
     pub broker_port: u16,
+    /// Ports of the other broker listeners, by name. The default is the port in `listeners`.
+    pub listener_ports: BTreeMap<String, u16>,
     /// Port of the controller listener, if the node is a controller.
     pub controller_port: u16,
     /// Voters of the static quorum, including this node if it is a controller.
@@ -102,6 +114,12 @@ pub struct NodeConfig {
     pub properties: BTreeMap<String, String>,
     /// Initial metadata of a new cluster.
     pub seed: Option<Arc<Seed>>,
+    /// Additional records of a new cluster, such as its first users. They must be the same on all nodes.
+    pub first_records: Vec<MetadataRecord>,
+    /// Secret with which the nodes of a secured cluster log in to each other.
+    pub node_secret: Option<NodeSecret>,
+    /// Check of the key stores that a dynamic config names, before it is accepted.
+    pub check_stores: Option<StoreCheck>,
     /// Planted bugs, only for the simulator.
     #[cfg(feature = "mutants")]
     pub mutants: crate::Mutants,
@@ -117,6 +135,7 @@ impl NodeConfig {
             host: "127.0.0.1".to_owned(),
             advertised: None,
             broker_port: 0,
+            listener_ports: BTreeMap::new(),
             controller_port: 0,
             voters: Vec::new(),
             log_dir,
@@ -125,6 +144,9 @@ impl NodeConfig {
             profile: Profile::default(),
             properties: BTreeMap::new(),
             seed: None,
+            first_records: Vec::new(),
+            node_secret: None,
+            check_stores: None,
             #[cfg(feature = "mutants")]
             mutants: crate::Mutants::default(),
         }
@@ -140,33 +162,48 @@ impl NodeConfig {
             profile.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned())).collect();
         properties.extend(self.own_properties().map(|(name, value)| (name.to_owned(), value)));
         properties.extend(self.properties.clone());
+        if let Ok(listeners) = self.listeners(&self.properties) {
+            let own = self
+                .own_listeners(&listeners)
+                .map(|own| format!("{}://{}:{}", own.name, self.host, own.port));
+            properties.insert("listeners".to_owned(), own.collect::<Vec<_>>().join(","));
+        }
         properties
     }
 
-    /// Returns the properties for the node's identity and listeners.
+    /// Returns the listeners that these properties define, with the ports of this node.
+    pub(crate) fn listeners(
+        &self,
+        properties: &BTreeMap<String, String>,
+    ) -> Result<Listeners, ListenerError> {
+        let mut listeners = Listeners::read(properties)?;
+        for (index, listener) in listeners.brokers.iter_mut().enumerate() {
+            let other = self.listener_ports.get(&listener.name).copied().unwrap_or(listener.port);
+            listener.bind(if index == 0 { self.broker_port } else { other });
+        }
+        listeners.controller.bind(self.controller_port);
+        Ok(listeners)
+    }
+
+    /// Returns the listeners that the roles of this node have.
+    pub(crate) fn own_listeners<'a>(
+        &self,
+        listeners: &'a Listeners,
+    ) -> impl Iterator<Item = &'a ListenerConfig> + use<'a> {
+        let brokers = if self.roles.is_broker() { &listeners.brokers[..] } else { &[] };
+        brokers.iter().chain(self.roles.is_controller().then_some(&listeners.controller))
+    }
+
+    /// Returns the properties for the node's identity.
     fn own_properties(&self) -> impl Iterator<Item = (&'static str, String)> + use<> {
         let id = self.node_id.to_string();
-        let (broker, controller) = (self.roles.is_broker(), self.roles.is_controller());
-        let joined = |parts: [(bool, String); 2]| {
-            let parts: Vec<String> = parts.into_iter().filter_map(|(is, part)| is.then_some(part)).collect();
-            parts.join(",")
-        };
-        let listener = |name: &str, port: u16| format!("{name}://{}:{port}", self.host);
-        let listeners = joined([
-            (broker, listener("PLAINTEXT", self.broker_port)),
-            (controller, listener("CONTROLLER", self.controller_port)),
-        ]);
         let log_dirs =
             [&self.log_dir].into_iter().chain(&self.more_log_dirs).map(|dir| dir.display().to_string());
         let voters = self.voters.iter().map(|voter| format!("{}@{}:{}", voter.id, voter.host, voter.port));
         [
             ("node.id", Some(id.clone())),
             ("broker.id", Some(id)),
-            (
-                "process.roles",
-                Some(joined([(broker, "broker".to_owned()), (controller, "controller".to_owned())])),
-            ),
-            ("listeners", Some(listeners)),
+            ("process.roles", Some(self.roles.as_str().to_owned())),
             ("controller.listener.names", Some("CONTROLLER".to_owned())),
             ("controller.quorum.voters", Some(voters.collect::<Vec<_>>().join(","))),
             ("log.dirs", Some(log_dirs.collect::<Vec<_>>().join(","))),
@@ -182,12 +219,15 @@ impl NodeConfig {
 /// # Errors
 /// `None` if the property is unknown, or a message if the value is invalid.
 pub fn check_property(name: &str, value: &str) -> Result<bool, Option<String>> {
-    let key = kr_metadata::configs::broker_key(name).ok_or(None)?;
+    let of_listener = kr_metadata::configs::listener_key(name);
+    let key = kr_metadata::configs::broker_key(of_listener.unwrap_or(name)).ok_or(None)?;
     key.check(value).map_err(|bad| {
         let value = bad.value.unwrap_or_default();
         Some(format!("property {name} cannot be {value:?}: {}", bad.reason))
     })?;
-    Ok(key.has_effect)
+    let is_for_logins =
+        |key: &str| ["ssl.", "sasl.", "connections.max.reauth."].iter().any(|start| key.starts_with(start));
+    Ok(key.has_effect && of_listener.is_none_or(is_for_logins))
 }
 
 /// Property with an invalid value.
@@ -200,6 +240,17 @@ pub struct BadProperty {
     pub value: String,
     /// Description of valid values.
     pub expected: &'static str,
+}
+
+/// Reason why the properties of a node cannot be used.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum SettingsError {
+    /// A value has the wrong type.
+    #[error(transparent)]
+    Value(#[from] BadProperty),
+    /// The settings of a listener are invalid.
+    #[error(transparent)]
+    Listener(#[from] ListenerError),
 }
 
 /// Declares [`Settings`] with its documentation, and how it is read.
@@ -223,7 +274,7 @@ macro_rules! settings {
             ///
             /// # Errors
             /// Returns the first property with an invalid value.
-            pub fn read($config: &NodeConfig) -> Result<Self, BadProperty> {
+            pub fn read($config: &NodeConfig) -> Result<Self, SettingsError> {
                 let $p = Properties { map: &$config.effective_properties() };
                 Ok(Self { $($name: $p.$read($property, $default)?,)* $($other: $value,)* })
             }
@@ -275,8 +326,11 @@ settings! {
         metadata_segment_age: Duration = ms("metadata.log.segment.ms", 604_800_000),
         metadata_retention: Duration = ms("metadata.max.retention.ms", 604_800_000),
         registration_timeout: Duration = ms("initial.broker.registration.timeout.ms", 60_000),
+        failed_login_delay: Duration = ms("connection.failed.authentication.delay.ms", 100),
     }
     others(config, p) {
+        /// `listeners` with their TLS and SASL settings, which dynamic configs can change
+        listeners: Listeners = config.listeners(&config.properties)?,
         /// True if a closed connection is a hint that the node at the other end has failed (profile `fast`).
         hints: bool = config.profile == Profile::Fast,
         /// `replica.selector.class`: true if consumers are directed to a replica in their rack

@@ -23,6 +23,7 @@ use crate::log_dirs::LogDirs;
 use crate::log_limit::LogLimit;
 use crate::network::conns::{ClosedConn, Conns};
 use crate::network::links::{Ended, Links};
+use crate::network::login::LoginFailures;
 use crate::network::request::Context;
 use crate::output::{Level, Output};
 use crate::quorum::Quorum;
@@ -60,6 +61,9 @@ pub(crate) struct Env {
     pub(crate) rng: ChaCha8Rng,
     pub(crate) conns: Conns,
     pub(crate) links: Links,
+    pub(crate) login_failures: LoginFailures,
+    /// True if dynamic configs have changed the settings of the listeners.
+    pub(crate) has_dynamic_listeners: bool,
     pub(crate) out: VecDeque<Output>,
     pub(crate) local_events: VecDeque<LocalEvent>,
     /// True if the node has stopped or failed. Further events are ignored.
@@ -80,9 +84,14 @@ impl Env {
     ) -> Self {
         let properties = config.effective_properties();
         Self {
-            authorizer: Authorizer::new(&properties, false, &config.log_dir),
+            authorizer: Authorizer::new(&properties, settings.listeners.is_secured, &config.log_dir),
             properties,
-            links: Links::new(config.node_id),
+            links: Links::new(
+                config.node_id,
+                config.node_secret.clone().filter(|_| settings.listeners.is_secured),
+            ),
+            login_failures: LoginFailures::default(),
+            has_dynamic_listeners: false,
             config,
             settings,
             disk,

@@ -21,19 +21,21 @@ pub struct FlushToken(pub u64);
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct CleaningToken(pub u64);
 
-/// Listener that accepted a connection.
+/// Kind of listener that accepted a connection. The local port distinguishes the listeners of a broker.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Listener {
-    /// Clients and other brokers (`PLAINTEXT`).
+    /// Clients and other brokers.
     Broker,
-    /// Controllers and brokers of the same cluster (`CONTROLLER`).
+    /// Controllers and brokers of the same cluster.
     Controller,
 }
 
-/// Listener for clients and brokers.
+/// Default listener for clients and brokers.
 pub(crate) const BROKER_LISTENER: &str = "PLAINTEXT";
 /// Listener name with which brokers register the address for clients on other machines. It uses the same socket.
 pub(crate) const EXTERNAL_LISTENER: &str = "EXTERNAL";
+/// Listener name with which brokers register the address for other nodes, unless they have the default listener.
+pub(crate) const NODES_LISTENER: &str = "KR_NODES";
 /// Listener for controllers.
 pub(crate) const CONTROLLER_LISTENER: &str = "CONTROLLER";
 
@@ -61,6 +63,20 @@ pub enum Event {
         local: SocketAddr,
         /// Address of the client.
         remote: SocketAddr,
+    },
+    /// The TLS handshake of an inbound connection is complete. Frames follow only after this event.
+    TlsEstablished {
+        /// Connection.
+        conn: ConnId,
+        /// Distinguished name (RFC 2253) of the verified client certificate, if there is one.
+        subject: Option<String>,
+    },
+    /// The driver gives up a connection that has not logged in. `Closed` follows.
+    LoginFailed {
+        /// Connection.
+        conn: ConnId,
+        /// Cause, for the log.
+        cause: String,
     },
     /// A complete frame was received, without its four length bytes.
     Frame {

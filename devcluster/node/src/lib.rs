@@ -29,11 +29,18 @@ mod view;
 pub use kr_metadata::snapshot::SnapshotError;
 
 pub use api::table::{served, versions};
-pub use config::{BadProperty, NodeConfig, Profile, Roles, Settings, Voter, check_property};
+pub use config::listeners::{ListenerConfig, Listeners, SecurityProtocol};
+pub use config::login::{ListenerError, TlsSettings};
+pub use config::{
+    BadProperty, NodeConfig, Profile, Roles, Settings, SettingsError, StoreCheck, Voter, check_property,
+};
 pub use event::{CleaningToken, ConnId, Event, FlushToken, LinkDownReason, LinkId, Listener};
 pub use inspect::{CoordinatorView, Inspection, ReplicaView};
 #[cfg(feature = "mutants")]
 pub use mutants::Mutants;
+pub use network::login::node::{NODE_LOGIN_PREFIX, NodeSecret};
+pub use network::login::rules::SocketRules;
+pub use network::login::scram_records;
 pub use node::Node;
 pub use output::{Level, Output};
 pub use seed::Seed;

@@ -7,6 +7,7 @@
 use std::time::Duration;
 
 use kr_log::LogError;
+use kr_metadata::image::ResourceType;
 use kr_wire::time::{Mono, Now};
 
 use crate::api::refused_clients::RefusedClients;
@@ -15,11 +16,14 @@ use crate::broker::driver::{BrokerDriver, Next};
 use crate::controller::registration::ControllerRegistration;
 use crate::controller::{ControllerDriver, ControllerState};
 use crate::env::{Env, FlushPurpose, LocalEvent};
-use crate::event::{Event, FlushToken, LinkDownReason, LinkId};
+use crate::event::{ConnId, Event, FlushToken, LinkDownReason, LinkId};
+use crate::network::advertised::LocalEndpoint;
 use crate::network::calls::response_of;
 use crate::network::conns::ClosedConn;
 use crate::network::forward::{ForwardDriver, Forwards};
 use crate::network::links::{CallFailure, CallTag, Ended};
+use crate::network::login::gate::Gate;
+use crate::network::login::rules::SocketRules;
 use crate::output::{Level, Output};
 use crate::quorum::driver::QuorumDriver;
 use crate::quorum::{Quorum, QuorumChange};
@@ -70,6 +74,7 @@ impl Node {
         for error in unreadable {
             env.log(Level::Warn, format!("a checkpoint is ignored: {error}"));
         }
+        env.reconfigure_listeners(quorum.image());
         let mut node = Self {
             registration: ControllerRegistration::new(env.random_uuid()),
             env,
@@ -93,8 +98,11 @@ impl Node {
         }
         match event {
             Event::Accepted { conn, listener, local, remote } => {
+                let local = LocalEndpoint::new(&self.env.settings.listeners, listener, local);
                 self.env.conns.accepted(conn, listener, local, remote);
             }
+            Event::TlsEstablished { conn, subject } => self.gate(conn).tls_established(subject),
+            Event::LoginFailed { conn, cause } => self.gate(conn).report(&cause),
             Event::Frame { conn, frame } => self.frame(conn, frame),
             Event::Closed { conn } => {
                 let closed = self.env.conns.closed(conn);
@@ -122,6 +130,11 @@ impl Node {
         self.env.out.pop_front()
     }
 
+    /// Returns the rules that the driver must enforce on the sockets of each listener.
+    pub fn socket_rules(&self) -> Vec<SocketRules> {
+        self.env.socket_rules()
+    }
+
     /// Returns the time at which [`Event::Tick`] must be sent, unless another event occurs before.
     pub fn next_deadline(&self) -> Option<Mono> {
         if self.env.has_stopped {
@@ -142,6 +155,7 @@ impl Node {
             self.broker.as_ref().and_then(Broker::next_deadline),
             self.forwards.next_deadline(),
             self.env.log_limit.next_deadline(),
+            self.env.login_failures.next_deadline(),
             self.has_long_task().then_some(self.env.now.mono),
             shutdown,
         ]
@@ -218,6 +232,10 @@ impl Node {
         Some(run(&mut BrokerDriver { broker, quorum: &self.quorum, env: &mut self.env }))
     }
 
+    pub(crate) fn gate(&mut self, conn: ConnId) -> Gate<'_> {
+        Gate::new(&mut self.env, self.quorum.image(), conn)
+    }
+
     pub(crate) fn forward_driver(&mut self) -> ForwardDriver<'_> {
         ForwardDriver {
             is_active_controller: self.is_active_controller(),
@@ -270,6 +288,7 @@ impl Node {
         let late = self.env.links.expire(self.env.now, &mut self.env.out);
         self.calls_ended(late);
         self.env.tick_log();
+        self.env.close_failed_logins();
         self.with_quorum(|quorum| quorum.clean_snapshots());
         self.with_controller(|controller| controller.tick());
         self.registration.tick(&mut self.env, &self.quorum);
@@ -283,6 +302,10 @@ impl Node {
         if let Some(delta) = self.quorum.publish() {
             if delta.acls {
                 self.env.authorizer.acls_changed();
+            }
+            let is_own = |name: &str| name.parse() == Ok(self.env.config.node_id.0);
+            if delta.configs.iter().any(|(kind, name)| *kind == ResourceType::Broker && is_own(name)) {
+                self.env.reconfigure_listeners(self.quorum.image());
             }
             self.with_broker(|broker| broker.publish(&delta));
             moved = true;

@@ -7,6 +7,7 @@ use kr_log::{Cleaning, DiskFile, Piece};
 use kr_wire::frame::Frame;
 
 use crate::event::{CleaningToken, ConnId, FlushToken, LinkId};
+use crate::network::login::rules::SocketRules;
 
 /// Severity of a log line.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -35,6 +36,13 @@ pub enum Output {
         /// Connection to close.
         conn: ConnId,
     },
+    /// Lift the limits that apply to an inbound connection before its login.
+    LoggedIn {
+        /// Connection.
+        conn: ConnId,
+    },
+    /// Load the stores of a listener again, for new connections. If that fails, the old ones stay in use.
+    Reload(Box<SocketRules>),
     /// Open an outbound connection. A `LinkUp` or `LinkDown` event follows.
     Dial {
         /// Id of the new connection.
@@ -98,6 +106,8 @@ impl fmt::Debug for Output {
                 write!(f, "Send({}, {bytes} bytes)", conn.0)
             }
             Self::Close { conn } => write!(f, "Close({})", conn.0),
+            Self::LoggedIn { conn } => write!(f, "LoggedIn({})", conn.0),
+            Self::Reload(rules) => write!(f, "Reload({})", rules.listener),
             Self::Dial { link, host, port } => write!(f, "Dial({}, {host}:{port})", link.0),
             Self::LinkSend { link, frame } => {
                 let bytes: usize = frame.iter().map(bytes::Bytes::len).sum();

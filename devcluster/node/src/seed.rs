@@ -5,6 +5,7 @@
 //! Each node starts with a snapshot of this metadata, as after a restart. Writing 100,000 partitions through the quorum
 //! would take several times as long.
 
+use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
@@ -60,12 +61,23 @@ impl Seed {
         self.records.iter().filter(is_feature).cloned().collect()
     }
 
-    /// Writes the first metadata snapshot of a node. Its end offset is the number of records.
-    pub(crate) fn write_snapshot(&self, disk: &dyn Disk, log_dir: &Path) -> Result<(), LogError> {
+    /// Writes the first metadata snapshot of a node, with `more` records at its end. Its end offset is the number of
+    /// records.
+    pub(crate) fn write_snapshot(
+        &self,
+        more: &[MetadataRecord],
+        disk: &dyn Disk,
+        log_dir: &Path,
+    ) -> Result<(), LogError> {
         let dir = log_dir.join(layout::METADATA_DIR);
-        let end = Offset(self.records.len() as i64);
+        let records = if more.is_empty() {
+            Cow::from(&self.records)
+        } else {
+            [&self.records[..], more].concat().into()
+        };
+        let end = Offset(records.len() as i64);
         let path = dir.join(layout::snapshot_file(end, FIRST_EPOCH));
-        let bytes = snapshot::write(&self.records, FIRST_EPOCH, 0);
+        let bytes = snapshot::write(&records, FIRST_EPOCH, 0);
         let written = disk.create_dir(&dir).and_then(|()| disk.put(&path, &bytes, true));
         written.map_err(|source| LogError::Io { action: "write", path, source })
     }

@@ -16,10 +16,11 @@ use rand_chacha::rand_core::{Rng, SeedableRng};
 
 use crate::broker::Broker;
 use crate::broker::replica::Found;
-use crate::config::{BadProperty, NodeConfig, Settings};
+use crate::config::{NodeConfig, Settings, SettingsError};
 use crate::controller::ControllerState;
 use crate::env::Env;
 use crate::log_dirs::LogDirs;
+use crate::network::login::rules::check_key_sets;
 use crate::node::Node;
 use crate::quorum::Quorum;
 use crate::quorum::snapshots::Snapshots;
@@ -30,7 +31,7 @@ use crate::quorum::store::{QuorumStore, StoreError};
 pub enum StartError {
     /// A property has an invalid value.
     #[error(transparent)]
-    Property(#[from] BadProperty),
+    Property(#[from] SettingsError),
     /// The directory has no `meta.properties`.
     #[error("{} is not a formatted log directory", .0.display())]
     NotFormatted(PathBuf),
@@ -94,10 +95,13 @@ pub fn format(config: &NodeConfig, disk: &dyn Disk, directory: DirectoryId) -> R
     let path = dir.join(layout::BOOTSTRAP_CHECKPOINT);
     let records = match &config.seed {
         Some(seed) => {
-            seed.write_snapshot(disk, dir)?;
+            seed.write_snapshot(&config.first_records, disk, dir)?;
             seed.features()
         }
-        None => bootstrap::records(kr_metadata::features::LATEST_METADATA_VERSION),
+        None => {
+            [bootstrap::records(kr_metadata::features::LATEST_METADATA_VERSION), config.first_records.clone()]
+                .concat()
+        }
     };
     let bytes = snapshot::write(&records, kr_wire::ids::LeaderEpoch(0), 0);
     disk.put(&path, &bytes, true).map_err(io("write", path.clone()))?;
@@ -159,6 +163,7 @@ impl Node {
 /// Loads the components of a node from its directories.
 fn load(config: NodeConfig, disk: Arc<dyn Disk>, mut rng: ChaCha8Rng, now: Now) -> Result<Node, StartError> {
     let settings = Settings::read(&config)?;
+    check_key_sets(&settings.listeners, &*disk).map_err(SettingsError::from)?;
     let meta = MetaProperties::read(&*disk, &config.log_dir)?
         .ok_or_else(|| StartError::NotFormatted(config.log_dir.clone()))?;
     let directory = check_identity(&config, &config.log_dir, &meta)?;

@@ -28,6 +28,7 @@ pub use crate::flush::FlushPool;
 pub use crate::handle::{Exit, NodeHandle};
 pub use crate::limits::Limits;
 pub use crate::locked_node::LockedNode;
+pub use crate::net::login::check_tls;
 pub use crate::server::{LogSink, NodeServer, ServerConfig};
 
 /// State machine that the server runs: [`LockedNode`], or a small one in tests.
@@ -43,6 +44,11 @@ pub trait Core: 'static {
 
     /// Returns the time at which [`kr_node::Event::Tick`] is due.
     fn next_deadline(&self) -> Option<Mono>;
+
+    /// Returns the rules for the ports that require TLS or a login.
+    fn socket_rules(&self) -> Vec<kr_node::SocketRules> {
+        Vec::new()
+    }
 
     /// Returns the state of the machine.
     fn status(&self) -> Self::Status;

@@ -10,7 +10,7 @@ pub struct Limits {
     /// Maximum size of a request (`socket.request.max.bytes`). Buffers grow only as data arrives.
     pub frame_max_bytes: usize,
     /// Maximum number of inbound connections (`max.connections`). At the limit, a new connection replaces the oldest
-    /// one that has never sent a complete request.
+    /// one that has not logged in or has never sent a complete request.
     pub connections: usize,
     /// Maximum number of inbound connections per remote address, except loopback (`max.connections.per.ip`).
     pub connections_per_ip: usize,
@@ -27,6 +27,11 @@ pub struct Limits {
     /// Maximum size of all unanswered requests of the node. At the limit, it reads only from connections without
     /// unanswered requests.
     pub held_max_bytes: usize,
+    /// Maximum time for the TLS handshake and the SASL login.
+    pub login: Duration,
+    /// Maximum size of the frames of all connections that have not logged in. At the limit, such a connection is closed
+    /// if it sends a large frame.
+    pub login_max_bytes: usize,
     /// Maximum time to connect (`socket.connection.setup.timeout.ms`).
     pub dial: Duration,
 }
@@ -68,6 +73,8 @@ impl Default for Limits {
             unanswered: 64,
             unsent_max_bytes: 1 << 20,
             held_max_bytes: 256 << 20,
+            login: Duration::from_secs(30),
+            login_max_bytes: 8 << 20,
             dial: Duration::from_secs(10),
         }
     }

@@ -3,7 +3,7 @@
 use std::io;
 
 use kr_log::DirLock;
-use kr_node::{Event, Node, NodeStatus, Output};
+use kr_node::{Event, Node, NodeStatus, Output, SocketRules};
 use kr_wire::time::{Mono, Now};
 
 use crate::Core;
@@ -47,6 +47,10 @@ impl Core for LockedNode {
 
     fn next_deadline(&self) -> Option<Mono> {
         self.node.next_deadline()
+    }
+
+    fn socket_rules(&self) -> Vec<SocketRules> {
+        self.node.socket_rules()
     }
 
     fn status(&self) -> NodeStatus {

@@ -8,7 +8,7 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use kr_node::{Event, Level, Listener, Output};
+use kr_node::{Event, Level, Listener, Output, SocketRules};
 use kr_wire::time::{Mono, Now};
 use tokio::runtime::{Builder, LocalOptions};
 use tokio::sync::{mpsc, watch};
@@ -23,6 +23,7 @@ use crate::handle::{Exit, NodeHandle, NodeMessage};
 use crate::limits::Limits;
 use crate::net::channel::Channel;
 use crate::net::hub::Hub;
+use crate::net::login::LoginRules;
 use crate::net::{listener, peers, sweep};
 use crate::panics;
 
@@ -108,6 +109,12 @@ fn run<C: Core>(
         Err(error) => return Exit::NotStarted(format!("cannot start its event loop: {error}")),
     };
     let hub = Rc::new(Hub::new(config.limits));
+    for rules in core.socket_rules() {
+        match LoginRules::load(&rules) {
+            Ok(loaded) => drop(hub.rules.borrow_mut().insert(rules.port, loaded)),
+            Err(reason) => return Exit::NotStarted(reason),
+        }
+    }
     let node = NodeLoop {
         cleaners: CleanerThreads::new(mailbox.control.clone(), mailbox.sender.clone()),
         core,
@@ -224,6 +231,24 @@ impl<C: Core> NodeLoop<C> {
         }
     }
 
+    fn reload(&mut self, rules: &SocketRules) {
+        let loaded = match LoginRules::load(rules) {
+            Ok(loaded) => loaded,
+            Err(reason) => {
+                return (self.log)(Level::Error, &format!("the old certificate stays in use: {reason}"));
+            }
+        };
+        if let Some(certificate) = &loaded.certificate {
+            let (listener, subject, until) =
+                (&rules.listener, &certificate.subject, &certificate.valid_until);
+            (self.log)(
+                Level::Info,
+                &format!("listener {listener} uses certificate {subject:?}, valid until {until}"),
+            );
+        }
+        self.hub.rules.borrow_mut().insert(rules.port, loaded);
+    }
+
     fn perform(&mut self, output: Output) {
         match output {
             Output::Send { conn, frame } => {
@@ -240,6 +265,12 @@ impl<C: Core> NodeLoop<C> {
                     channel.drain();
                 }
             }
+            Output::LoggedIn { conn } => {
+                if let Some(channel) = self.hub.conns.borrow().get(&conn) {
+                    channel.end_login(&self.hub);
+                }
+            }
+            Output::Reload(rules) => self.reload(&rules),
             Output::Dial { link, host, port } => peers::dial(&self.hub, link, host, port),
             Output::LinkSend { link, frame } => {
                 let links = self.hub.links.borrow();

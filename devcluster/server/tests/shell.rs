@@ -131,6 +131,7 @@ impl Core for Echo {
                 let conn = self.waiting.take().expect("somebody waits");
                 self.send(conn, b"tick");
             }
+            Event::TlsEstablished { .. } | Event::LoginFailed { .. } => unreachable!("no login is required"),
             Event::Shutdown => self.out.push_back(Output::Stopped),
         }
     }

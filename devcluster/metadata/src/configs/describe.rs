@@ -11,6 +11,7 @@ use super::key::{Key, Update};
 use super::scope::{BROKER_TIERS, Source, broker_names, convert_unit};
 use super::{
     CLIENT_METRICS_KEYS, GROUP_KEYS, REMOVED_TOPIC_KEYS, Scope, TOPIC_KEYS, broker_key, broker_keys,
+    listener_key,
 };
 use crate::controller::Refusal;
 use crate::image::ResourceType;
@@ -154,7 +155,7 @@ impl<'a> Scope<'a> {
     }
 
     fn broker_entry(&self, name: &'a str, options: &DescribeOptions<'_>) -> DescribeConfigsResourceResult {
-        let key = broker_key(name);
+        let key = broker_key(listener_key(name).unwrap_or(name));
         let synonyms = self.synonyms(name, key.is_none_or(Key::is_sensitive));
         let source = synonyms.first().map_or(Source::Default, |s| s.2);
         // Value of the key itself. A synonym could have another unit.

@@ -12,7 +12,7 @@ mod scope;
 mod topic_keys;
 mod validate;
 
-pub use broker_keys::{UNDESCRIBED_BROKER_KEYS, broker_key, broker_keys};
+pub use broker_keys::{UNDESCRIBED_BROKER_KEYS, broker_key, broker_keys, listener_key};
 pub use describe::DescribeOptions;
 pub use key::{InvalidValue, Key, Kind, Rule, Update, iso_duration, list};
 pub use resource_keys::{CLIENT_METRICS_KEYS, GROUP_KEYS};

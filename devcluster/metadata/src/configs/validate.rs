@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 
 use super::key::{InvalidValue, Update};
-use super::{CLIENT_METRICS_KEYS, GROUP_KEYS, Scope, broker_key, list, topic_key};
+use super::{CLIENT_METRICS_KEYS, GROUP_KEYS, Scope, broker_key, list, listener_key, topic_key};
 
 /// Validates all configs of a topic after a change.
 ///
@@ -198,8 +198,3 @@ pub fn validate_broker_change(
 
 /// Prefixes of keys that can be changed dynamically only for a single listener.
 const SECURITY: [&str; 3] = ["ssl.keystore.", "ssl.truststore.", "ssl.key.password"];
-
-/// Returns the key without the prefix for one listener: `listener.name.<listener>.<key>`.
-fn listener_key(name: &str) -> Option<&str> {
-    name.strip_prefix("listener.name.")?.split_once('.').map(|(_, key)| key)
-}

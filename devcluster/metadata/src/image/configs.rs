@@ -123,7 +123,8 @@ impl Configs {
         })
     }
 
-    /// Returns the resources whose configs differ.
+    /// Returns the resources whose configs differ. A broker is also listed if a value was set again, because it then
+    /// reloads its key stores.
     pub(crate) fn difference(&self, other: &Self) -> Vec<(ResourceType, String)> {
         if Arc::ptr_eq(&self.resources, &other.resources) {
             return Vec::new();
@@ -143,7 +144,9 @@ impl Configs {
             let set = new
                 .iter()
                 .filter(|(name, values)| {
-                    !old.get(*name).is_some_and(|v| Arc::ptr_eq(v, values) || v == *values)
+                    !old.get(*name).is_some_and(|v| {
+                        Arc::ptr_eq(v, values) || kind != ResourceType::Broker && v == *values
+                    })
                 })
                 .map(|(name, _)| name);
             changed.extend(gone.chain(set).map(|name| (kind, name.clone())));

@@ -1,9 +1,9 @@
 //! Path of a request through a node:
 //!
 //! ```text
-//! frame -> header -> row of the table -> decode -> serve -> access rules -> handler -> Env::answer
-//!                                                    ^
-//!      request in an Envelope, request of this node -'
+//! frame -> login -> header -> row of the table -> decode -> serve -> access rules -> handler -> Env::answer
+//!                                                             ^
+//!               request in an Envelope, request of this node -'
 //! ```
 //!
 //! Every decoded request passes [`Node::serve`], so a step that applies to all APIs belongs there. A handler that has to
@@ -25,6 +25,8 @@ use super::{access, table};
 use crate::controller::{Decide, not_controller};
 use crate::event::{ConnId, Listener};
 use crate::network::conns::Origin;
+use crate::network::login::Stage;
+use crate::network::login::node::offered_secret;
 use crate::network::refusals::refuse;
 use crate::network::rejected_items::{ResponseChanges, empty_response, with_rejected};
 use crate::network::request::{Answer, Context};
@@ -37,9 +39,14 @@ impl Node {
     pub(crate) fn frame(&mut self, conn: ConnId, frame: Bytes) {
         let Some(state) = self.env.conns.get(conn) else { return };
         let (listener, client) = (state.listener, state.remote.ip());
+        let needs_gate = !matches!(state.stage, Stage::LoggedIn)
+            || self.env.settings.listeners.is_secured && offered_secret(&frame).is_some();
         if let Some(broker) = self.broker.as_mut().filter(|b| listener == Listener::Broker && !b.is_serving())
         {
             return broker.keep_early(conn, frame);
+        }
+        if needs_gate && !self.gate(conn).admit(&frame) {
+            return;
         }
         let (header, length) = match RequestHeader::decode(&frame) {
             Ok(read) => read,
@@ -131,8 +138,8 @@ impl Node {
         mut request: RequestKind,
         frame: Option<Bytes>,
     ) -> Answer {
-        let configs = self.env.view(&self.quorum).configs();
-        let rejected = precheck.map(|check| check(&configs, &mut request)).unwrap_or_default();
+        let view = self.env.view(&self.quorum);
+        let rejected = precheck.map(|check| check(&view, &mut request)).unwrap_or_default();
         if rejected.is_empty() {
             self.forward(ctx, request, frame);
         } else if let Some(response) = empty_response(&request) {

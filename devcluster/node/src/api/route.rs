@@ -15,10 +15,9 @@
 //! | `node(f)` | `&mut Env, &Quorum, ctx, &R` | uses the connection or the state of the quorum |
 //! | `raft(f)` | `ctx, &RequestKind`, or `&ClusterView, ctx, &R` for Fetch | converts the request for the raft state machine |
 //! | `controller(f)` | a method of `kr_metadata`'s `Controller` | only the active controller answers |
-//! | `forward`, `forward(f)` | `&Scope, &mut RequestKind` | sent to the active controller, after `f` removed items |
+//! | `forward`, `forward(f)` | `&ClusterView, &mut RequestKind` | sent to the active controller, after `f` removed items |
 //! | `envelope` | | contains a forwarded request |
 
-use kr_metadata::configs::Scope;
 use kr_wire::message::RequestKind;
 
 use super::body::Body;
@@ -31,7 +30,7 @@ use crate::quorum::Quorum;
 use crate::view::ClusterView;
 
 /// Function that removes the items of a request that must not be forwarded, and returns them.
-pub(super) type Precheck = fn(&Scope<'_>, &mut RequestKind) -> Vec<RejectedItem>;
+pub(super) type Precheck = fn(&ClusterView<'_>, &mut RequestKind) -> Vec<RejectedItem>;
 
 /// Part of the node that serves a request, with the handler.
 #[derive(Clone, Copy)]

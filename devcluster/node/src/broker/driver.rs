@@ -144,7 +144,8 @@ impl BrokerDriver<'_> {
         let ready = registered && applied >= committed && *is_serving;
         let features = features::supported();
         let log_dirs = self.env.log_dirs.ids(true);
-        let identity = Identity { config: &self.env.config, log_dirs: &log_dirs, features: &features };
+        let (config, listeners) = (&self.env.config, &self.env.settings.listeners);
+        let identity = Identity { config, listeners, log_dirs: &log_dirs, features: &features };
         let Some(mut request) = lifecycle.request(&identity, applied, ready, now) else { return };
         let tag = match &mut request {
             RequestKind::BrokerHeartbeat(beat) => {

@@ -14,8 +14,9 @@ use kr_wire::messages::{
 };
 use kr_wire::time::{Mono, Now};
 
+use crate::config::listeners::Listeners;
 use crate::config::{NodeConfig, Settings};
-use crate::event::{BROKER_LISTENER, EXTERNAL_LISTENER};
+use crate::network::advertised::own_endpoints;
 
 /// Delay before a failed registration or heartbeat is sent again.
 const RETRY: Duration = Duration::from_millis(10);
@@ -238,21 +239,18 @@ impl Lifecycle {
 
     fn registration(&self, identity: &Identity<'_>) -> BrokerRegistrationRequest {
         let config = identity.config;
-        let listener = |name: &'static str, host: &str, port: u16| {
-            let mut listener = BrokerListener::default();
-            listener.name = name.into();
-            listener.host = host.to_owned().into();
-            listener.port = port;
-            listener
-        };
-        let mut listeners = vec![listener(BROKER_LISTENER, &config.host, config.broker_port)];
-        let advertised = config.advertised.as_ref();
-        listeners.extend(advertised.map(|(host, port)| listener(EXTERNAL_LISTENER, host, *port)));
+        let listeners = own_endpoints(config, identity.listeners).into_iter().map(|endpoint| {
+            BrokerListener::default()
+                .with_name(endpoint.name.into())
+                .with_host(endpoint.host.into())
+                .with_port(endpoint.port)
+                .with_security_protocol(endpoint.security_protocol)
+        });
         let mut request = BrokerRegistrationRequest::default();
         request.broker_id = config.node_id.0.into();
         request.cluster_id = config.cluster_id.clone().into();
         request.incarnation_id = self.incarnation;
-        request.listeners = listeners;
+        request.listeners = listeners.collect();
         request.features = identity
             .features
             .iter()
@@ -275,6 +273,7 @@ impl Lifecycle {
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Identity<'a> {
     pub(crate) config: &'a NodeConfig,
+    pub(crate) listeners: &'a Listeners,
     /// Online log directories.
     pub(crate) log_dirs: &'a [DirectoryId],
     /// Supported features, with their minimum and maximum level.
@@ -327,7 +326,8 @@ mod tests {
         stale.error_code = ErrorCode::STALE_BROKER_EPOCH.0;
         assert_eq!(life.heartbeat(&stale, &settings, now(2)), Consequence::None);
         assert_eq!((life.epoch(), life.next_deadline()), (None, Some(now(2).mono)));
-        let identity = Identity { config: &config, log_dirs: &[], features: &[] };
+        let identity =
+            Identity { config: &config, listeners: &settings.listeners, log_dirs: &[], features: &[] };
         let request = life.request(&identity, Offset(9), true, now(2));
         assert!(matches!(request, Some(RequestKind::BrokerRegistration(_))));
     }
@@ -336,7 +336,8 @@ mod tests {
     fn serving_broker_stays_unfenced_while_it_applies_what_was_committed() {
         let config = NodeConfig::new(NodeId(1), "cluster".to_owned(), Roles::Combined, "/data".into());
         let settings = Settings::read(&config).unwrap();
-        let identity = Identity { config: &config, log_dirs: &[], features: &[] };
+        let identity =
+            Identity { config: &config, listeners: &settings.listeners, log_dirs: &[], features: &[] };
         let wants_fence = |life: &mut Lifecycle, ready| {
             let at = life.next_deadline().expect("a heartbeat is due");
             match life.request(&identity, Offset(9), ready, Now { mono: at, wall_ms: 0 }) {

@@ -114,9 +114,9 @@ mod tests {
     use kr_wire::ids::NodeId;
 
     use super::*;
-    use crate::config::{NodeConfig, Roles, Settings};
+    use crate::config::{NodeConfig, Roles, Settings, SettingsError};
 
-    fn read(properties: &[(&str, &str)]) -> Result<Settings, BadProperty> {
+    fn read(properties: &[(&str, &str)]) -> Result<Settings, SettingsError> {
         let (id, cluster) = (NodeId(1), "c2ltdWxhdGVkLWNsdXN0ZQ".to_owned());
         let mut config = NodeConfig::new(id, cluster, Roles::Combined, PathBuf::from("/data"));
         let owned = |(name, value): &(&str, &str)| ((*name).to_owned(), (*value).to_owned());
@@ -253,7 +253,7 @@ mod tests {
             ("group.consumer.assignors", "uniform,sticky"),
             ("group.consumer.migration.policy", "sideways"),
         ] {
-            assert_eq!(read(&[(name, value)]).unwrap_err().name, name);
+            assert!(matches!(read(&[(name, value)]), Err(SettingsError::Value(bad)) if bad.name == name));
         }
     }
 }

@@ -1,18 +1,22 @@
 //! Addresses in responses to clients.
 //!
-//! Clients that connected to 127.0.0.1 or ::1 receive that address again. All others receive the configured advertised
-//! address, or the address that they connected to, because `localhost` would not work from a container.
+//! A client receives the ports of the listener that it connected to, and the host that the properties give that listener.
+//! Without such a host, it receives the address that it connected to, because `localhost` would not work from a
+//! container. The address for other machines, if there is one, overrides both unless the client used 127.0.0.1 or ::1.
 
-use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 
 use kr_metadata::image::{Broker, Image};
 use kr_wire::ids::{NodeId, PartitionId};
 use kr_wire::leader_hint::{CurrentLeader, NodeEndpoint};
 use kr_wire::message::StrBytes;
+use kr_wire::metadata_records::Endpoint;
 use kr_wire::topic_ref::TopicRef;
 
 use super::request::Context;
-use crate::event::{BROKER_LISTENER, EXTERNAL_LISTENER};
+use crate::config::NodeConfig;
+use crate::config::listeners::{ListenerConfig, Listeners, SecurityProtocol};
+use crate::event::{BROKER_LISTENER, Listener, NODES_LISTENER};
 use crate::view::ClusterView;
 
 /// Node with the address that a client should use.
@@ -23,6 +27,67 @@ pub(crate) struct Advertised {
     pub(crate) port: i32,
     pub(crate) rack: Option<StrBytes>,
     pub(crate) fenced: bool,
+}
+
+/// Listener and address that a client connected to.
+#[derive(Debug)]
+pub(crate) struct LocalEndpoint {
+    pub(crate) ip: IpAddr,
+    /// Name of the listener.
+    pub(crate) listener: String,
+    pub(crate) protocol: SecurityProtocol,
+    /// Name of the endpoint for other machines, unless the client connected to localhost.
+    remote_listener: Option<String>,
+    /// True if the properties define the advertised host.
+    has_fixed_host: bool,
+}
+
+impl LocalEndpoint {
+    pub(crate) fn new(listeners: &Listeners, kind: Listener, address: SocketAddr) -> Self {
+        let by_port = || listeners.brokers.iter().find(|listener| listener.port == address.port());
+        let listener = match kind {
+            Listener::Broker => by_port().unwrap_or(&listeners.brokers[0]),
+            Listener::Controller => &listeners.controller,
+        };
+        Self {
+            ip: address.ip(),
+            listener: listener.name.clone(),
+            protocol: listener.protocol,
+            remote_listener: (!is_localhost(address.ip())).then(|| listeners.remote_name(listener)),
+            has_fixed_host: listener.advertised_host.is_some(),
+        }
+    }
+}
+
+/// Returns the endpoints with which a broker registers.
+pub(crate) fn own_endpoints(config: &NodeConfig, listeners: &Listeners) -> Vec<Endpoint> {
+    let endpoint = |name: String, listener: &ListenerConfig, host: &String, port| Endpoint {
+        name,
+        host: host.clone(),
+        port,
+        security_protocol: listener.protocol as i16,
+    };
+    let mut endpoints = Vec::new();
+    for (index, listener) in listeners.brokers.iter().enumerate() {
+        let host = listener.advertised_host.as_ref().unwrap_or(&config.host);
+        endpoints.push(endpoint(listener.name.clone(), listener, host, listener.advertised_port));
+        if let Some((host, first_port)) = &config.advertised {
+            let is_moved = index == 0 && *first_port != listener.port;
+            let port = if is_moved { *first_port } else { listener.advertised_port };
+            endpoints.push(endpoint(listeners.remote_name(listener), listener, host, port));
+        }
+    }
+    if listeners.is_custom {
+        // Nodes never connect to an advertised host, which may be another machine.
+        let listener = &listeners.brokers[listeners.inter_broker];
+        endpoints.push(endpoint(NODES_LISTENER.to_owned(), listener, &config.host, listener.port));
+    }
+    endpoints
+}
+
+/// Returns the endpoint at which other nodes reach a broker.
+pub(crate) fn node_endpoint(broker: &Broker) -> Option<&Endpoint> {
+    broker.endpoint(NODES_LISTENER).or_else(|| broker.endpoint(BROKER_LISTENER))
 }
 
 /// Returns the host for a client that connected to `local`.
@@ -45,14 +110,18 @@ fn is_localhost(local: IpAddr) -> bool {
     local == Ipv4Addr::LOCALHOST || local == Ipv6Addr::LOCALHOST
 }
 
-/// Returns a broker with the address for a client that connected to `local`. Returns `None` if it has no listener for
-/// clients.
-pub(crate) fn broker(broker: &Broker, local: IpAddr) -> Option<Advertised> {
-    let own = broker.endpoint(BROKER_LISTENER)?;
-    let endpoint = if is_localhost(local) { own } else { broker.endpoint(EXTERNAL_LISTENER).unwrap_or(own) };
+/// Returns a broker with the address for a client that connected to `local`. Returns `None` if it does not have that
+/// listener.
+pub(crate) fn broker(broker: &Broker, local: &LocalEndpoint) -> Option<Advertised> {
+    let own = broker.endpoint(&local.listener)?;
+    let endpoint = local.remote_listener.as_ref().and_then(|name| broker.endpoint(name)).unwrap_or(own);
     Some(Advertised {
         id: broker.id,
-        host: host(&endpoint.host, local),
+        host: if local.has_fixed_host {
+            endpoint.host.clone().into()
+        } else {
+            host(&endpoint.host, local.ip)
+        },
         port: i32::from(endpoint.port),
         rack: broker.rack.clone().map(StrBytes::from_string),
         fenced: broker.fenced,
@@ -61,7 +130,7 @@ pub(crate) fn broker(broker: &Broker, local: IpAddr) -> Option<Advertised> {
 
 /// Returns a broker that serves clients. Returns `None` if it is fenced or unknown, or has no listener for clients.
 pub(crate) fn alive_broker(image: &Image, id: NodeId, ctx: &Context) -> Option<Advertised> {
-    image.broker(id).filter(|b| !b.fenced).and_then(|b| broker(b, ctx.local.ip()))
+    image.broker(id).filter(|b| !b.fenced).and_then(|b| broker(b, &ctx.local))
 }
 
 /// Returns the leader of a partition and its address, as a hint for clients that sent a request to the wrong broker
@@ -70,7 +139,7 @@ pub(crate) fn leader_hint(
     image: &Image,
     topic: &TopicRef,
     partition: PartitionId,
-    local: IpAddr,
+    local: &LocalEndpoint,
 ) -> (CurrentLeader, Option<NodeEndpoint>) {
     let known = match topic {
         TopicRef::Id(id) => image.partition(*id, partition),
@@ -89,8 +158,7 @@ pub(crate) fn leader_hint(
 /// Any broker works, because brokers forward requests. The active controller is preferred if it is also a broker.
 pub(crate) fn controller_for_clients(view: &ClusterView<'_>) -> Option<NodeId> {
     let image = view.image;
-    let alive =
-        |id: &NodeId| image.broker(*id).is_some_and(|b| !b.fenced && b.endpoint(BROKER_LISTENER).is_some());
+    let alive = |id: &NodeId| image.broker(*id).is_some_and(|b| !b.fenced && node_endpoint(b).is_some());
     view.controller.filter(alive).or_else(|| image.brokers().map(|b| b.id).find(alive))
 }
 
@@ -99,9 +167,9 @@ mod tests {
     use std::collections::BTreeMap;
 
     use kr_wire::ids::{BrokerEpoch, Uuid};
-    use kr_wire::metadata_records::Endpoint;
 
     use super::*;
+    use crate::event::EXTERNAL_LISTENER;
 
     fn advertised_host(advertised: &str, dialled: &str) -> String {
         host(advertised, dialled.parse().expect("an address")).to_string()
@@ -140,7 +208,10 @@ mod tests {
             is_migrating_zk_broker: false,
         };
         let given = |found: &Broker, dialled: &str| {
-            let address = broker(found, dialled.parse().expect("an address")).expect("it serves clients");
+            let listeners = Listeners::read(&BTreeMap::new()).expect("the defaults are valid");
+            let dialled = SocketAddr::new(dialled.parse().expect("an address"), 9092);
+            let local = LocalEndpoint::new(&listeners, Listener::Broker, dialled);
+            let address = broker(found, &local).expect("it serves clients");
             format!("{}:{}", address.host, address.port)
         };
         for (dialled, expected) in [

@@ -10,12 +10,13 @@ use std::time::Duration;
 use kr_wire::header::RequestHeader;
 use kr_wire::message::{RequestKind, ResponseKind};
 
+use super::advertised::{LocalEndpoint, node_endpoint};
 use super::conns::Origin;
 use super::links::{Call, CallBody, CallFailure, CallReply, CallTag, Purpose};
 use super::principal::Principal;
 use super::request::Sender;
 use crate::env::{Env, LocalEvent};
-use crate::event::{BROKER_LISTENER, Listener};
+use crate::event::Listener;
 use crate::quorum::Quorum;
 
 /// Timeout of a request to the active controller.
@@ -51,7 +52,7 @@ impl Env {
             return true;
         }
         let broker = quorum.image().broker(id).filter(|broker| !broker.fenced);
-        let Some(endpoint) = broker.and_then(|broker| broker.endpoint(BROKER_LISTENER)) else { return false };
+        let Some(endpoint) = broker.and_then(node_endpoint) else { return false };
         let call = Call { tag, body: CallBody::message(request), timeout: BROKER_TIMEOUT };
         self.call(purpose, (&endpoint.host, endpoint.port), call);
         true
@@ -72,8 +73,9 @@ impl Env {
             Listener::Broker => self.config.broker_port,
             Listener::Controller => self.config.controller_port,
         };
-        let local = SocketAddr::from(([127, 0, 0, 1], port));
-        let sender = Sender { listener, client: local.ip(), local, principal: Arc::new(Principal::node()) };
+        let address = SocketAddr::from(([127, 0, 0, 1], port));
+        let local = Arc::new(LocalEndpoint::new(&self.settings.listeners, listener, address));
+        let sender = Sender { listener, client: address.ip(), local, principal: Arc::new(Principal::node()) };
         let ctx = self.conns.register(Origin::Local { call: tag }, header, sender);
         self.local_events.push_back(LocalEvent::Request(Box::new((ctx, request))));
     }

@@ -12,6 +12,8 @@ use kr_wire::frame::Frame;
 use kr_wire::header::RequestHeader;
 use kr_wire::ids::NodeId;
 
+use super::advertised::LocalEndpoint;
+use super::login::Stage;
 use super::principal::Principal;
 use super::rejected_items::ResponseChanges;
 use super::request::{Context, Sender};
@@ -48,9 +50,10 @@ pub(crate) struct Pending {
 #[derive(Debug)]
 pub(crate) struct Conn {
     pub(crate) listener: Listener,
-    pub(crate) local: SocketAddr,
+    pub(crate) local: Arc<LocalEndpoint>,
     pub(crate) remote: SocketAddr,
     pub(crate) principal: Arc<Principal>,
+    pub(crate) stage: Stage,
     /// Name and version of the client library, if the client has sent them (KIP-511).
     software: Option<String>,
     /// Broker that sends its heartbeats on this connection.
@@ -83,12 +86,14 @@ impl Conns {
         &mut self,
         conn: ConnId,
         listener: Listener,
-        local: SocketAddr,
+        local: LocalEndpoint,
         remote: SocketAddr,
     ) {
+        let (stage, local) = (Stage::first(local.protocol), Arc::new(local));
         let (software, peer, answers) = (None, None, VecDeque::new());
         let principal = Arc::new(Principal::anonymous());
-        let state = Conn { listener, local, remote, principal, software, peer, answers, first_position: 0 };
+        let state =
+            Conn { listener, local, remote, principal, stage, software, peer, answers, first_position: 0 };
         self.conns.insert(conn, state);
     }
 
@@ -134,6 +139,10 @@ impl Conns {
         self.conns.get(&conn)
     }
 
+    pub(crate) fn get_mut(&mut self, conn: ConnId) -> Option<&mut Conn> {
+        self.conns.get_mut(&conn)
+    }
+
     /// Registers a request of a connection, and reserves a position for its response.
     pub(crate) fn request(&mut self, conn: ConnId, header: RequestHeader) -> Option<Context> {
         let state = self.conns.get_mut(&conn)?;
@@ -142,7 +151,7 @@ impl Conns {
         let sender = Sender {
             listener: state.listener,
             client: state.remote.ip(),
-            local: state.local,
+            local: state.local.clone(),
             principal: state.principal.clone(),
         };
         Some(self.register(Origin::Conn { conn, position }, header, sender))
@@ -240,7 +249,9 @@ mod tests {
     fn open() -> (Conns, ConnId) {
         let mut conns = Conns::default();
         let address = SocketAddr::from(([127, 0, 0, 1], 9092));
-        conns.accepted(ConnId(1), Listener::Broker, address, address);
+        let listeners = crate::Listeners::read(&BTreeMap::new()).expect("the defaults are valid");
+        let local = LocalEndpoint::new(&listeners, Listener::Broker, address);
+        conns.accepted(ConnId(1), Listener::Broker, local, address);
         (conns, ConnId(1))
     }
 

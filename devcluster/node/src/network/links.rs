@@ -1,8 +1,8 @@
 //! Outbound connections to other nodes and their pending requests.
 //!
-//! A connection is opened by the first request. It queries the supported versions with ApiVersions, then sends requests
-//! in order without waiting for responses. When it ends, all its pending requests fail, and their senders decide about
-//! retries.
+//! A connection is opened by the first request. It logs in if the cluster is secured, queries the supported versions with
+//! ApiVersions, then sends requests in order without waiting for responses. When it ends, all its pending requests fail,
+//! and their senders decide about retries.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
@@ -16,6 +16,7 @@ use kr_wire::messages::{ApiKey, ApiVersionsRequest};
 use kr_wire::time::{Mono, Now};
 
 use super::conns::Token;
+use super::login::node::NodeSecret;
 use crate::event::{LinkDownReason, LinkId};
 use crate::output::Output;
 
@@ -190,14 +191,16 @@ const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 #[derive(Debug)]
 pub(crate) struct Links {
     node_id: NodeId,
+    /// Secret for the login, if the cluster is secured.
+    secret: Option<NodeSecret>,
     links: BTreeMap<Purpose, Link>,
     by_id: BTreeMap<LinkId, Purpose>,
     next_id: u64,
 }
 
 impl Links {
-    pub(crate) fn new(node_id: NodeId) -> Self {
-        Self { node_id, links: BTreeMap::new(), by_id: BTreeMap::new(), next_id: 0 }
+    pub(crate) fn new(node_id: NodeId, secret: Option<NodeSecret>) -> Self {
+        Self { node_id, secret, links: BTreeMap::new(), by_id: BTreeMap::new(), next_id: 0 }
     }
 
     /// Sends a request. Opens the connection first if necessary. The result is returned later as [`Ended`].
@@ -239,10 +242,12 @@ impl Links {
         }
     }
 
-    /// Handles an established connection: queries the supported versions.
+    /// Handles an established connection: logs in and queries the supported versions.
     pub(crate) fn up(&mut self, id: LinkId, now: Now, out: &mut VecDeque<Output>) {
         let node_id = self.node_id;
+        let login = self.secret.as_ref().map(|secret| Output::LinkSend { link: id, frame: secret.frame() });
         let Some(link) = self.find(id) else { return };
+        out.extend(login);
         link.stage = Stage::Negotiating;
         let mut request = ApiVersionsRequest::default();
         request.client_software_name = "kr".into();

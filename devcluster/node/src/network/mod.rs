@@ -6,6 +6,7 @@ pub(crate) mod conns;
 pub(crate) mod forward;
 pub(crate) mod item_refusals;
 pub(crate) mod links;
+pub(crate) mod login;
 pub(crate) mod principal;
 pub(crate) mod refusals;
 pub(crate) mod rejected_items;

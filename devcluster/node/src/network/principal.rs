@@ -33,6 +33,16 @@ impl Principal {
         Self { text: ANONYMOUS.to_owned(), proof: Proof::Client }
     }
 
+    /// Returns the principal of a user who has logged in.
+    pub(crate) fn user(name: &str) -> Self {
+        Self { text: format!("{USER}:{name}"), proof: Proof::Client }
+    }
+
+    /// Returns the principal of a client that has logged in with a delegation token of this user.
+    pub(crate) fn token_owner(name: &str) -> Self {
+        Self { proof: Proof::DelegationToken, ..Self::user(name) }
+    }
+
     /// Returns the principal of the nodes. No user name, certificate or Envelope results in it.
     pub(crate) fn node() -> Self {
         Self { text: "Node:kr".to_owned(), proof: Proof::Node }
@@ -98,7 +108,7 @@ mod tests {
 
     #[test]
     fn envelope_keeps_name_and_token_flag() {
-        let owner = Principal { text: "User:CN=a:b".to_owned(), proof: Proof::DelegationToken };
+        let owner = Principal::token_owner("CN=a:b");
         assert_eq!((owner.kind(), owner.name()), ("User", "CN=a:b"));
         for principal in [owner, Principal::anonymous()] {
             assert_eq!(Principal::decode(&principal.encode()), Some(principal));

@@ -1,6 +1,6 @@
 //! Request as the handlers get it, and the result of a handler.
 
-use std::net::{IpAddr, SocketAddr};
+use std::net::IpAddr;
 use std::sync::Arc;
 
 use kr_log::Piece;
@@ -8,6 +8,7 @@ use kr_wire::frame::Frame;
 use kr_wire::header::RequestHeader;
 use kr_wire::message::{EncodeError, ResponseKind};
 
+use super::advertised::LocalEndpoint;
 use super::conns::Token;
 use super::principal::Principal;
 use crate::event::Listener;
@@ -25,8 +26,8 @@ pub(crate) struct Context {
     pub(crate) client_id: String,
     /// Address of the client, even if the request was forwarded.
     pub(crate) client: IpAddr,
-    /// Address that the client connected to.
-    pub(crate) local: SocketAddr,
+    /// Listener and address that the client connected to.
+    pub(crate) local: Arc<LocalEndpoint>,
     /// Identity of the client, even if the request was forwarded.
     pub(crate) principal: Arc<Principal>,
 }
@@ -36,7 +37,7 @@ pub(crate) struct Context {
 pub(crate) struct Sender {
     pub(crate) listener: Listener,
     pub(crate) client: IpAddr,
-    pub(crate) local: SocketAddr,
+    pub(crate) local: Arc<LocalEndpoint>,
     pub(crate) principal: Arc<Principal>,
 }
 
@@ -47,8 +48,8 @@ impl Context {
     }
 
     pub(crate) fn sender(&self) -> Sender {
-        let Self { listener, client, local, .. } = *self;
-        Sender { listener, client, local, principal: self.principal.clone() }
+        let Self { listener, client, .. } = *self;
+        Sender { listener, client, local: self.local.clone(), principal: self.principal.clone() }
     }
 
     /// Returns true if the sender has proved that it is a node. In an open cluster, only this node itself has.

@@ -6,6 +6,7 @@ mod compaction;
 mod consumer_groups;
 mod dead_letters;
 mod log_dirs;
+mod login;
 mod long_tasks;
 mod offsets;
 mod producers;

@@ -1,5 +1,7 @@
 //! Cluster with a single node and an in-memory disk. Its simulated clock jumps to the next deadline.
 
+use std::collections::BTreeMap;
+use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
@@ -8,8 +10,8 @@ use bytes::Bytes;
 use kr_log::testing::MemDisk;
 use kr_log::{CleaningStep, Disk, DiskFile};
 use kr_node::{
-    ConnId, Event, FlushToken, LinkDownReason, Listener, Node, NodeConfig, Output, Profile, QuorumStatus,
-    Roles, Seed, Voter,
+    ConnId, Event, FlushToken, LinkDownReason, Listener, Node, NodeConfig, Output, QuorumStatus, Roles, Seed,
+    Voter,
 };
 use kr_wire::header::{self, RequestHeader};
 use kr_wire::ids::{DirectoryId, NodeId, Uuid};
@@ -34,6 +36,10 @@ pub struct Solo {
     closed: Option<usize>,
     /// Flushes that are held back until [`Solo::release_flushes`]. `None` if flushes complete immediately.
     held: Option<Vec<FlushToken>>,
+    /// Connections from [`Solo::open`]: true if the node has closed them.
+    opened: BTreeMap<ConnId, bool>,
+    /// Number of times that the node has asked to reload a key store.
+    pub reloads: usize,
 }
 
 /// Returns the connection to a listener. The client connected to the address [`DIALLED`].
@@ -60,34 +66,55 @@ impl Solo {
         solo
     }
 
+    /// Like [`Solo::start`]. `configure` can change the configuration.
+    pub fn start_with(properties: &[(&str, &str)], configure: impl FnOnce(&mut NodeConfig)) -> Self {
+        let mut solo = Self::boot_with(properties, configure);
+        solo.run_until("the broker is unfenced", Self::is_unfenced);
+        solo
+    }
+
     /// Starts a node and returns before it has handled an event. `seed` is the initial metadata.
     pub fn boot(more_log_dirs: &[&str], properties: &[(&str, &str)], seed: Option<Seed>) -> Self {
+        Self::boot_with(properties, |config| {
+            config.more_log_dirs = more_log_dirs.iter().map(PathBuf::from).collect();
+            config.seed = seed.map(Arc::new);
+        })
+    }
+
+    fn boot_with(properties: &[(&str, &str)], configure: impl FnOnce(&mut NodeConfig)) -> Self {
         let disk = MemDisk::new(1);
         let properties = properties.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned()));
-        let config = NodeConfig {
-            node_id: NodeId(1),
-            cluster_id: "AAAAAAAAAAAAAAAAAAAAZQ".to_owned(),
-            roles: Roles::Combined,
+        let mut config = NodeConfig {
             host: "localhost".to_owned(),
-            advertised: None,
             broker_port: 9092,
             controller_port: 9093,
             voters: vec![Voter { id: NodeId(1), host: "localhost".to_owned(), port: 9093 }],
-            log_dir: PathBuf::from("/data/1"),
-            more_log_dirs: more_log_dirs.iter().map(PathBuf::from).collect(),
-            rack: None,
-            profile: Profile::Fast,
             properties: properties.collect(),
-            seed: seed.map(Arc::new),
-            #[cfg(feature = "mutants")]
-            mutants: kr_node::Mutants::default(),
+            ..NodeConfig::new(
+                NodeId(1),
+                "AAAAAAAAAAAAAAAAAAAAZQ".to_owned(),
+                Roles::Combined,
+                "/data/1".into(),
+            )
         };
+        configure(&mut config);
         kr_node::format(&config, &disk, DirectoryId(Uuid::from_u128(1 << 64))).expect("formats");
         let now = Now { mono: Mono(1_000_000), wall_ms: 1_700_000_000_000 };
         let node = Node::start(config.clone(), Arc::new(disk.clone()), 7, now).expect("starts");
         let (sent, lines) = (Vec::new(), Vec::new());
-        let mut solo =
-            Self { node, config, disk, now, sent, correlation_id: 0, lines, closed: None, held: None };
+        let mut solo = Self {
+            node,
+            config,
+            disk,
+            now,
+            sent,
+            correlation_id: 0,
+            lines,
+            closed: None,
+            held: None,
+            opened: BTreeMap::new(),
+            reloads: 0,
+        };
         solo.connect();
         solo
     }
@@ -131,6 +158,28 @@ impl Solo {
             let remote = "127.0.0.1:50000".parse().expect("an address");
             self.handle(Event::Accepted { conn: conn(listener), listener, local, remote });
         }
+    }
+
+    /// Opens another connection to a listener on this port.
+    pub fn open(&mut self, (listener, port): (Listener, u16)) -> ConnId {
+        let conn = ConnId(100 + self.opened.len() as u64);
+        self.opened.insert(conn, false);
+        let local = SocketAddr::from(([127, 0, 0, 1], port));
+        self.handle(Event::Accepted { conn, listener, local, remote: local });
+        conn
+    }
+
+    /// Returns true if the node has closed a connection from [`Solo::open`].
+    pub fn is_closed(&self, conn: ConnId) -> bool {
+        self.opened[&conn]
+    }
+
+    /// Sends a frame on a connection from [`Solo::open`]. Returns the next frame of the node, or `None` if it closes the
+    /// connection without one. Both frames lack their length.
+    pub fn exchange(&mut self, conn: ConnId, frame: Bytes) -> Option<Bytes> {
+        self.handle(Event::Frame { conn, frame });
+        self.run_until("the node reacts", |solo| !solo.sent.is_empty() || solo.is_closed(conn));
+        self.sent.pop().map(|(_, frame)| frame.into_iter().skip(4).collect())
     }
 
     /// Advances the clock until a condition is true. Panics if it takes too long.
@@ -250,7 +299,8 @@ impl Solo {
         self.run_until("time passes", |solo| solo.now.mono >= end);
     }
 
-    fn handle(&mut self, event: Event) {
+    /// Passes an event to the node, and performs its outputs.
+    pub fn handle(&mut self, event: Event) {
         self.node.handle(event, self.now);
         while let Some(output) = self.node.poll_output() {
             match output {
@@ -277,6 +327,11 @@ impl Solo {
                     self.node.handle(Event::Cleaned { token, result: Ok((cleaning, step)) }, self.now);
                 }
                 Output::Log { message, .. } => self.lines.push(message),
+                Output::LoggedIn { .. } => {}
+                Output::Reload(_) => self.reloads += 1,
+                Output::Close { conn } if self.opened.contains_key(&conn) => {
+                    self.opened.insert(conn, true);
+                }
                 Output::Close { .. } if self.closed.is_some() => {
                     self.closed = self.closed.map(|times| times + 1);
                 }

@@ -302,6 +302,9 @@ impl Bench {
                 let Some((to, conn)) = self.machine(id).links.get(&link).copied() else { return };
                 let bytes: Bytes = frame.concat().into();
                 let frame = bytes.slice(4..);
+                if bytes.starts_with(&kr_node::NODE_LOGIN_PREFIX) {
+                    return self.due.push_back((to, Event::Frame { conn, frame }));
+                }
                 let (header, length) = RequestHeader::decode(&frame).expect("nodes send valid requests");
                 let asked = PeerRequest { from: id, header, body: frame.slice(length..) };
                 match (self.interceptor)(&asked) {
@@ -327,7 +330,7 @@ impl Bench {
                 files.iter().try_for_each(|file| file.sync()).expect("the disk is sound");
                 self.due.push_back((id, Event::Flushed { token, result: Ok(()) }));
             }
-            Output::Log { .. } => {}
+            Output::Log { .. } | Output::LoggedIn { .. } => {}
             other => panic!("unexpected output of node {id}: {other:?}"),
         }
     }

@@ -9,3 +9,4 @@ mod in_sync;
 mod nearest;
 mod recovery;
 mod registering;
+mod secured;

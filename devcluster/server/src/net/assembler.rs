@@ -16,6 +16,13 @@ pub(crate) struct BadLength {
     max: usize,
 }
 
+impl BadLength {
+    /// Returns true if the bytes are the start of a TLS handshake.
+    pub(crate) fn is_tls(self) -> bool {
+        self.length.to_be_bytes().starts_with(&[0x16, 0x03])
+    }
+}
+
 /// Assembler for the frames of one connection.
 #[derive(Debug)]
 pub(crate) struct Assembler {
@@ -32,6 +39,11 @@ pub(crate) struct Assembler {
 impl Assembler {
     pub(crate) fn new(max: usize) -> Self {
         Self { max, prefix: [0; LENGTH_BYTES], prefix_len: 0, length: 0, body: BytesMut::new() }
+    }
+
+    /// Changes the maximum size of the following frames.
+    pub(crate) fn set_max(&mut self, max: usize) {
+        self.max = max;
     }
 
     /// Processes data from the socket. Calls `whole` for each complete frame, without its length prefix.

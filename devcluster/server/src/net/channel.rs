@@ -25,6 +25,8 @@ use tokio::sync::Notify;
 
 use crate::net::assembler::Assembler;
 use crate::net::hub::Hub;
+use crate::net::login::{LoginRules, PendingLogin};
+use crate::net::tls::{Decrypted, Transport};
 
 /// Maximum number of buffers per vectored write. The responses of one turn rarely need more.
 const WRITE_PIECES: usize = 64;
@@ -33,6 +35,8 @@ const DRAIN: Duration = Duration::from_secs(5);
 /// Maximum size of a request that a connection without unanswered requests may send while the node is at its memory
 /// limit. Otherwise, replication could not proceed, and only replication frees the memory.
 const ALWAYS_READ_BYTES: usize = 16 * 1024;
+/// Time that a client has to read a TLS alert. Closing earlier would reset the connection and could discard the alert.
+const LINGER: Duration = Duration::from_secs(1);
 
 /// Connection or link that the frames of a channel belong to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -66,6 +70,9 @@ pub(crate) struct Channel {
     /// True if the connection is not closed when idle.
     pub(crate) may_idle: bool,
     write: OwnedWriteHalf,
+    transport: RefCell<Transport>,
+    /// Limits until the client has logged in.
+    pub(crate) login: Cell<Option<PendingLogin>>,
     unsent: RefCell<VecDeque<Piece>>,
     unsent_bytes: Cell<usize>,
     /// Sizes of the unanswered requests in bytes, oldest first (inbound only).
@@ -100,6 +107,8 @@ impl Channel {
             remote,
             may_idle,
             write,
+            transport: RefCell::new(Transport::Plain),
+            login: Cell::new(None),
             unsent: RefCell::default(),
             unsent_bytes: Cell::new(0),
             unanswered: RefCell::default(),
@@ -112,6 +121,18 @@ impl Channel {
             last_traffic: Cell::new(hub.seconds.get()),
             partial: Cell::new(None),
         }
+    }
+
+    /// Applies the rules of a listener to a new connection.
+    pub(crate) fn require_login(&self, rules: &LoginRules, hub: &Hub) {
+        self.login.set(rules.pending_login(hub.seconds.get()));
+        self.transport.replace(rules.tls.clone().map_or(Transport::Plain, Transport::Expected));
+    }
+
+    /// Lifts the limits that apply before the login.
+    pub(crate) fn end_login(&self, hub: &Hub) {
+        let held = self.login.take().map_or(0, |login| login.held_bytes);
+        hub.login_bytes.set(hub.login_bytes.get() - held);
     }
 
     /// Queues a frame. Returns true if the caller must add the channel to the list of channels to write to at the end
@@ -135,7 +156,7 @@ impl Channel {
     pub(crate) fn write_turn(&self, hub: &Hub) {
         self.dirty.set(false);
         self.write_some(hub);
-        let waits = !self.unsent.borrow().is_empty() || self.phase.get() != Phase::Open;
+        let waits = self.has_output() || self.phase.get() != Phase::Open;
         if waits || (self.held_back.get() && !self.is_at_own_limit(hub)) {
             self.changed.notify_one();
         }
@@ -169,13 +190,26 @@ impl Channel {
             || self.unsent_bytes.get() >= hub.limits.unsent_max_bytes
     }
 
+    fn has_output(&self) -> bool {
+        !self.unsent.borrow().is_empty()
+            || self.transport.borrow_mut().session().is_some_and(|tls| tls.has_output())
+    }
+
     fn write_some(&self, hub: &Hub) {
         if self.is_cut.get() {
             return;
         }
         let mut unsent = self.unsent.borrow_mut();
-        while !unsent.is_empty() && self.phase.get() != Phase::Broken {
-            match self.write_front(&unsent) {
+        while self.phase.get() != Phase::Broken {
+            let written = match self.transport.borrow_mut().session() {
+                Some(tls) => match tls.flush(&self.write) {
+                    Ok(()) if unsent.is_empty() => return,
+                    flushed => flushed.and_then(|()| tls.encrypt(&unsent, &mut hub.scratch.borrow_mut())),
+                },
+                None if unsent.is_empty() => return,
+                None => self.write_front(&unsent),
+            };
+            match written {
                 // The file was truncated in the meantime, so the announced number of bytes cannot be sent.
                 Ok(0) => self.phase.set(Phase::Broken),
                 Ok(written) => {
@@ -218,6 +252,63 @@ impl Channel {
         self.unanswered.borrow().is_empty() && partial.unwrap_or(0) < ALWAYS_READ_BYTES
     }
 
+    /// Handles data from the socket. Returns false if the client has ended its TLS session.
+    ///
+    /// # Errors
+    /// The data violates TLS or a limit. Contains the cause.
+    fn receive(&self, data: &[u8], frames: &mut Assembler, hub: &Hub) -> Result<bool, String> {
+        let mut transport = self.transport.borrow_mut();
+        transport.begin(data)?;
+        let (Some(tls), Owner::Inbound(conn)) = (transport.session(), self.owner) else {
+            return self.assemble(data, frames, hub).map(|()| true);
+        };
+        tls.decrypt(data, |decrypted| match decrypted {
+            Decrypted::Data(data) => self.assemble(data, frames, hub),
+            Decrypted::Established(subject) => {
+                if self.login.get().is_some_and(|login| login.ends_with_tls) {
+                    self.end_login(hub);
+                }
+                hub.push(Event::TlsEstablished { conn, subject });
+                Ok(())
+            }
+        })
+    }
+
+    fn assemble(&self, data: &[u8], frames: &mut Assembler, hub: &Hub) -> Result<(), String> {
+        let login = self.login.get();
+        frames.set_max(login.map_or(hub.limits.frame_max_bytes, |login| login.frame_max_bytes));
+        frames.feed(data, |frame| self.received(frame, hub)).map_err(|bad| {
+            if bad.is_tls() {
+                "the client uses TLS, but the listener does not".to_owned()
+            } else {
+                format!("the client sent a {bad}")
+            }
+        })?;
+        let Some(login) = login else { return Ok(()) };
+        let held_bytes = frames.partial().unwrap_or(0) + self.unanswered.borrow().iter().sum::<usize>();
+        hub.login_bytes.set(hub.login_bytes.get() - login.held_bytes + held_bytes);
+        self.login.set(Some(PendingLogin { held_bytes, ..login }));
+        if held_bytes > ALWAYS_READ_BYTES && hub.login_bytes.get() > hub.limits.login_max_bytes {
+            return Err("too many clients send large frames before their login".to_owned());
+        }
+        Ok(())
+    }
+
+    /// Reports the cause to the node if the connection has not logged in.
+    fn fail_login(&self, cause: String, hub: &Hub) {
+        if let (Owner::Inbound(conn), Some(_)) = (self.owner, self.login.get()) {
+            hub.push(Event::LoginFailed { conn, cause });
+        }
+    }
+
+    /// Ends the TLS session, if there is one. Returns true if its handshake was not complete.
+    fn close_tls(&self) -> bool {
+        self.transport.borrow_mut().session().is_some_and(|tls| {
+            tls.close(&self.write);
+            !tls.is_established
+        })
+    }
+
     fn received(&self, frame: Bytes, hub: &Hub) {
         self.requests.set(self.requests.get() + 1);
         match self.owner {
@@ -233,6 +324,7 @@ impl Channel {
     fn release_all(&self, hub: &Hub) {
         let held = self.unanswered.take().into_iter().sum();
         hub.release(held);
+        self.end_login(hub);
     }
 }
 
@@ -244,6 +336,7 @@ pub(crate) async fn serve(channel: &Rc<Channel>, mut read: OwnedReadHalf, hub: &
             Phase::Open => {}
             Phase::Draining => {
                 let _ = tokio::time::timeout(DRAIN, drained(channel, hub)).await;
+                channel.close_tls();
                 break End::Closed;
             }
             Phase::Broken => break End::Lost,
@@ -257,7 +350,7 @@ pub(crate) async fn serve(channel: &Rc<Channel>, mut read: OwnedReadHalf, hub: &
         if !may_read && !channel.is_at_own_limit(hub) {
             hub.wait_for_memory(channel);
         }
-        let must_write = !channel.unsent.borrow().is_empty();
+        let must_write = channel.has_output();
         tokio::select! {
             biased;
             () = channel.changed.notified() => {}
@@ -267,7 +360,19 @@ pub(crate) async fn serve(channel: &Rc<Channel>, mut read: OwnedReadHalf, hub: &
             },
             count = poll_fn(|cx| read_some(cx, &mut read, &mut frames, channel, hub)), if may_read => {
                 match count {
-                    Ok(0) | Err(_) => break End::Lost,
+                    Err(error) if error.kind() == io::ErrorKind::InvalidData => {
+                        channel.fail_login(error.to_string(), hub);
+                        if channel.close_tls() {
+                            let _ = tokio::time::timeout(LINGER, discard(&read, hub)).await;
+                        }
+                        break End::Lost;
+                    }
+                    Ok(0) | Err(_) => {
+                        if channel.close_tls() {
+                            channel.fail_login("TLS handshake: the client closed the connection".to_owned(), hub);
+                        }
+                        break End::Lost;
+                    }
                     // There may be more data, but other connections get their turn first.
                     Ok(count) if count == hub.scratch.borrow().len() => tokio::task::yield_now().await,
                     Ok(_) => {}
@@ -292,9 +397,10 @@ fn read_some(
     ready!(Pin::new(read).poll_read(cx, &mut buffer))?;
     let count = buffer.filled().len();
     let before = frames.partial();
-    frames
-        .feed(buffer.filled(), |frame| channel.received(frame, hub))
-        .map_err(|bad| io::Error::new(io::ErrorKind::InvalidData, bad))?;
+    let invalid = |cause| io::Error::new(io::ErrorKind::InvalidData, cause);
+    if count == 0 || !channel.receive(buffer.filled(), frames, hub).map_err(invalid)? {
+        return Poll::Ready(Ok(0));
+    }
     let now = hub.seconds.get();
     channel.last_traffic.set(now);
     channel.partial.set(frames.partial().map(|bytes| match (before, channel.partial.get()) {
@@ -306,11 +412,23 @@ fn read_some(
 }
 
 async fn drained(channel: &Channel, hub: &Hub) {
-    while !channel.unsent.borrow().is_empty() && channel.phase.get() != Phase::Broken {
+    while channel.has_output() && channel.phase.get() != Phase::Broken {
         if channel.write.writable().await.is_err() {
             return;
         }
         channel.write_some(hub);
+    }
+}
+
+/// Discards the data of a client until it closes the connection.
+async fn discard(read: &OwnedReadHalf, hub: &Hub) {
+    while read.readable().await.is_ok() {
+        match read.try_read(&mut hub.scratch.borrow_mut()) {
+            Ok(1..) => {}
+            Err(error) if error.kind() == io::ErrorKind::WouldBlock => {}
+            Ok(0) | Err(_) => return,
+        }
+        tokio::task::yield_now().await;
     }
 }
 

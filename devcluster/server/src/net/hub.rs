@@ -13,8 +13,9 @@ use tokio::task::AbortHandle;
 
 use crate::limits::Limits;
 use crate::net::channel::Channel;
+use crate::net::login::LoginRules;
 
-/// Size of the read buffer. All sockets share it, so that idle connections need no memory for reading.
+/// Size of the buffer for reading and for encrypting. All sockets share it, so that idle connections need no memory.
 const SCRATCH_BYTES: usize = 64 * 1024;
 
 /// Outbound connection, possibly still being established.
@@ -40,6 +41,10 @@ pub(crate) struct Hub {
     pub(crate) scratch: RefCell<Box<[u8]>>,
     /// Total size of all unanswered requests in bytes.
     held: Cell<usize>,
+    /// Total size of the frames of connections that have not logged in.
+    pub(crate) login_bytes: Cell<usize>,
+    /// Rules of the listeners by port.
+    pub(crate) rules: RefCell<HashMap<u16, LoginRules>>,
     /// Channels that have stopped reading because the node is at its memory limit.
     starved: RefCell<Vec<Rc<Channel>>>,
     /// Number of seconds that the node has been running, without the time in which it was paused.
@@ -59,6 +64,8 @@ impl Hub {
             cut_changed: Notify::new(),
             scratch: RefCell::new(vec![0; SCRATCH_BYTES].into_boxed_slice()),
             held: Cell::new(0),
+            login_bytes: Cell::new(0),
+            rules: RefCell::default(),
             starved: RefCell::default(),
             seconds: Cell::new(0),
             last_conn: Cell::new(0),
@@ -109,10 +116,11 @@ impl Hub {
         self.conns.borrow().values().filter(|channel| channel.remote == ip).count()
     }
 
-    /// Returns the oldest inbound connection that has never sent a complete request.
+    /// Returns the oldest inbound connection that has not logged in or has never sent a complete request.
     pub(crate) fn oldest_silent(&self) -> Option<(ConnId, Rc<Channel>)> {
         let conns = self.conns.borrow();
-        let silent = conns.iter().filter(|(_, channel)| channel.requests.get() == 0);
+        let silent =
+            conns.iter().filter(|(_, channel)| channel.requests.get() == 0 || channel.login.get().is_some());
         silent.min_by_key(|(conn, _)| **conn).map(|(conn, channel)| (*conn, channel.clone()))
     }
 

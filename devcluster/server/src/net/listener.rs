@@ -37,6 +37,9 @@ fn admit(hub: &Rc<Hub>, stream: TcpStream, remote: SocketAddr, listener: Listene
     // that the node has failed.
     let may_idle = listener == Listener::Controller;
     let channel = Rc::new(Channel::new(Owner::Inbound(conn), remote.ip(), may_idle, write, hub));
+    if let Some(rules) = hub.rules.borrow().get(&local.port()) {
+        channel.require_login(rules, hub);
+    }
     hub.conns.borrow_mut().insert(conn, channel.clone());
     hub.push(Event::Accepted { conn, listener, local, remote });
     let hub = hub.clone();
@@ -50,8 +53,8 @@ fn admit(hub: &Rc<Hub>, stream: TcpStream, remote: SocketAddr, listener: Listene
 }
 
 /// Returns true if the limits allow one more connection. If the node has reached its total limit, closes the oldest
-/// connection that has never sent a request. Loopback has no limit per address, because on a development machine all
-/// clients use it.
+/// connection that has not logged in or never sent a request. Loopback has no limit per address, because on a development
+/// machine all clients use it.
 fn has_room(hub: &Hub, remote: SocketAddr) -> bool {
     if !remote.ip().is_loopback() && hub.conns_from(remote.ip()) >= hub.limits.connections_per_ip {
         return false;

@@ -4,5 +4,7 @@ pub(crate) mod assembler;
 pub(crate) mod channel;
 pub(crate) mod hub;
 pub(crate) mod listener;
+pub(crate) mod login;
 pub(crate) mod peers;
 pub(crate) mod sweep;
+pub(crate) mod tls;

@@ -1,4 +1,4 @@
-//! Closes connections once per second that are idle, never send a request, or send a frame too slowly.
+//! Closes connections once per second that are idle, never log in or send a request, or send a frame too slowly.
 
 use std::rc::Rc;
 use std::time::Duration;
@@ -26,7 +26,12 @@ fn sweep(hub: &Hub) {
     let now = hub.seconds.get();
     let mut ended = Vec::new();
     for (conn, channel) in hub.conns.borrow().iter() {
-        if channel.is_at_own_limit(hub) {
+        let allowed = hub.limits.login.as_secs();
+        if channel.login.get().is_some_and(|login| now.saturating_sub(login.since) > allowed) {
+            let cause = format!("the client did not complete its login within {allowed} s");
+            hub.push(Event::LoginFailed { conn: *conn, cause });
+            ended.push((*conn, channel.clone()));
+        } else if channel.is_at_own_limit(hub) {
             // The node does not read from this connection, so a frame that makes no progress is not the sender's fault.
             channel.partial.set(channel.partial.get().map(|(_, bytes)| (now, bytes)));
         } else if is_overdue(channel, now, &hub.limits) {

@@ -84,3 +84,10 @@ pub fn broker_key(name: &str) -> Option<&'static Key> {
     });
     listed.or_else(|| THROTTLES.iter().chain(&UNDESCRIBED_BROKER_KEYS).find(|key| key.name == name))
 }
+
+/// Returns the key without the prefix for one listener: `listener.name.<listener>.[<mechanism>.]<key>`.
+pub fn listener_key(name: &str) -> Option<&str> {
+    const MECHANISMS: [&str; 5] = ["gssapi.", "oauthbearer.", "plain.", "scram-sha-256.", "scram-sha-512."];
+    let (_, key) = name.strip_prefix("listener.name.")?.split_once('.')?;
+    Some(MECHANISMS.iter().find_map(|mechanism| key.strip_prefix(mechanism)).unwrap_or(key))
+}

@@ -14,7 +14,7 @@ pub(super) const KEYS: &[Key] = &[
     key("broker.id", Kind::Int, Some("-1"), Update::ReadOnly, "Former name of node.id."),
     key("broker.session.timeout.ms", Kind::Int, Some("9000"), Update::ReadOnly, "Time without a heartbeat after which the controller fences a broker."),
     inert("config.providers", Kind::List, Some(""), Update::ClusterWide, "Aliases of the providers that resolve variables in values."),
-    inert("connection.failed.authentication.delay.ms", Kind::Int, Some("100"), Update::ReadOnly, "Delay before a connection is closed after a failed authentication."),
+    key("connection.failed.authentication.delay.ms", Kind::Int, Some("100"), Update::ReadOnly, "Delay before a connection is closed after a failed authentication."),
     key("connections.max.idle.ms", Kind::Long, Some("600000"), Update::ReadOnly, "Idle time after which a connection is closed."),
     key("controlled.shutdown.enable", Kind::Boolean, Some("true"), Update::ReadOnly, "Lets a broker move its leaders to other brokers before it shuts down."),
     key("controller.listener.names", Kind::List, None, Update::ReadOnly, "Names of the controller listeners."),

@@ -2,7 +2,7 @@
 //!
 //! versions: 0-2 (AlterConfigs), 0-1 (IncrementalAlterConfigs)
 //! behaviours: the configs of a broker can only be changed through this broker; keys that require a restart and invalid
-//! values are rejected; the controller checks everything else
+//! values are rejected, as are key stores that cannot be loaded; the controller checks everything else
 //! kips: 133, 226, 339
 //! left out: loggers
 
@@ -12,13 +12,27 @@ use kr_wire::error_code::ErrorCode;
 use kr_wire::message::RequestKind;
 use kr_wire::messages::incremental_alter_configs_request::AlterableConfig;
 
+use crate::network::login::rules::check_change;
 use crate::network::rejected_items::{RejectedItem, Rejection, split};
+use crate::view::ClusterView;
 
 /// `OpType` of IncrementalAlterConfigs that replaces the value.
 const SET: i8 = 0;
 
-/// Removes and returns the resources that must not be forwarded. `scope` contains the configs as seen by this broker.
-pub(crate) fn take_refused(scope: &Scope<'_>, request: &mut RequestKind) -> Vec<RejectedItem> {
+/// Function that checks the changes of this broker's configs against its listeners.
+type ListenerCheck<'a> = &'a dyn Fn(&[(&str, Option<&str>)]) -> Result<(), String>;
+
+/// Removes and returns the resources that must not be forwarded.
+pub(crate) fn take_refused(view: &ClusterView<'_>, request: &mut RequestKind) -> Vec<RejectedItem> {
+    take_invalid(&view.configs(), &|changes| check_change(view, changes), request)
+}
+
+/// Removes and returns the invalid resources. `scope` contains the configs as seen by this broker.
+fn take_invalid(
+    scope: &Scope<'_>,
+    listeners: ListenerCheck<'_>,
+    request: &mut RequestKind,
+) -> Vec<RejectedItem> {
     let invalid = |message| Rejection { code: ErrorCode::INVALID_REQUEST, message };
     match request {
         RequestKind::AlterConfigs(request) => split(
@@ -26,7 +40,7 @@ pub(crate) fn take_refused(scope: &Scope<'_>, request: &mut RequestKind) -> Vec<
             |request| &mut request.resources,
             |r| {
                 let changes = r.configs.iter().map(|c| (c.name.as_str(), c.value.as_deref()));
-                check(scope, r.resource_type, &r.resource_name, changes).map_err(invalid)
+                check(scope, listeners, r.resource_type, &r.resource_name, changes).map_err(invalid)
             },
         ),
         RequestKind::IncrementalAlterConfigs(request) => split(
@@ -37,7 +51,7 @@ pub(crate) fn take_refused(scope: &Scope<'_>, request: &mut RequestKind) -> Vec<
                 let value = |c: &AlterableConfig| c.config_operation == SET;
                 let changes =
                     r.configs.iter().map(|c| (c.name.as_str(), c.value.as_deref().filter(|_| value(c))));
-                check(scope, r.resource_type, &r.resource_name, changes).map_err(invalid)
+                check(scope, listeners, r.resource_type, &r.resource_name, changes).map_err(invalid)
             },
         ),
         _ => Vec::new(),
@@ -47,6 +61,7 @@ pub(crate) fn take_refused(scope: &Scope<'_>, request: &mut RequestKind) -> Vec<
 /// Checks the changes of one resource: the names of configs with their new values.
 fn check<'a>(
     scope: &Scope<'_>,
+    listeners: ListenerCheck<'_>,
     resource_type: i8,
     name: &str,
     changes: impl Iterator<Item = (&'a str, Option<&'a str>)>,
@@ -59,10 +74,11 @@ fn check<'a>(
     if !name.is_empty() && name.parse() != Ok(scope.node.0) {
         return Err(format!("Unexpected broker id, expected {}, but received {name}", scope.node));
     }
-    for (key, value) in changes {
+    let changes: Vec<_> = changes.collect();
+    for &(key, value) in &changes {
         validate_broker_change(key, value, name.is_empty(), scope).map_err(|error| error.to_string())?;
     }
-    Ok(())
+    listeners(&changes)
 }
 
 #[cfg(test)]
@@ -106,7 +122,7 @@ mod tests {
         let (configs, static_config) = (Configs::default(), BTreeMap::new());
         let scope = Scope { configs: &configs, node: NODE, static_config: &static_config };
         let mut request = RequestKind::IncrementalAlterConfigs(request);
-        let refused = take_refused(&scope, &mut request);
+        let refused = take_invalid(&scope, &|_| Ok(()), &mut request);
         let RequestKind::IncrementalAlterConfigs(request) = request else { unreachable!() };
         let accepted = request.resources.iter().map(|_| IncrementalResult::default()).collect();
         let response = IncrementalAlterConfigsResponse::default().with_responses(accepted);

@@ -72,7 +72,7 @@ fn mismatch(asked: i8, expected: i8) -> Option<(ErrorCode, String)> {
 
 fn described_brokers(view: &ClusterView<'_>, ctx: &Context, fenced_too: bool) -> Vec<Advertised> {
     let brokers = view.image.brokers().filter(|b| fenced_too || !b.fenced);
-    brokers.filter_map(|b| advertised::broker(b, ctx.local.ip())).collect()
+    brokers.filter_map(|b| advertised::broker(b, &ctx.local)).collect()
 }
 
 /// Returns the voters. Their addresses come from their registrations, or from the static quorum if they are not
@@ -85,7 +85,7 @@ fn described_controllers(view: &ClusterView<'_>, ctx: &Context) -> Vec<Advertise
         let (host, port) = endpoint.map_or((&voter.host, voter.port), |e| (&e.host, e.port));
         Advertised {
             id: voter.id,
-            host: advertised::host(host, ctx.local.ip()),
+            host: advertised::host(host, ctx.local.ip),
             port: i32::from(port),
             rack: None,
             fenced: false,

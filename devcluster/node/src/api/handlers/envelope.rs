@@ -54,7 +54,7 @@ pub(crate) fn open(
     let Ok(inner) = message::decode_request(header.api_key, header.api_version, data.slice(length..)) else {
         return Err(ErrorCode::INVALID_REQUEST);
     };
-    let sender = Sender { listener: Listener::Controller, client, local: ctx.local, principal };
+    let sender = Sender { listener: Listener::Controller, client, local: ctx.local.clone(), principal };
     Ok((conns.register(Origin::Envelope { outer: ctx.token }, header, sender), inner))
 }
 

@@ -50,7 +50,7 @@ pub(crate) fn handle(
         deadline: now.mono + max_wait,
         version: ctx.version,
         correlation_id: ctx.correlation_id,
-        local: ctx.local.ip(),
+        local: ctx.local.clone(),
         replica: request.replica,
         isolation: request.isolation_level,
         rack: request.rack.clone(),

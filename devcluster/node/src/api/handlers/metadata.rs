@@ -23,7 +23,6 @@ use kr_wire::messages::{BrokerId, MetadataRequest, MetadataResponse, TopicName};
 
 use crate::access::Access;
 use crate::broker::auto_create::AutoCreate;
-use crate::event::BROKER_LISTENER;
 use crate::network::advertised;
 use crate::network::request::{Answer, Context};
 use crate::view::ClusterView;
@@ -135,7 +134,7 @@ fn failed(code: ErrorCode) -> MetadataResponseTopic {
 fn alive_brokers(image: &Image, ctx: &Context) -> Vec<MetadataResponseBroker> {
     let brokers = image.brokers().filter(|b| !b.fenced);
     brokers
-        .filter_map(|b| advertised::broker(b, ctx.local.ip()))
+        .filter_map(|b| advertised::broker(b, &ctx.local))
         .map(|b| {
             MetadataResponseBroker::default()
                 .with_node_id(BrokerId(b.id.0))
@@ -210,7 +209,7 @@ pub(crate) fn offline_replicas(image: &Image, partition: &Partition) -> Vec<Brok
         let Some(broker) = image.broker(**id) else { return true };
         let directory = partition.directories.get(*position);
         broker.fenced
-            || broker.endpoint(BROKER_LISTENER).is_none()
+            || advertised::node_endpoint(broker).is_none()
             || directory.is_some_and(|d| !broker.has_online_directory(*d))
     });
     offline.map(|(_, id)| BrokerId(id.0)).collect()
@@ -220,7 +219,7 @@ pub(crate) fn offline_replicas(image: &Image, partition: &Partition) -> Vec<Brok
 pub(crate) fn reachable_leader(image: &Image, partition: &Partition) -> Result<NodeId, ErrorCode> {
     let leader = partition.leader.ok_or(ErrorCode::LEADER_NOT_AVAILABLE)?;
     let broker = image.broker(leader).ok_or(ErrorCode::LEADER_NOT_AVAILABLE)?;
-    if broker.fenced || broker.endpoint(BROKER_LISTENER).is_none() {
+    if broker.fenced || advertised::node_endpoint(broker).is_none() {
         return Err(ErrorCode::LISTENER_NOT_FOUND);
     }
     Ok(leader)

@@ -1,9 +1,11 @@
-//! SaslHandshake and SaslAuthenticate: rejected, because the listeners have no authentication.
+//! SaslHandshake and SaslAuthenticate: log a client in. `network::login` handles them until then.
 //!
 //! versions: 0-1 (SaslHandshake), 0-2 (SaslAuthenticate)
-//! behaviours: ILLEGAL_SASL_STATE, as from Apache Kafka on a PLAINTEXT listener
-//! kips: 43, 152
-//! left out: SASL
+//! behaviours: PLAIN, SCRAM-SHA-256 and SCRAM-SHA-512 for users and delegation tokens, OAUTHBEARER; messages without
+//! request headers after version 0 of the handshake; re-authentication; ILLEGAL_SASL_STATE after the login and on
+//! listeners without SASL
+//! kips: 43, 48, 84, 152, 255, 368, 768
+//! left out: GSSAPI, custom callback handlers, key sets from HTTP endpoints
 
 use kr_wire::error_code::ErrorCode;
 use kr_wire::message::RequestKind;
@@ -11,11 +13,8 @@ use kr_wire::message::RequestKind;
 use crate::network::refusals;
 use crate::network::request::Answer;
 
-/// Rejects an authentication request.
+/// Rejects an authentication request on a connection that needs no login.
 pub(crate) fn reject(request: &RequestKind) -> Answer {
-    refusals::answer(
-        request,
-        ErrorCode::ILLEGAL_SASL_STATE,
-        "the listener is PLAINTEXT: connect without SASL",
-    )
+    let message = "the listener does not use SASL, or the connection has already logged in";
+    refusals::answer(request, ErrorCode::ILLEGAL_SASL_STATE, message)
 }

@@ -43,7 +43,7 @@ pub(crate) fn handle(
     let asked = acknowledgements!(request.topics).collect();
     let (outcomes, renews) = (Outcomes::default(), request.is_renew_ack);
     let ends_session = request.share_session_epoch == ENDS;
-    let (local, stage) = (ctx.local.ip(), Stage::Acknowledge);
+    let (local, stage) = (ctx.local.clone(), Stage::Acknowledge);
     let request = ShareRequest { member, local, outcomes, ends_session, stage };
     driver.begin_share_request(
         ctx.token,

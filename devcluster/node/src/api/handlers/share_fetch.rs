@@ -92,7 +92,7 @@ pub(crate) fn handle(driver: &mut ShareDriver<'_>, ctx: &Context, request: Share
     let (mut outcomes, renews) = (Outcomes::default(), request.is_renew_ack);
     outcomes.codes.extend(asked.iter().filter_map(|(key, _)| denial(key)));
     asked.retain(|(key, _)| !outcomes.codes.contains_key(key));
-    let request = ShareRequest { member, local: ctx.local.ip(), outcomes, ends_session, stage };
+    let request = ShareRequest { member, local: ctx.local.clone(), outcomes, ends_session, stage };
     let request = NewShareRequest { request, acknowledgements: asked, renews, is_late: max_wait.is_zero() };
     driver.begin_share_request(ctx.token, request)
 }

@@ -14,6 +14,7 @@ use super::log_config::PartitionSettings;
 use super::partition::{Assignment, Partition, PartitionKey, Turn};
 use super::preload::OpenedLog;
 use crate::log_dirs::LogLocation;
+use crate::network::advertised::node_endpoint;
 use crate::output::Level;
 
 /// Maximum number of logs opened per turn.
@@ -214,8 +215,7 @@ impl ReplicaDriver<'_> {
     fn brokers_changed(&mut self, changed: &[NodeId]) {
         let image = self.quorum.image();
         for id in changed {
-            let address =
-                image.broker(*id).and_then(|b| b.endpoint("PLAINTEXT")).map(|e| (e.host.clone(), e.port));
+            let address = image.broker(*id).and_then(node_endpoint).map(|e| (e.host.clone(), e.port));
             self.replicas.fetchers.moved(*id, address);
         }
         // If all replicas are in sync, none can join, and the high watermark does not depend on brokers.

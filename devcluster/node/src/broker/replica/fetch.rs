@@ -202,7 +202,7 @@ fn fetch_response(
     let mut response = FetchResponse { session_id: wait.session_id, ..FetchResponse::default() };
     for (target, mut answer) in wait.targets.iter().zip(answers) {
         if wait.version >= FIRST_WITH_LEADER && needs_leader_hint(answer.error) {
-            let (hint, endpoint) = leader_hint(view.image, &target.topic, target.asked.index, wait.local);
+            let (hint, endpoint) = leader_hint(view.image, &target.topic, target.asked.index, &wait.local);
             answer.current_leader = hint;
             if let Some(endpoint) = endpoint
                 && !response.node_endpoints.iter().any(|e| e.node == endpoint.node)

@@ -3,7 +3,7 @@
 //! [`super::fetch`] decides when it can be answered.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::net::IpAddr;
+use std::sync::Arc;
 
 use kr_wire::error_code::ErrorCode;
 use kr_wire::fetch::{FetchPartition, FetchReplica, IsolationLevel};
@@ -15,6 +15,7 @@ use kr_wire::topic_ref::TopicRef;
 use super::ReplicaDriver;
 use super::fetch::complete_fetch;
 use super::partition::{Partition, PartitionKey};
+use crate::network::advertised::LocalEndpoint;
 use crate::network::conns::Token;
 
 /// Fetch request that may have to wait for records.
@@ -24,7 +25,7 @@ pub(crate) struct FetchWait {
     pub(crate) version: i16,
     pub(crate) correlation_id: i32,
     /// Address that the client connected to.
-    pub(crate) local: IpAddr,
+    pub(crate) local: Arc<LocalEndpoint>,
     pub(crate) replica: Option<FetchReplica>,
     pub(crate) isolation: IsolationLevel,
     /// Rack of the consumer. Empty if unknown.

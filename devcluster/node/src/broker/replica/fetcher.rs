@@ -21,6 +21,7 @@ use kr_wire::topic_ref::TopicRef;
 use super::ReplicaDriver;
 use super::partition::{Partition, PartitionKey};
 use super::sessions::FetchPosition;
+use crate::network::advertised::node_endpoint;
 use crate::network::links::{Call, CallBody, CallFailure, CallReply, CallTag, Purpose};
 
 /// Fetchers of a broker, one per leader.
@@ -224,12 +225,8 @@ impl ReplicaDriver<'_> {
     }
 
     fn send_fetch(&mut self, leader: NodeId, epoch: Option<BrokerEpoch>) -> bool {
-        let address = self
-            .quorum
-            .image()
-            .broker(leader)
-            .and_then(|b| b.endpoint("PLAINTEXT"))
-            .map(|e| (e.host.clone(), e.port));
+        let address =
+            self.quorum.image().broker(leader).and_then(node_endpoint).map(|e| (e.host.clone(), e.port));
         let now = self.env.now;
         let replicas = &mut *self.replicas;
         let Some(fetcher) = replicas.fetchers.by_leader.get_mut(&leader) else { return false };

@@ -1,6 +1,5 @@
 //! Appends the batches of a Produce request, and answers it when they are replicated.
 
-use std::net::IpAddr;
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -25,7 +24,7 @@ use super::partition::{NotWritable, PartitionKey};
 use super::verified::{FirstWrite, RefusedPartitions};
 use super::waits::{Owner, ProduceWait};
 use crate::access::Access;
-use crate::network::advertised::leader_hint;
+use crate::network::advertised::{LocalEndpoint, leader_hint};
 use crate::network::conns::Token;
 use crate::network::request::{Answer, Context};
 use crate::view::ClusterView;
@@ -82,7 +81,7 @@ pub(crate) fn append(
         }
         response.topics.push(ProduceTopicResponse { topic: topic.topic.clone(), partitions: answers });
     }
-    add_leader_hints(view.image, ctx.version, ctx.local.ip(), &mut response);
+    add_leader_hints(view.image, ctx.version, &ctx.local, &mut response);
     if request.acks == 0 {
         return unanswered(&response);
     }
@@ -174,7 +173,7 @@ fn await_replication(
     let wait = ProduceWait {
         version: ctx.version,
         correlation_id: ctx.correlation_id,
-        local: ctx.local.ip(),
+        local: ctx.local.clone(),
         response,
         missing: replicating.len(),
     };
@@ -206,11 +205,11 @@ pub(crate) fn produce_decided(
         return Answer::Later;
     }
     let Some(mut wait) = replicas.produces.remove(&token) else { return Answer::Later };
-    add_leader_hints(image, wait.version, wait.local, &mut wait.response);
+    add_leader_hints(image, wait.version, &wait.local, &mut wait.response);
     encode(&wait.response, wait.correlation_id, wait.version)
 }
 
-fn add_leader_hints(image: &Image, version: i16, local: IpAddr, response: &mut ProduceResponse) {
+fn add_leader_hints(image: &Image, version: i16, local: &LocalEndpoint, response: &mut ProduceResponse) {
     if version < FIRST_WITH_LEADER {
         return;
     }

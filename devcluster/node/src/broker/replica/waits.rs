@@ -1,7 +1,7 @@
 //! Appends that wait until they are replicated, and the requests that wait for them (Kafka: `DelayedProduce`).
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::net::IpAddr;
+use std::sync::Arc;
 
 use kr_coordinator::AppendId;
 use kr_wire::error_code::ErrorCode;
@@ -10,6 +10,7 @@ use kr_wire::produce::ProduceResponse;
 use kr_wire::time::Mono;
 
 use super::partition::{Partition, PartitionKey};
+use crate::network::advertised::LocalEndpoint;
 use crate::network::conns::Token;
 
 /// Component or request that waits for an append to be replicated.
@@ -64,7 +65,7 @@ pub(crate) struct ProduceWait {
     pub(crate) version: i16,
     pub(crate) correlation_id: i32,
     /// Address that the client connected to.
-    pub(crate) local: IpAddr,
+    pub(crate) local: Arc<LocalEndpoint>,
     pub(crate) response: ProduceResponse,
     pub(crate) missing: usize,
 }

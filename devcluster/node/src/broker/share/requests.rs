@@ -3,7 +3,7 @@
 //! A request is answered when both are known (Kafka combines two futures).
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::net::IpAddr;
+use std::sync::Arc;
 
 use kr_coordinator::AcquireRequest;
 use kr_wire::error_code::ErrorCode;
@@ -15,6 +15,7 @@ use super::fetching::FetchedPartition;
 use super::responses::{acknowledge_response, fetch_response};
 use super::sessions::ShareMember;
 use crate::broker::replica::partition::PartitionKey;
+use crate::network::advertised::LocalEndpoint;
 use crate::network::conns::Token;
 use crate::network::request::Answer;
 
@@ -23,7 +24,7 @@ use crate::network::request::Answer;
 pub(crate) struct ShareRequest {
     pub(crate) member: ShareMember,
     /// The address that the member dialled.
-    pub(crate) local: IpAddr,
+    pub(crate) local: Arc<LocalEndpoint>,
     pub(crate) outcomes: Outcomes,
     pub(crate) ends_session: bool,
     pub(crate) stage: Stage,

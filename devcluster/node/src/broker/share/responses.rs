@@ -23,7 +23,7 @@ macro_rules! add_partition {
     ($view:ident, $local:expr, $response:ident, $topic:ident, $key:ident, $data:ident, $is_elsewhere:expr) => {
         if $is_elsewhere {
             let (leader, endpoint) =
-                leader_hint($view.image, &TopicRef::Id($key.topic), $key.partition, $local);
+                leader_hint($view.image, &TopicRef::Id($key.topic), $key.partition, &$local);
             $data.current_leader.leader_id = NodeId::to_wire(leader.leader);
             $data.current_leader.leader_epoch = LeaderEpoch::to_wire(leader.epoch);
             let endpoint = endpoint.map(|leader| {

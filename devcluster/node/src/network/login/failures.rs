@@ -1,0 +1,54 @@
+//! Failed logins: their delayed responses, and the log lines that were written recently.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::time::Duration;
+
+use kr_wire::message::ResponseKind;
+use kr_wire::time::Mono;
+
+use crate::event::ConnId;
+use crate::network::conns::Token;
+
+/// Time for which the same failure is not logged again. Otherwise, one client that retries would use up the rate limit
+/// of the log and hide the failures of others.
+const REPEAT_AFTER: Duration = Duration::from_secs(60);
+/// Maximum number of lines to remember.
+const MAX_LINES: usize = 256;
+
+/// Connection that is closed after a delay, which slows down clients that guess passwords or retry in a loop.
+pub(super) struct DelayedClose {
+    pub(super) at: Mono,
+    pub(super) conn: ConnId,
+    pub(super) response: Option<(Token, ResponseKind)>,
+}
+
+/// Recent failures of logins.
+#[derive(Default)]
+pub(crate) struct LoginFailures {
+    /// Connections to close, oldest first.
+    pub(super) delayed: VecDeque<DelayedClose>,
+    /// Lines with the time from which they may be logged again.
+    logged: BTreeMap<String, Mono>,
+}
+
+impl LoginFailures {
+    pub(crate) fn next_deadline(&self) -> Option<Mono> {
+        self.delayed.front().map(|delayed| delayed.at)
+    }
+
+    /// Returns true if a line was not logged recently, and remembers it.
+    pub(super) fn is_new(&mut self, line: &str, now: Mono) -> bool {
+        self.logged.retain(|_, until| now < *until);
+        let is_new = !self.logged.contains_key(line);
+        if is_new && self.logged.len() < MAX_LINES {
+            self.logged.insert(line.to_owned(), now + REPEAT_AFTER);
+        }
+        is_new
+    }
+}
+
+/// Quotes text from a client for the log: shortened, and without control characters.
+pub(super) fn quoted(text: &str) -> String {
+    const MAX_CHARACTERS: usize = 200;
+    format!("{:?}", text.chars().take(MAX_CHARACTERS).collect::<String>())
+}

@@ -1,0 +1,62 @@
+//! State of the login of one connection.
+
+use kr_wire::time::Mono;
+
+use super::sasl::Exchange;
+use crate::config::listeners::SecurityProtocol;
+use crate::config::login::{EnabledMechanism, Mechanism};
+
+/// Number of ApiVersions requests before a login. Clients send a second one if the first has an unsupported version.
+const MAX_VERSION_REQUESTS: u8 = 3;
+
+/// Stage of a login.
+#[derive(Debug)]
+pub(crate) enum Stage {
+    /// The driver has not completed the TLS handshake.
+    Tls,
+    /// The client may send ApiVersions, and then SaslHandshake.
+    Handshake { version_requests_left: u8 },
+    /// The client sends the messages of its mechanism.
+    Exchange(Box<Attempt>),
+    /// The principal is known until the connection ends.
+    LoggedIn,
+    /// The principal is known until the session expires.
+    Session(Session),
+    /// The login has failed, and the connection is about to be closed.
+    Failed,
+}
+
+/// SASL login in progress.
+#[derive(Debug)]
+pub(crate) struct Attempt {
+    pub(super) enabled: EnabledMechanism,
+    pub(super) exchange: Exchange,
+    /// True if the messages are not wrapped in SaslAuthenticate requests (SaslHandshake version 0).
+    pub(super) is_raw: bool,
+    /// Session that this login renews.
+    pub(super) previous: Option<Session>,
+}
+
+/// SASL login that expires.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Session {
+    pub(super) mechanism: Mechanism,
+    pub(super) expires: Mono,
+    /// Start of the latest re-authentication.
+    pub(super) renewed: Option<Mono>,
+}
+
+impl Stage {
+    /// Returns the stage of a new connection.
+    pub(crate) fn first(protocol: SecurityProtocol) -> Self {
+        if protocol.is_tls() { Self::Tls } else { Self::after_tls(protocol) }
+    }
+
+    pub(super) fn after_tls(protocol: SecurityProtocol) -> Self {
+        if protocol.is_sasl() {
+            Self::Handshake { version_requests_left: MAX_VERSION_REQUESTS }
+        } else {
+            Self::LoggedIn
+        }
+    }
+}
