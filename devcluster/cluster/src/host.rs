@@ -7,7 +7,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use kr_log::{DirLock, RealDisk};
-use kr_node::{Listener, Node, NodeConfig, NodeStatus, Seed, Voter};
+use kr_node::{Listener, Node, NodeConfig, NodeSecret, NodeStatus, Seed, Voter};
 use kr_server::{Exit, FlushPool, Limits, LockedNode, NodeHandle, ServerConfig};
 use kr_wire::ids::{DirectoryId, NodeId, Uuid};
 use kr_wire::time::Now;
@@ -33,6 +33,7 @@ pub(crate) struct Site {
     pub(crate) flush: FlushPool,
     pub(crate) shares: Shares,
     pub(crate) seed: Option<Arc<Seed>>,
+    pub(crate) node_secret: NodeSecret,
 }
 
 impl Site {
@@ -53,12 +54,15 @@ impl Site {
             host: HOST.to_owned(),
             advertised: self.state.advertised(node.id),
             broker_port: node.broker_port,
+            listener_ports: node.listener_ports.clone(),
             controller_port: node.controller_port,
             voters: voters.collect(),
             rack: node.rack.clone(),
             profile: self.state.profile,
             properties,
             seed: self.seed.clone(),
+            node_secret: Some(self.node_secret.clone()),
+            check_stores: Some(kr_server::check_tls),
             ..NodeConfig::new(NodeId(node.id), self.state.cluster_id.clone(), node.roles, first)
         }
     }
@@ -127,24 +131,20 @@ pub(crate) struct Host {
     pub(crate) state: HostState,
     /// Number of starts. Distinguishes the end of an earlier run from the end of the current one.
     pub(crate) run: u64,
-    broker_port: Option<Port>,
-    controller_port: Option<Port>,
+    ports: Vec<(Listener, Port)>,
 }
 
 impl Host {
     /// Creates a node that is not running yet. The ports stay reserved for it.
-    pub(crate) fn new(node: NodeState, broker_port: Option<Port>, controller_port: Option<Port>) -> Self {
-        Self { node, state: HostState::Stopped, run: 0, broker_port, controller_port }
+    pub(crate) fn new(node: NodeState, ports: Vec<(Listener, Port)>) -> Self {
+        Self { node, state: HostState::Stopped, run: 0, ports }
     }
 
     /// Starts the node with the data on its disk, which may be an empty directory.
     pub(crate) fn start(&mut self, site: &Site) -> io::Result<Handle> {
         let mut listeners = Vec::new();
-        let ports =
-            [(Listener::Broker, &mut self.broker_port), (Listener::Controller, &mut self.controller_port)];
-        for (listener, port) in ports {
-            let Some(port) = port else { continue };
-            listeners.extend(port.listen()?.into_iter().map(|socket| (listener, socket)));
+        for (listener, port) in &mut self.ports {
+            listeners.extend(port.listen()?.into_iter().map(|socket| (*listener, socket)));
         }
         let config = site.config(&self.node);
         let limits = Limits {
@@ -168,7 +168,7 @@ impl Host {
 
     /// Refuses new connections. The ports stay reserved for the node.
     pub(crate) fn refuse(&mut self) {
-        for port in [&mut self.broker_port, &mut self.controller_port].into_iter().flatten() {
+        for (_, port) in &mut self.ports {
             port.refuse();
         }
     }
@@ -214,6 +214,11 @@ fn lock(disk: &RealDisk, dir: &Path) -> Result<DirLock, String> {
         }
         _ => at(error),
     })
+}
+
+/// Returns a secret for one run of a cluster.
+pub(crate) fn random_secret() -> NodeSecret {
+    NodeSecret::new(rand::random())
 }
 
 /// Returns a random id that does not begin with a dash, so that it can be an argument of any tool. Kafka does the same.

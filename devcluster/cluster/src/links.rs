@@ -60,7 +60,7 @@ impl fmt::Display for Cuts {
 pub(crate) fn ports_cut_off(cuts: &Cuts, node: i32, nodes: &[NodeState]) -> BTreeSet<u16> {
     let cut_off: BTreeSet<i32> = cuts.of(node).collect();
     let others = nodes.iter().filter(|other| cut_off.contains(&other.id));
-    others.flat_map(|other| [other.broker_port, other.controller_port]).filter(|port| *port != 0).collect()
+    others.flat_map(NodeState::ports).collect()
 }
 
 #[cfg(test)]
@@ -75,6 +75,7 @@ mod tests {
             roles: Roles::Combined,
             rack: None,
             broker_port: 100 + id as u16,
+            listener_ports: [("INTERNAL".to_owned(), 300 + id as u16)].into(),
             controller_port: 200 + id as u16,
         };
         vec![node(1), node(2), node(3)]
@@ -100,9 +101,9 @@ mod tests {
     }
 
     #[test]
-    fn ports_include_both_listeners_of_unreachable_nodes() {
+    fn ports_include_all_listeners_of_unreachable_nodes() {
         let cuts = Cuts::between(&[BTreeSet::from([3])], &nodes()).expect("there is another side");
-        assert_eq!(ports_cut_off(&cuts, 1, &nodes()), BTreeSet::from([103, 203]));
-        assert_eq!(ports_cut_off(&cuts, 3, &nodes()), BTreeSet::from([101, 102, 201, 202]));
+        assert_eq!(ports_cut_off(&cuts, 1, &nodes()), BTreeSet::from([103, 203, 303]));
+        assert_eq!(ports_cut_off(&cuts, 3, &nodes()), BTreeSet::from([101, 102, 201, 202, 301, 302]));
     }
 }

@@ -3,7 +3,7 @@
 //! A cluster keeps its identity, ports and quorum forever. A later start can add brokers and change properties and the
 //! profile.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use kr_node::{Roles, Seed};
 
@@ -54,6 +54,8 @@ pub struct Plan {
     pub state: State,
     /// Nodes to run.
     pub nodes: Vec<NodePlan>,
+    /// Broker listeners after the first one, each with the rule for brokers that have no port for it yet.
+    pub more_listeners: Vec<(String, PortRule)>,
 }
 
 /// Reason why the requested cluster is not possible.
@@ -125,7 +127,7 @@ pub enum PlanError {
     /// An option conflicts with the brokers in the metadata snapshot.
     #[error("the metadata snapshot defines the brokers; leave out {0}")]
     ConflictsWithMetadata(&'static str),
-    /// A property that is mistyped, or that belongs to a plugin, a single listener or another release of Kafka.
+    /// A property that is mistyped, or that belongs to a plugin or another release of Kafka.
     #[error("`kr dev` does not support the broker property \"{0}\"")]
     UnknownProperty(String),
     /// The cluster sets this property for each node itself.
@@ -198,6 +200,12 @@ pub fn plan(
     taken: &BTreeSet<u16>,
     new_id: String,
 ) -> Result<Plan, PlanError> {
+    let mut merged = observed.map(|state| state.properties.clone()).unwrap_or_default();
+    merged.extend(spec.properties.clone());
+    let listeners = properties::listeners(&merged)?.brokers;
+    let listed_port =
+        Some(listeners[0].port).filter(|port| *port != 0 && spec.properties.contains_key("listeners"));
+    let spec = &Spec { port: spec.port.or(listed_port), ..spec.clone() };
     let mut plan = match observed {
         Some(state) if seed.is_some() => return Err(PlanError::Metadata { name: state.name.clone() }),
         Some(state) => plan_existing(spec, state)?,
@@ -206,6 +214,12 @@ pub fn plan(
             None => plan_new(spec, taken, new_id)?,
         },
     };
+    let rule =
+        |port: u16| if port == 0 || spec.port == Some(0) { PortRule::Any } else { PortRule::From(port) };
+    plan.more_listeners = listeners[1..].iter().map(|other| (other.name.clone(), rule(other.port))).collect();
+    if observed.is_some_and(|state| state.properties.get("listeners") != merged.get("listeners")) {
+        plan.nodes.iter_mut().for_each(|planned| planned.node.listener_ports.clear());
+    }
     // Not kept from earlier runs: a cluster is reachable from other machines only if the current command requests it.
     plan.state.listen = spec.listen;
     plan.state.advertise = spec.advertise.clone();
@@ -242,6 +256,7 @@ fn plan_new(spec: &Spec, taken: &BTreeSet<u16>, new_id: String) -> Result<Plan, 
                 roles: Roles::Controller,
                 rack: None,
                 broker_port: 0,
+                listener_ports: BTreeMap::new(),
                 controller_port: 0,
             };
             let controller_port = Some(controller_port_rule(first, index));
@@ -254,7 +269,7 @@ fn plan_new(spec: &Spec, taken: &BTreeSet<u16>, new_id: String) -> Result<Plan, 
     state.is_copy = spec.copy_of.is_some();
     state.properties = spec.properties.clone();
     state.log_dirs = check_count("log directories", spec.log_dirs.unwrap_or(1), MAX_LOG_DIRS)?;
-    Ok(Plan { state, nodes })
+    Ok(Plan { state, nodes, more_listeners: Vec::new() })
 }
 
 /// Plans a new cluster whose brokers have the ids and racks of a seed.
@@ -335,7 +350,7 @@ fn plan_existing(spec: &Spec, observed: &State) -> Result<Plan, PlanError> {
     state.profile = spec.profile.unwrap_or(state.profile);
     state.properties.extend(spec.properties.clone());
     state.ephemeral = spec.ephemeral || state.ephemeral;
-    Ok(Plan { state, nodes })
+    Ok(Plan { state, nodes, more_listeners: Vec::new() })
 }
 
 fn check_count(what: &'static str, count: u32, max: u32) -> Result<u32, PlanError> {
@@ -349,6 +364,7 @@ fn broker(spec: &Spec, index: u32, roles: Roles, first: Option<u16>) -> NodePlan
         roles,
         rack: rack(&spec.racks, index as usize),
         broker_port: 0,
+        listener_ports: BTreeMap::new(),
         controller_port: 0,
     };
     let broker_port = first.map_or(PortRule::Any, |first| PortRule::Exactly(first + index as u16));
@@ -559,6 +575,29 @@ mod tests {
         assert_eq!(check(&Spec { listen: None, ..open.clone() }), Err(PlanError::AdvertiseWithoutListen));
         let high = Spec { advertise: Some("box:65534".parse().expect("an address")), ..open };
         assert_eq!(fresh(&high), Err(PlanError::PortRange { first: 65_534, count: 3 }));
+    }
+
+    #[test]
+    fn listeners_give_the_first_port_and_other_ports_are_kept_until_they_change() {
+        let with = |listeners: &str| {
+            let properties = [("listeners", listeners), ("listener.security.protocol.map", "B:PLAINTEXT")];
+            Spec {
+                properties: properties.map(|(name, value)| (name.to_owned(), value.to_owned())).into(),
+                ..spec()
+            }
+        };
+        let first = fresh(&with("PLAINTEXT://:7000,B://:8000")).expect("a plan");
+        assert_eq!(first.nodes[1].broker_port, Some(PortRule::Exactly(7001)));
+        assert_eq!(first.more_listeners, [("B".to_owned(), PortRule::From(8000))]);
+        let mut state = state_after(first);
+        state.nodes[0].listener_ports.insert("B".to_owned(), 8000);
+        let kept = |spec: &Spec| {
+            plan(spec, None, Some(&state), &BTreeSet::new(), String::new())
+                .map(|plan| plan.nodes[0].node.listener_ports.len())
+        };
+        assert_eq!(kept(&spec()), Ok(1));
+        assert_eq!(kept(&with("PLAINTEXT://:7000,B://:8100")), Ok(0));
+        assert!(matches!(kept(&with("PLAINTEXT://:7100")), Err(PlanError::Port { .. })));
     }
 
     #[test]

@@ -5,25 +5,21 @@
 
 use std::collections::BTreeMap;
 
+use kr_node::Listeners;
+
 use crate::plan::PlanError;
 
 /// Properties that the cluster sets for each node itself, each with the option that influences it.
-const OWN: [(&str, &str); 15] = [
-    ("advertised.listeners", "--advertise"),
+const OWN: [(&str, &str); 9] = [
     ("broker.id", "-n"),
     ("broker.rack", "--racks"),
-    ("controller.listener.names", "--roles"),
     ("controller.quorum.bootstrap.servers", "--controllers"),
     ("controller.quorum.voters", "--controllers"),
-    ("inter.broker.listener.name", "--port"),
-    ("listener.security.protocol.map", "--port"),
-    ("listeners", "--listen"),
     ("log.dir", "--log-dirs"),
     ("log.dirs", "--log-dirs"),
     ("metadata.log.dir", "--name"),
     ("node.id", "-n"),
     ("process.roles", "--roles"),
-    ("security.inter.broker.protocol", "--port"),
 ];
 
 /// Rejects properties that are unknown, that the cluster sets itself, or whose value is invalid.
@@ -39,6 +35,11 @@ pub(crate) fn check(properties: &BTreeMap<String, String>) -> Result<(), PlanErr
         }
     }
     Ok(())
+}
+
+/// Returns the listeners that all properties of a cluster define together.
+pub(crate) fn listeners(properties: &BTreeMap<String, String>) -> Result<Listeners, PlanError> {
+    Listeners::read(properties).map_err(|error| PlanError::PropertyValue { reason: error.to_string() })
 }
 
 /// Returns the properties that Kafka has but the nodes ignore.
@@ -64,6 +65,7 @@ mod tests {
         );
         for real in [
             "super.users=User:admin",
+            "listener.name.outer.plain.sasl.jaas.config=X required;",
             "allow.everyone.if.no.acl.found=true",
             "producer.id.expiration.check.interval.ms=500",
         ] {

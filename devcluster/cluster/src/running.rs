@@ -4,6 +4,7 @@
 
 use std::net::IpAddr;
 
+use kr_client::options::secret::is_secret_name;
 use kr_node::Roles;
 
 use crate::listen::is_localhost;
@@ -69,6 +70,9 @@ pub(crate) fn check(spec: &Spec, state: &State) -> Result<(), OptionRefused> {
     for (name, value) in &spec.properties {
         let has = state.properties.get(name);
         if has != Some(value) {
+            if is_secret_name(name) {
+                return refuse(format!("--set {name}"), " with another value".to_owned());
+            }
             let has = has.map_or_else(|| " without it".to_owned(), |has| format!(" with {name}={has}"));
             return refuse(format!("--set {name}={value}"), has);
         }
@@ -109,6 +113,7 @@ mod tests {
             roles: Roles::Combined,
             rack: Some(if id == 2 { "b" } else { "a" }.to_owned()),
             broker_port: 9091 + id,
+            listener_ports: Default::default(),
             controller_port: 19091 + id,
         };
         state.nodes = vec![node(1), node(2), node(3)];
@@ -160,6 +165,10 @@ mod tests {
             (Spec { racks: vec!["a".to_owned()], ..spec() }, "--racks a"),
             (Spec { profile: Some(Profile::Real), ..spec() }, "--profile real"),
             (Spec { properties: properties("5"), ..spec() }, "--set num.partitions=5"),
+            (
+                Spec { properties: [("ssl.key.password".to_owned(), "a".to_owned())].into(), ..spec() },
+                "--set ssl.key.password",
+            ),
             (Spec { listen: Some([0, 0, 0, 0].into()), ..spec() }, "--listen 0.0.0.0"),
             (Spec { listen: Some([127, 0, 0, 1].into()), ..spec() }, "--listen 127.0.0.1"),
             (Spec { advertise: Some("a:1".parse().expect("an address")), ..spec() }, "--advertise a:1"),

@@ -62,13 +62,22 @@ pub struct NodeState {
     pub roles: Roles,
     /// `broker.rack`
     pub rack: Option<String>,
-    /// Port of the broker listener; 0 for a controller.
+    /// Port of the first broker listener; 0 for a controller.
     pub broker_port: u16,
+    /// Ports of the other broker listeners, by name.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub listener_ports: BTreeMap<String, u16>,
     /// Port of the controller listener; 0 for a broker.
     pub controller_port: u16,
 }
 
 impl NodeState {
+    /// Returns the ports of all listeners of the node.
+    pub fn ports(&self) -> impl Iterator<Item = u16> {
+        let first = [self.broker_port, self.controller_port].into_iter().filter(|port| *port != 0);
+        first.chain(self.listener_ports.values().copied())
+    }
+
     /// Returns the name of the node's directory within the directory of the cluster.
     pub fn dir_name(&self) -> String {
         format!("node-{}", self.id)
@@ -188,7 +197,7 @@ impl State {
 
     /// Returns all ports that are reserved for this cluster.
     pub fn ports(&self) -> impl Iterator<Item = u16> {
-        self.nodes.iter().flat_map(|node| [node.broker_port, node.controller_port]).filter(|port| *port != 0)
+        self.nodes.iter().flat_map(NodeState::ports)
     }
 }
 
@@ -237,6 +246,7 @@ mod tests {
             roles,
             rack: (id == 1).then(|| "a".to_owned()),
             broker_port,
+            listener_ports: BTreeMap::new(),
             controller_port,
         };
         state.nodes = vec![

@@ -163,6 +163,7 @@ mod tests {
             roles: Roles::Combined,
             rack: Some(rack.to_owned()),
             broker_port: 0,
+            listener_ports: BTreeMap::new(),
             controller_port: 0,
         };
         vec![node(1, "a"), node(2, "b"), node(3, "a")]

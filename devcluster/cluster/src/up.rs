@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 
 use kr_log::RealDisk;
 use kr_log::meta_properties::MetaProperties;
-use kr_node::Seed;
+use kr_node::{Listener, Seed};
 use kr_server::FlushPool;
 use tokio::sync::{broadcast, mpsc, watch};
 
@@ -18,11 +18,12 @@ use crate::cluster_dir::{ClusterDir, ClusterLock};
 use crate::control::{self, Remote};
 use crate::dispatcher::{COMMANDS, Dispatcher};
 use crate::error::UpError;
-use crate::host::{Host, Site, random_id};
+use crate::host::{Host, Site, random_id, random_secret};
 use crate::listen::addresses;
 use crate::open_files;
-use crate::plan::{self, NodePlan, Plan, PortRule};
+use crate::plan::{self, NodePlan, Plan, PlanError, PortRule};
 use crate::ports::{Port, PortError};
+use crate::properties;
 use crate::running;
 use crate::spec::Spec;
 use crate::state_file::{State, StateError};
@@ -52,6 +53,10 @@ pub enum Up {
 pub async fn up(root: &Path, spec: &Spec) -> Result<Up, UpError> {
     let started = Instant::now();
     plan::check(spec)?;
+    if spec.fresh {
+        // The properties are complete, so a mistake is found before the data is deleted.
+        check_listeners(&spec.properties)?;
+    }
     let seed = spec.metadata.as_deref().map(seed).transpose()?;
     let cluster_dir = ClusterDir::of(root, &spec.name);
     let Some(lock) = lock(&cluster_dir, &spec.name).await? else {
@@ -79,6 +84,12 @@ pub async fn up(root: &Path, spec: &Spec) -> Result<Up, UpError> {
         let _ = cluster_dir.remove();
     }
     Ok(Up::Started(started?))
+}
+
+/// Checks the settings of the listeners and loads their key stores.
+fn check_listeners(properties: &BTreeMap<String, String>) -> Result<(), PlanError> {
+    kr_server::check_tls(&properties::listeners(properties)?)
+        .map_err(|reason| PlanError::PropertyValue { reason })
 }
 
 /// Maximum size of a metadata snapshot. It is enough for more than a million partitions.
@@ -115,6 +126,7 @@ async fn plan_and_start(
     let taken = others.keys().copied().collect();
     let new_id = kr_wire::ids::uuid_text(random_id());
     let plan = plan::plan(spec, seed.as_deref(), observed.as_ref(), &taken, new_id)?;
+    check_listeners(&plan.state.properties)?;
     start(cluster_dir.clone(), lock, (plan, seed), &others, started).await
 }
 
@@ -193,12 +205,12 @@ async fn start(
     started: Instant,
 ) -> Result<Cluster, UpError> {
     let shares = open_files::raise(plan.nodes.len())?;
-    let mut state = plan.state;
     let disk = RealDisk::new(shares.data_files);
     for planned in &plan.nodes {
-        check_identity(&cluster_dir, &state, planned, &disk)?;
+        check_identity(&cluster_dir, &plan.state, planned, &disk)?;
     }
-    let hosts = reserve_ports_with_retry(&plan.nodes, others, state.listen).await?;
+    let hosts = reserve_ports_with_retry(&plan, others).await?;
+    let mut state = plan.state;
     state.nodes = hosts.iter().map(|host| host.node.clone()).collect();
     state.pid = Some(std::process::id());
     state.write(cluster_dir.dir()).map_err(|source| UpError::disk("write", cluster_dir.dir(), source))?;
@@ -214,6 +226,7 @@ async fn start(
         flush: FlushPool::default(),
         shares,
         seed,
+        node_secret: random_secret(),
     };
     let mut dispatcher = Dispatcher::new(site, hosts, commands.downgrade(), notices.clone());
     dispatcher.start_all();
@@ -251,14 +264,10 @@ fn check_identity(
 
 /// Reserves the ports of all nodes. Waits for a port that another `kr` uses, because that process may be about to end
 /// after its directory was deleted. While it ends, the port has no visible owner.
-async fn reserve_ports_with_retry(
-    planned: &[NodePlan],
-    others: &BTreeMap<u16, String>,
-    listen: Option<IpAddr>,
-) -> Result<Vec<Host>, UpError> {
+async fn reserve_ports_with_retry(plan: &Plan, others: &BTreeMap<u16, String>) -> Result<Vec<Host>, UpError> {
     let began = Instant::now();
     loop {
-        match reserve_ports(planned.to_owned(), others, listen) {
+        match reserve_ports(plan, others) {
             Err(PortError::Taken { by, .. })
                 if by.as_ref().is_none_or(|by| by.starts_with("kr (")) && began.elapsed() < PORT_TIMEOUT =>
             {
@@ -269,36 +278,51 @@ async fn reserve_ports_with_retry(
     }
 }
 
-fn reserve_ports(
-    planned: Vec<NodePlan>,
-    others: &BTreeMap<u16, String>,
-    listen: Option<IpAddr>,
-) -> Result<Vec<Host>, PortError> {
-    let (for_brokers, for_controllers) = (addresses(listen), addresses(None));
+fn reserve_ports(plan: &Plan, others: &BTreeMap<u16, String>) -> Result<Vec<Host>, PortError> {
+    let (for_brokers, for_controllers) = (addresses(plan.state.listen), addresses(None));
     // A port that is reserved for another cluster or requested by another node must not be used by a node that accepts
     // any port.
     let mut promised: BTreeSet<u16> = others.keys().copied().collect();
-    for plan in &planned {
-        promised.extend([plan.broker_port, plan.controller_port].into_iter().filter_map(|rule| match rule {
-            Some(PortRule::Exactly(port)) => Some(port),
-            _ => None,
+    for planned in &plan.nodes {
+        promised.extend(planned.node.listener_ports.values());
+        promised.extend([planned.broker_port, planned.controller_port].into_iter().filter_map(|rule| {
+            match rule {
+                Some(PortRule::Exactly(port)) => Some(port),
+                _ => None,
+            }
         }));
     }
-    let mut hosts = Vec::new();
-    for NodePlan { mut node, broker_port, controller_port } in planned {
-        // Linux may let a second socket bind a port that does not listen yet, so binding alone does not exclude it.
-        let mut take = |rule: PortRule, addresses: &[IpAddr]| {
-            let port = take(rule, addresses, &promised, others)?;
-            promised.insert(port.number());
-            Ok::<_, PortError>(port)
-        };
-        let broker = broker_port.map(|rule| take(rule, &for_brokers)).transpose()?;
-        let controller = controller_port.map(|rule| take(rule, &for_controllers)).transpose()?;
-        node.broker_port = broker.as_ref().map_or(0, Port::number);
-        node.controller_port = controller.as_ref().map_or(0, Port::number);
-        hosts.push(Host::new(node, broker, controller));
+    // Linux may let a second socket bind a port that does not listen yet, so binding alone does not exclude it.
+    let mut take = |rule: PortRule, addresses: &[IpAddr]| {
+        let port = take(rule, addresses, &promised, others)?;
+        promised.insert(port.number());
+        Ok::<_, PortError>(port)
+    };
+    // Brokers come first, because users type their ports.
+    let mut reserved = Vec::new();
+    for NodePlan { node, broker_port, .. } in &plan.nodes {
+        let (mut node, mut ports) = (node.clone(), Vec::new());
+        if let Some(rule) = broker_port {
+            let first = take(*rule, &for_brokers)?;
+            node.broker_port = first.number();
+            ports.push((Listener::Broker, first));
+            for (name, rule) in &plan.more_listeners {
+                let rule = node.listener_ports.get(name).copied().map_or(*rule, PortRule::Exactly);
+                let port = take(rule, &for_brokers)?;
+                node.listener_ports.insert(name.clone(), port.number());
+                ports.push((Listener::Broker, port));
+            }
+        }
+        reserved.push((node, ports));
     }
-    Ok(hosts)
+    for ((node, ports), planned) in reserved.iter_mut().zip(&plan.nodes) {
+        if let Some(rule) = planned.controller_port {
+            let port = take(rule, &for_controllers)?;
+            node.controller_port = port.number();
+            ports.push((Listener::Controller, port));
+        }
+    }
+    Ok(reserved.into_iter().map(|(node, ports)| Host::new(node, ports)).collect())
 }
 
 fn take(
