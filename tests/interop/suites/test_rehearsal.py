@@ -56,6 +56,12 @@ num.io.threads=2
 """
 
 
+def _first_port(count=10):
+    """Returns the first of some consecutive free ports."""
+    candidates = (free_ports(count) for _ in range(100))
+    return next(ports[0] for ports in candidates if ports[-1] - ports[0] == count - 1)
+
+
 def _base64(data):
     return base64.b64encode(data).decode()
 
@@ -141,9 +147,9 @@ class RehearsalSuite(unittest.TestCase):
             yield path
 
     def rehearse(self, kafka, *options):
-        command = [KR, "migrate", "rehearse", "--zk-dump", self.export(), "--kafka", kafka, "--port", free_ports(1)[0]]
+        command = [KR, "migrate", "rehearse", "--zk-dump", self.export(), "--kafka", kafka, "--port", _first_port()]
         done = run([*command, *options, "-o", "json"], env=self.env, seconds=3000, check=False)
-        self.assertTrue(done.stdout, done.stderr.decode())
+        self.assertIn(done.returncode, (0, 3), (done.stdout + done.stderr).decode())
         return json.loads(done.stdout)["items"][0]
 
     def test_secured_cluster_migrates_and_its_addresses_receive_nothing(self):
