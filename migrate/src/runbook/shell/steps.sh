@@ -44,6 +44,7 @@ progress() { printf '%s\n' "$1"; [ -z "${PROGRESS_LOG:-}" ] || printf '%s\n' "$1
 show_problems() {
   problems=$(with_secret migrate status ${WAIVERS:+--waivers "$WAIVERS"} 2>/dev/null | grep -A 1 -E '^(ALARM|STUCK)') || return 0
   progress "$problems"
+  case $problems in *' T04:'* | *' M07:'*) progress 'note: a broker that is still starting is also reported in this way' ;; esac
 }
 wait_in_sync() {
   wait_until 'all replicas are in sync' 30 \
