@@ -13,7 +13,7 @@ const CONNECTIONS: &str = include_str!("shell/connections.sh");
 const STEPS: &str = include_str!("shell/steps.sh");
 
 const OWN_FUNCTIONS: &str = "\
-# Your own versions of these variables and functions can be in a file: FUNCTIONS=./site.sh sh FILE STEP
+# Your own versions of these variables and functions can be in a file: FUNCTIONS=./functions.sh sh FILE STEP
 [ -z \"${FUNCTIONS:-}\" ] || . \"$FUNCTIONS\"
 ";
 

@@ -35,7 +35,7 @@ class Operator:
     def __init__(self, cluster):
         self.cluster = cluster
         self.log = cluster.home / "runbook.log"
-        functions = cluster.home / "site.sh"
+        functions = cluster.home / "functions.sh"
         functions.write_text(_FUNCTIONS)
         # The scripts call `kr` by its name.
         self.programs = cluster.home / "bin"

@@ -117,7 +117,7 @@ fn a_controller_needs_the_highest_epoch_of_the_partitions() {
 /// A plan that was made before the migration restarts every broker that has left ZooKeeper since.
 #[test]
 fn rollback_checks_broker_modes_at_run_time() {
-    const SITE: &str = r#"
+    const OWN_FUNCTIONS: &str = r#"
         kr() {
           case "$*" in
             "migrate status"*) echo '{ "nodes": [ { "id": 11, "address": "a:1", "mode": "kraft", "error": null },' ;
@@ -132,11 +132,11 @@ fn rollback_checks_broker_modes_at_run_time() {
     let cluster = cluster_of(&files, Some(&model));
     let script = text::script(&rollback(&cluster, Stage::Kraft).expect("there is a way back"));
     let directory = tempfile::tempdir().expect("a temporary directory");
-    let site = directory.path().join("site.sh");
-    std::fs::write(&site, SITE).expect("it is writable");
+    let functions = directory.path().join("functions.sh");
+    std::fs::write(&functions, OWN_FUNCTIONS).expect("it is writable");
     let run = |mode: &str| {
         let mut shell = std::process::Command::new("sh");
-        shell.args(["-c", &script, "sh", "1"]).env("FUNCTIONS", &site).env("MODE", mode);
+        shell.args(["-c", &script, "sh", "1"]).env("FUNCTIONS", &functions).env("MODE", mode);
         let ran = shell.output().expect("there is a shell");
         assert!(ran.status.success(), "{}", String::from_utf8_lossy(&ran.stderr));
         let output = String::from_utf8(ran.stdout).expect("text");
@@ -190,7 +190,7 @@ fn every_step_begins_with_its_gate() {
 /// lose the quorum.
 #[test]
 fn controllers_leave_the_migration_one_by_one_and_the_active_one_last() {
-    const SITE: &str = r#"
+    const OWN_FUNCTIONS: &str = r#"
         put() { :; }
         migrate() { [ "$GATE" = open ]; }
         restart() { echo "$1"; echo 3003 >"$LEADER"; }
@@ -201,7 +201,7 @@ fn controllers_leave_the_migration_one_by_one_and_the_active_one_last() {
     let plan = plan(&cluster_of(&files, None));
     let script = text::script(&step(&plan, "5"));
     let (before, after) = script.split_once("\nstep_final()").expect("it has the step");
-    let script = format!("{before}{SITE}\nstep_final(){after}");
+    let script = format!("{before}{OWN_FUNCTIONS}\nstep_final(){after}");
     let directory = tempfile::tempdir().expect("a temporary directory");
     let leader = directory.path().join("leader");
     let run = |gate: &str| {
