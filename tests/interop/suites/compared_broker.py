@@ -41,14 +41,15 @@ def _kafka_uuid(text):
 
 
 class Connection:
-    """A connection that sends one request at a time."""
+    """A connection that sends one request at a time. `source` is its local IP address."""
 
-    def __init__(self, address, schemas, timeout=40):
+    def __init__(self, address, schemas, timeout=40, source=None):
+        self._source = source and (source, 0)
         self._address, self._schemas, self._timeout = address, schemas, timeout
         self._connect()
 
     def _connect(self):
-        self.socket = socket.create_connection(self._address, timeout=self._timeout)
+        self.socket = socket.create_connection(self._address, timeout=self._timeout, source_address=self._source)
         self._stream = self.socket.makefile("rb")
 
     def close(self):

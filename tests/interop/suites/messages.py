@@ -184,4 +184,4 @@ def _default(field):
         return []
     if kind in _NUMBERS:
         return str(default).lower() == "true" if kind == "bool" else int(str(default or 0), 0)
-    return uuid.UUID(int=0) if kind == "uuid" else default or ""
+    return {"uuid": uuid.UUID(int=0), "bytes": b""}.get(kind, default or "")

@@ -12,6 +12,7 @@ from versions import SHORT
 HERE = pathlib.Path(__file__).parent
 # Suites that `--short` leaves out: they use old brokers or run for a long time, and rarely fail.
 LONG = {
+    "access",
     "admin_secure",
     "admin_zookeeper",
     "agreement",
