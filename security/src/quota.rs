@@ -40,6 +40,9 @@ pub const CLIENT_KEYS: [&str; 4] =
 /// Quota key for IP addresses.
 pub const IP_KEY: &str = "connection_creation_rate";
 
+/// Broker property of `kr dev` that makes it enforce quotas. Apache Kafka always enforces them.
+pub const ENFORCE_QUOTAS: &str = "kr.quotas.enforce";
+
 /// Identity of a client.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct QuotaSubject<'a> {
@@ -80,6 +83,15 @@ pub fn effective<'a>(
         rows.push(first(quotas, &by_ip, IP_KEY));
     }
     rows
+}
+
+/// Returns the quota of a user and client id for one key, with the entity that has it.
+pub fn client_quota<'a>(
+    quotas: &'a BTreeMap<QuotaEntity, QuotaValues>,
+    subject: QuotaSubject<'_>,
+    key: &'static str,
+) -> Option<(&'a QuotaEntity, f64)> {
+    first(quotas, &candidates(subject), key).found
 }
 
 /// Returns the entities whose quotas can apply, in order of precedence, and the clients that share each limit.

@@ -13,12 +13,14 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use kr_coordinator::{GroupConfig, ShareStateConfig, TxnConfig};
+use kr_security::quota::ENFORCE_QUOTAS;
 use kr_wire::ids::NodeId;
 use kr_wire::metadata_records::MetadataRecord;
 
 use self::listeners::{ListenerConfig, Listeners};
 use self::login::ListenerError;
 use crate::network::login::node::NodeSecret;
+use crate::quota::meter::Window;
 use crate::seed::Seed;
 
 pub(crate) use groups::list_entries;
@@ -167,6 +169,9 @@ impl NodeConfig {
                 .own_listeners(&listeners)
                 .map(|own| format!("{}://{}:{}", own.name, self.host, own.port));
             properties.insert("listeners".to_owned(), own.collect::<Vec<_>>().join(","));
+            if listeners.is_secured {
+                properties.entry(ENFORCE_QUOTAS.to_owned()).or_insert_with(|| "true".to_owned());
+            }
         }
         properties
     }
@@ -333,6 +338,12 @@ settings! {
         listeners: Listeners = config.listeners(&config.properties)?,
         /// True if a closed connection is a hint that the node at the other end has failed (profile `fast`).
         hints: bool = config.profile == Profile::Fast,
+        /// `kr.quotas.enforce`, which is true by default if the cluster is secured
+        enforces_quotas: bool = p.bool(ENFORCE_QUOTAS, false)?,
+        /// `quota.window.*`
+        quota_window: Window = p.window("quota.window")?,
+        /// `controller.quota.window.*`
+        mutation_quota_window: Window = p.window("controller.quota.window")?,
         /// `replica.selector.class`: true if consumers are directed to a replica in their rack
         rack_aware_fetch: bool = p.map.get("replica.selector.class").is_some_and(|class| class == RACK_AWARE),
         /// `max.incremental.fetch.session.cache.slots`
@@ -454,6 +465,13 @@ impl Properties<'_> {
             updates_per_snapshot: self.int("share.coordinator.snapshot.update.records.per.snapshot", 500)?,
             write_timeout: self.ms("share.coordinator.write.timeout.ms", 5000)?,
             ..ShareStateConfig::default()
+        })
+    }
+
+    fn window(&self, prefix: &str) -> Result<Window, BadProperty> {
+        Ok(Window {
+            samples: self.int(&format!("{prefix}.num"), 11)?.max(1).into(),
+            sample_seconds: self.int(&format!("{prefix}.size.seconds"), 1)?.max(1).into(),
         })
     }
 

@@ -27,6 +27,7 @@ use crate::network::login::LoginFailures;
 use crate::network::request::Context;
 use crate::output::{Level, Output};
 use crate::quorum::Quorum;
+use crate::quota::{Mutes, Quotas};
 use crate::view::ClusterView;
 
 /// Purpose of a flush.
@@ -55,6 +56,8 @@ pub(crate) struct Env {
     /// Effective Kafka properties from the profile and the user.
     pub(crate) properties: BTreeMap<String, String>,
     pub(crate) authorizer: Authorizer,
+    pub(crate) quotas: Quotas,
+    pub(crate) mutes: Mutes,
     pub(crate) disk: Arc<dyn Disk>,
     pub(crate) log_dirs: LogDirs,
     pub(crate) now: Now,
@@ -90,6 +93,8 @@ impl Env {
                 config.node_id,
                 config.node_secret.clone().filter(|_| settings.listeners.is_secured),
             ),
+            quotas: Quotas::new(&settings),
+            mutes: Mutes::default(),
             login_failures: LoginFailures::default(),
             has_dynamic_listeners: false,
             config,
@@ -110,9 +115,9 @@ impl Env {
 
     /// Returns the cluster as this node sees it.
     pub(crate) fn view<'a>(&'a self, quorum: &'a Quorum) -> ClusterView<'a> {
-        let Self { config, settings, properties, authorizer, now, .. } = self;
+        let Self { config, settings, properties, authorizer, quotas, now, .. } = self;
         let (image, controller) = (quorum.image(), quorum.leader());
-        ClusterView { image, controller, config, settings, properties, authorizer, now: *now }
+        ClusterView { image, controller, config, settings, properties, authorizer, quotas, now: *now }
     }
 
     /// Requests a flush from the driver.

@@ -105,6 +105,10 @@ impl Node {
             Event::LoginFailed { conn, cause } => self.gate(conn).report(&cause),
             Event::Frame { conn, frame } => self.frame(conn, frame),
             Event::Closed { conn } => {
+                // A producer with acks=0 may close its connection while its last requests wait.
+                for frame in self.env.mutes.remove(conn) {
+                    self.unmuted_frame(conn, frame);
+                }
                 let closed = self.env.conns.closed(conn);
                 self.connection_closed(closed);
             }
@@ -156,6 +160,7 @@ impl Node {
             self.forwards.next_deadline(),
             self.env.log_limit.next_deadline(),
             self.env.login_failures.next_deadline(),
+            self.env.mutes.next_deadline(),
             self.has_long_task().then_some(self.env.now.mono),
             shutdown,
         ]
@@ -271,6 +276,10 @@ impl Node {
                 self.frame(conn, frame);
                 moved = true;
             }
+            while let Some((conn, frame)) = self.env.next_unmuted() {
+                self.unmuted_frame(conn, frame);
+                moved = true;
+            }
             moved |= self.handle_local_events();
             self.with_quorum(|quorum| quorum.drain_raft());
             if self.env.has_stopped || !moved && self.env.local_events.is_empty() {
@@ -300,6 +309,9 @@ impl Node {
     fn apply_committed(&mut self) -> bool {
         let Some(mut moved) = self.with_quorum(|quorum| quorum.apply_committed()) else { return false };
         if let Some(delta) = self.quorum.publish() {
+            if delta.quotas {
+                self.env.quotas.changed();
+            }
             if delta.acls {
                 self.env.authorizer.acls_changed();
             }
@@ -418,6 +430,7 @@ impl Node {
 
     /// Handles a closed connection. Requests that only this client waited for are dropped.
     fn connection_closed(&mut self, closed: ClosedConn) {
+        self.env.mutes.remove(closed.conn);
         for token in &closed.unanswered {
             self.raft_event(kr_raft::Event::RequestGone { id: kr_raft::RequestId(token.0) });
         }

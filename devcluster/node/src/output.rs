@@ -36,6 +36,13 @@ pub enum Output {
         /// Connection to close.
         conn: ConnId,
     },
+    /// Stop reading from an inbound connection because of a quota, or continue.
+    Mute {
+        /// Connection.
+        conn: ConnId,
+        /// True to stop reading.
+        is_muted: bool,
+    },
     /// Lift the limits that apply to an inbound connection before its login.
     LoggedIn {
         /// Connection.
@@ -106,6 +113,7 @@ impl fmt::Debug for Output {
                 write!(f, "Send({}, {bytes} bytes)", conn.0)
             }
             Self::Close { conn } => write!(f, "Close({})", conn.0),
+            Self::Mute { conn, is_muted } => write!(f, "Mute({}, {is_muted})", conn.0),
             Self::LoggedIn { conn } => write!(f, "LoggedIn({})", conn.0),
             Self::Reload(rules) => write!(f, "Reload({})", rules.listener),
             Self::Dial { link, host, port } => write!(f, "Dial({}, {host}:{port})", link.0),

@@ -11,6 +11,7 @@ use kr_wire::time::Now;
 use crate::access::{Access, Authorizer};
 use crate::config::{NodeConfig, Settings};
 use crate::network::request::Context;
+use crate::quota::Quotas;
 
 /// The cluster as one node sees it during one event.
 pub(crate) struct ClusterView<'a> {
@@ -23,6 +24,7 @@ pub(crate) struct ClusterView<'a> {
     /// Effective Kafka properties from the profile and the user.
     pub(crate) properties: &'a BTreeMap<String, String>,
     pub(crate) authorizer: &'a Authorizer,
+    pub(crate) quotas: &'a Quotas,
     pub(crate) now: Now,
 }
 

@@ -271,6 +271,11 @@ impl<C: Core> NodeLoop<C> {
                 }
             }
             Output::Reload(rules) => self.reload(&rules),
+            Output::Mute { conn, is_muted } => {
+                if let Some(channel) = self.hub.conns.borrow().get(&conn) {
+                    channel.set_muted(is_muted);
+                }
+            }
             Output::Dial { link, host, port } => peers::dial(&self.hub, link, host, port),
             Output::LinkSend { link, frame } => {
                 let links = self.hub.links.borrow();

@@ -251,7 +251,7 @@ impl Simulation {
                 let (delay, life) = (self.chance.below(CLEANER_STEP), machine.life);
                 self.agenda.after(delay, Item::Clean { node: id, life, token, cleaning });
             }
-            Output::Log { .. } | Output::LoggedIn { .. } | Output::Reload(_) => {}
+            Output::Log { .. } | Output::Mute { .. } | Output::LoggedIn { .. } | Output::Reload(_) => {}
             Output::Stopped => {
                 if machine.is_stopping {
                     self.clean_up_process(id, End::Clean, false);

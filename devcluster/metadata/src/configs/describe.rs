@@ -138,13 +138,16 @@ impl<'a> Scope<'a> {
         described
     }
 
-    /// Describes all keys of this node. Includes unknown keys that were set dynamically.
+    /// Describes all keys of this node. Includes unknown keys that were set dynamically. Keys that only `kr dev` has are
+    /// described if the request names them.
     pub fn describe_broker(&self, options: &DescribeOptions<'_>) -> Vec<DescribeConfigsResourceResult> {
         let listed = broker_keys().map(|key| key.name);
         let own = self.configs.resource(ResourceType::Broker, &self.node.to_string());
         let all = self.configs.resource(ResourceType::Broker, "");
         let set = own.into_iter().chain(all).flat_map(|values| values.keys().map(String::as_str));
         let mut others: Vec<&str> = set.filter(|name| broker_keys().all(|key| key.name != *name)).collect();
+        let named = options.keys.into_iter().flatten().filter(|name| name.starts_with("kr."));
+        others.extend(named.filter_map(|name| broker_key(name)).map(|key| key.name));
         others.sort_unstable();
         others.dedup();
         listed

@@ -16,11 +16,12 @@ impl Controller {
     /// Adds partitions. Each topic can succeed or fail separately.
     ///
     /// Errors per topic: UNKNOWN_TOPIC_OR_PARTITION, INVALID_PARTITIONS if the new count is not higher,
-    /// INVALID_REPLICA_ASSIGNMENT, INVALID_REPLICATION_FACTOR, INVALID_REQUEST for duplicates.
+    /// INVALID_REPLICA_ASSIGNMENT, INVALID_REPLICATION_FACTOR, INVALID_REQUEST for duplicates,
+    /// THROTTLING_QUOTA_EXCEEDED.
     pub fn create_partitions(
         &mut self,
         request: &CreatePartitionsRequest,
-        _call: Call,
+        mut call: Call,
     ) -> Outcome<CreatePartitionsResponse> {
         let mut records = Vec::new();
         let mut results = Vec::with_capacity(request.topics.len());
@@ -36,7 +37,7 @@ impl Controller {
             let added = if twice.contains(name) {
                 Err(Refusal::new(ErrorCode::INVALID_REQUEST, "Duplicate topic in request."))
             } else {
-                self.added_partitions(topic)
+                self.added_partitions(topic).and_then(|added| call.budget.spend(added.len()).map(|()| added))
             };
             let (code, message) = collect(&mut records, added);
             let result = CreatePartitionsTopicResult::default().with_name(topic.name.clone());

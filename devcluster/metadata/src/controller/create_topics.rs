@@ -14,7 +14,7 @@ use kr_wire::messages::{CreateTopicsRequest, CreateTopicsResponse};
 use kr_wire::metadata_records::{ConfigRecord, MetadataRecord, TopicRecord};
 
 use super::outcome::text;
-use super::{Call, Controller, MAX_RECORDS, Outcome, Refusal};
+use super::{Call, Controller, MAX_RECORDS, MutationBudget, Outcome, Refusal};
 use crate::chance;
 use crate::configs::validate_topic;
 use crate::image::ResourceType;
@@ -24,6 +24,7 @@ use crate::topic_name;
 /// Records and intermediate results of a request.
 struct PendingTopics {
     records: Vec<MetadataRecord>,
+    budget: MutationBudget,
     placer: Option<Placer>,
     /// Names of all topics by collision key ('.' replaced by '_'). Only created if a name requires the check.
     collisions: Option<BTreeMap<String, String>>,
@@ -35,15 +36,20 @@ impl Controller {
     /// Creates topics, or only validates the request.
     ///
     /// Errors per topic: INVALID_TOPIC_EXCEPTION, TOPIC_ALREADY_EXISTS, INVALID_CONFIG, INVALID_PARTITIONS,
-    /// INVALID_REPLICATION_FACTOR, INVALID_REPLICA_ASSIGNMENT, INVALID_REQUEST, and POLICY_VIOLATION for more than
-    /// 10,000 partitions or records.
+    /// INVALID_REPLICATION_FACTOR, INVALID_REPLICA_ASSIGNMENT, INVALID_REQUEST, THROTTLING_QUOTA_EXCEEDED, and
+    /// POLICY_VIOLATION for more than 10,000 partitions or records.
     pub fn create_topics(
         &mut self,
         request: &CreateTopicsRequest,
-        _call: Call,
+        call: Call,
     ) -> Outcome<CreateTopicsResponse> {
-        let mut pending =
-            PendingTopics { records: Vec::new(), placer: None, collisions: None, plain_configs: None };
+        let mut pending = PendingTopics {
+            records: Vec::new(),
+            budget: call.budget,
+            placer: None,
+            collisions: None,
+            plain_configs: None,
+        };
         let mut times: BTreeMap<&str, usize> = BTreeMap::new();
         for topic in &request.topics {
             *times.entry(topic.name.as_str()).or_default() += 1;
@@ -122,6 +128,7 @@ impl Controller {
             }
             partitions.push(self.new_partition(id, index, replicas, isr));
         }
+        pending.budget.spend(partitions.len())?;
         pending.records.push(TopicRecord { name: name.to_owned(), topic_id: id }.into());
         pending.records.extend(configs.iter().map(|(key, value)| {
             ConfigRecord {

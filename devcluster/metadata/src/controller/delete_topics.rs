@@ -19,11 +19,12 @@ impl Controller {
     /// Deletes topics.
     ///
     /// Errors per topic: UNKNOWN_TOPIC_OR_PARTITION, UNKNOWN_TOPIC_ID, TOPIC_DELETION_DISABLED (before version 3:
-    /// INVALID_REQUEST), and INVALID_REQUEST for duplicates or if not exactly one of name and id is set.
+    /// INVALID_REQUEST), THROTTLING_QUOTA_EXCEEDED, and INVALID_REQUEST for duplicates or if not exactly one of name and
+    /// id is set.
     pub fn delete_topics(
         &mut self,
         request: &DeleteTopicsRequest,
-        call: Call,
+        mut call: Call,
     ) -> Outcome<DeleteTopicsResponse> {
         let names = request.topic_names.iter().map(|n| (Some(n.to_string()), TopicId::ZERO));
         let states =
@@ -40,7 +41,10 @@ impl Controller {
         for topic in &named {
             let found =
                 self.deletable(topic, call.version).and_then(|(id, name)| match times.get(&Some(id)) {
-                    Some(1) => Ok((id, name)),
+                    Some(1) => {
+                        let partitions = self.image.topic(id).map_or(0, |topic| topic.partitions.len());
+                        call.budget.spend(partitions).map(|()| (id, name))
+                    }
                     _ => Err(Refusal::new(ErrorCode::INVALID_REQUEST, "the topic is named more than once")),
                 });
             results.push(match found {

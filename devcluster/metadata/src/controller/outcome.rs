@@ -17,6 +17,28 @@ pub struct Call {
     pub now: Now,
     /// Offset in the metadata log that the first record of the result will get.
     pub next_offset: Offset,
+    /// Partitions that the request may create or delete.
+    pub budget: MutationBudget,
+}
+
+/// Number of partitions that a client's quota still allows (KIP-599), or `None` without a limit. The last topic may
+/// exceed it, which makes it negative.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct MutationBudget(pub Option<i64>);
+
+impl MutationBudget {
+    /// Deducts the partitions of a topic, unless the budget is already exceeded.
+    pub(super) fn spend(&mut self, partitions: usize) -> Result<(), Refusal> {
+        match &mut self.0 {
+            Some(..0) => {
+                let message = "the client has exceeded its controller_mutation_rate";
+                return Err(Refusal::new(ErrorCode::THROTTLING_QUOTA_EXCEEDED, message));
+            }
+            Some(left) => *left -= partitions as i64,
+            None => {}
+        }
+        Ok(())
+    }
 }
 
 /// Records to append, and the response to send after they are committed.

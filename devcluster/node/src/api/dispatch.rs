@@ -1,9 +1,9 @@
 //! Path of a request through a node:
 //!
 //! ```text
-//! frame -> login -> header -> row of the table -> decode -> serve -> access rules -> handler -> Env::answer
-//!                                                             ^
-//!               request in an Envelope, request of this node -'
+//! frame -> mute -> login -> header -> row -> quota -> decode -> serve -> access rules -> handler -> Env::answer
+//!                                                                 ^
+//!                   request in an Envelope, request of this node -'
 //! ```
 //!
 //! Every decoded request passes [`Node::serve`], so a step that applies to all APIs belongs there. A handler that has to
@@ -37,6 +37,13 @@ use crate::output::Level;
 impl Node {
     /// Handles a complete frame of an inbound connection.
     pub(crate) fn frame(&mut self, conn: ConnId, frame: Bytes) {
+        if let Some(frame) = self.env.mutes.hold(conn, frame) {
+            self.unmuted_frame(conn, frame);
+        }
+    }
+
+    /// Handles a frame that does not have to wait for a throttle time.
+    pub(crate) fn unmuted_frame(&mut self, conn: ConnId, frame: Bytes) {
         let Some(state) = self.env.conns.get(conn) else { return };
         let (listener, client) = (state.listener, state.remote.ip());
         let needs_gate = !matches!(state.stage, Stage::LoggedIn)
@@ -63,7 +70,8 @@ impl Node {
         if !(min..=max).contains(&header.api_version) {
             return self.refuse_version(conn, header, row);
         }
-        let Some(ctx) = self.env.conns.request(conn, header) else { return };
+        let Some(mut ctx) = self.env.conns.request(conn, header) else { return };
+        self.env.charge_request(self.quorum.image(), conn, &mut ctx, frame.len());
         match Body::decode(ctx.api_key, ctx.version, body) {
             Ok(body) => self.serve(&ctx, body, Some(frame)),
             Err(error) => {

@@ -9,6 +9,7 @@ use std::fmt;
 use std::net::IpAddr;
 
 use kr_metadata::configs::list;
+use kr_security::quota::ENFORCE_QUOTAS;
 
 use super::login::{ListenerError, ListenerProperties, SaslSettings, TlsSettings};
 use crate::event::{BROKER_LISTENER, CONTROLLER_LISTENER, EXTERNAL_LISTENER};
@@ -77,7 +78,8 @@ pub struct Listeners {
     pub brokers: Vec<ListenerConfig>,
     /// Listener of a controller. Unless `listener.security.protocol.map` names it, it is secured like the first one.
     pub controller: ListenerConfig,
-    /// True if a listener has TLS or SASL, or there is an authorizer. Nodes then log in to each other.
+    /// True if a listener has TLS or SASL, there is an authorizer, or quotas are enforced. Nodes then log in to each
+    /// other.
     pub is_secured: bool,
     /// True if `listeners` or `advertised.listeners` is set.
     pub(crate) is_custom: bool,
@@ -134,7 +136,9 @@ impl Listeners {
         };
         let has_authorizer = properties.get("authorizer.class.name").is_some_and(|c| !c.trim().is_empty());
         let is_open = |listener: &ListenerConfig| listener.protocol == SecurityProtocol::Plaintext;
-        let is_secured = has_authorizer || !brokers.iter().chain([&controller]).all(is_open);
+        let has_quotas =
+            properties.get(ENFORCE_QUOTAS).is_some_and(|is| is.trim().eq_ignore_ascii_case("true"));
+        let is_secured = has_authorizer || has_quotas || !brokers.iter().chain([&controller]).all(is_open);
         let inter_broker = inter_broker(properties, &brokers)?;
         Ok(Self { brokers, controller, is_secured, is_custom, inter_broker })
     }

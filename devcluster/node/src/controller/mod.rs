@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeSet, VecDeque};
 
-use kr_metadata::controller::{Call, Controller, ControllerConfig, Outcome};
+use kr_metadata::controller::{Call, Controller, ControllerConfig, MutationBudget, Outcome};
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::{BrokerEpoch, NodeId, Offset};
 use kr_wire::message::{RequestKind, ResponseKind};
@@ -18,6 +18,7 @@ use crate::network::request::{Answer, Context};
 use crate::output::Level;
 use crate::quorum::Quorum;
 use crate::quorum::driver::QuorumDriver;
+use crate::quota::mutations::MutationQuota;
 
 pub(crate) mod registration;
 
@@ -108,8 +109,7 @@ impl ControllerDriver<'_> {
             self.controller.held.push_back((ctx.clone(), request, decide));
             return Answer::Later;
         }
-        let call = self.controller_call(ctx.version);
-        let Outcome { records, response, atomic } = decide(&mut self.controller.machine, &request, call);
+        let Outcome { records, response, atomic } = self.decide_within_quota(ctx, &request, decide);
         if !self.append_outcome(records, atomic) {
             return not_controller(self.quorum, &request);
         }
@@ -121,9 +121,26 @@ impl ControllerDriver<'_> {
         Answer::Later
     }
 
+    fn decide_within_quota(
+        &mut self,
+        ctx: &Context,
+        request: &RequestKind,
+        decide: Decide,
+    ) -> Outcome<ResponseKind> {
+        let mut call = self.controller_call(ctx.version);
+        let (machine, quotas, now) = (&mut self.controller.machine, &self.env.quotas, call.now.mono);
+        let Some(quota) = MutationQuota::of(quotas, ctx, request) else {
+            return decide(machine, request, call);
+        };
+        call.budget = quota.budget(quotas, now);
+        let mut outcome = decide(machine, request, call);
+        quota.charge(quotas, machine.image(), &mut outcome, now);
+        outcome
+    }
+
     fn controller_call(&self, version: i16) -> Call {
         let next_offset = self.quorum.log.end_offset();
-        Call { version, now: self.env.now, next_offset }
+        Call { version, now: self.env.now, next_offset, budget: MutationBudget::default() }
     }
 
     /// Appends records and replays them on the active controller. The rest of a long list follows in the next turns.

@@ -6,6 +6,7 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::net::SocketAddr;
 use std::sync::Arc;
+use std::time::Duration;
 
 use kr_log::Piece;
 use kr_wire::frame::Frame;
@@ -19,6 +20,7 @@ use super::rejected_items::ResponseChanges;
 use super::request::{Context, Sender};
 use crate::event::{ConnId, Listener};
 use crate::output::Output;
+use crate::quota::RequestQuota;
 
 /// Id of an unanswered request, unique within a node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -44,6 +46,7 @@ pub(crate) struct Pending {
     pub(crate) api_key: i16,
     pub(crate) api_version: i16,
     pub(crate) correlation_id: i32,
+    pub(crate) quota: RequestQuota,
 }
 
 /// Inbound connection.
@@ -162,7 +165,8 @@ impl Conns {
         let token = Token(self.next_token);
         self.next_token += 1;
         let RequestHeader { api_key, api_version, correlation_id, client_id } = header;
-        self.pending.insert(token, Pending { origin, api_key, api_version, correlation_id });
+        let quota = RequestQuota::default();
+        self.pending.insert(token, Pending { origin, api_key, api_version, correlation_id, quota });
         let Sender { listener, client, local, principal } = sender;
         let client_id = client_id.unwrap_or_default();
         Context {
@@ -175,6 +179,14 @@ impl Conns {
             client,
             local,
             principal,
+            throttle_time: Duration::ZERO,
+        }
+    }
+
+    /// Keeps the quota state of a request for its response.
+    pub(crate) fn set_quota(&mut self, token: Token, quota: RequestQuota) {
+        if let Some(pending) = self.pending.get_mut(&token) {
+            pending.quota = quota;
         }
     }
 

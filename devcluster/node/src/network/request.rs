@@ -2,6 +2,7 @@
 
 use std::net::IpAddr;
 use std::sync::Arc;
+use std::time::Duration;
 
 use kr_log::Piece;
 use kr_wire::frame::Frame;
@@ -30,6 +31,9 @@ pub(crate) struct Context {
     pub(crate) local: Arc<LocalEndpoint>,
     /// Identity of the client, even if the request was forwarded.
     pub(crate) principal: Arc<Principal>,
+    /// Throttle time from the quotas that the request exceeded on arrival. Only handlers that encode their response
+    /// need it.
+    pub(crate) throttle_time: Duration,
 }
 
 /// Identity and network addresses of the sender of a request. [`Context`] describes the fields.
@@ -70,6 +74,8 @@ pub(crate) enum Answer {
     Now(Box<ResponseKind>),
     /// Send this encoded response (Produce and Fetch).
     Frame(Frame<Piece>),
+    /// Mute the connection for this time, and send the answer.
+    Throttled(Duration, Box<Answer>),
     /// The response follows later. The request waits in a table with a deadline.
     Later,
     /// Send no response, as requested by the client (Produce with acks=0).

@@ -22,6 +22,12 @@ impl Env {
         match answer {
             Answer::Now(response) => self.respond(token, *response),
             Answer::Frame(frame) => self.respond_frame(token, frame),
+            Answer::Throttled(time, answer) => {
+                if let Some(conn) = self.conns.conn_of(token) {
+                    self.mute(conn, time);
+                }
+                self.answer(token, *answer);
+            }
             Answer::Nothing => self.respond_frame(token, Vec::new()),
             Answer::Later => {}
             Answer::HangUp(reason) => match self.conns.take(token).map(|p| p.origin) {
@@ -37,9 +43,9 @@ impl Env {
     }
 
     /// Sends the response to a request.
-    pub(crate) fn respond(&mut self, token: Token, response: ResponseKind) {
+    pub(crate) fn respond(&mut self, token: Token, mut response: ResponseKind) {
         let Some(pending) = self.conns.take(token) else { return };
-        let Pending { origin, api_key, api_version, correlation_id } = pending;
+        let Pending { origin, api_key, api_version, correlation_id, quota } = pending;
         let origin = match origin {
             Origin::Local { call } => return self.local_reply(call, response),
             Origin::Remainder { outer, changes } => {
@@ -47,6 +53,9 @@ impl Env {
             }
             origin => origin,
         };
+        if let Origin::Conn { conn, .. } = origin {
+            self.throttle_response(conn, &quota, &mut response);
+        }
         let frame = match message::encode_response(correlation_id, api_key, api_version, &response) {
             Ok(frame) => frame,
             Err(error) => {

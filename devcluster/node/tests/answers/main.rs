@@ -11,6 +11,7 @@ mod long_tasks;
 mod offsets;
 mod producers;
 mod queries;
+mod quotas;
 mod refusals;
 mod sessions;
 mod share_fetch;

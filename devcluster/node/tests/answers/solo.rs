@@ -259,6 +259,11 @@ impl Solo {
         is_closed
     }
 
+    /// Discards the frames that the node has sent and no call has read.
+    pub fn forget_responses(&mut self) {
+        self.sent.clear();
+    }
+
     /// Holds back all flushes from now on.
     pub fn hold_flushes(&mut self) {
         self.held = Some(Vec::new());
@@ -327,7 +332,7 @@ impl Solo {
                     self.node.handle(Event::Cleaned { token, result: Ok((cleaning, step)) }, self.now);
                 }
                 Output::Log { message, .. } => self.lines.push(message),
-                Output::LoggedIn { .. } => {}
+                Output::LoggedIn { .. } | Output::Mute { .. } => {}
                 Output::Reload(_) => self.reloads += 1,
                 Output::Close { conn } if self.opened.contains_key(&conn) => {
                     self.opened.insert(conn, true);

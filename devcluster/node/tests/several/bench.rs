@@ -330,7 +330,7 @@ impl Bench {
                 files.iter().try_for_each(|file| file.sync()).expect("the disk is sound");
                 self.due.push_back((id, Event::Flushed { token, result: Ok(()) }));
             }
-            Output::Log { .. } | Output::LoggedIn { .. } => {}
+            Output::Log { .. } | Output::Mute { .. } | Output::LoggedIn { .. } => {}
             other => panic!("unexpected output of node {id}: {other:?}"),
         }
     }

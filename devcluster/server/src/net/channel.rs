@@ -2,7 +2,7 @@
 //!
 //! The node's loop writes directly to the socket. The connection's own task writes only the rest that the socket did
 //! not accept immediately. Reading stops while the peer has too many unanswered requests, does not receive its
-//! responses, or the node holds too many requests in total.
+//! responses, exceeds a quota, or the node holds too many requests in total.
 
 use std::cell::{Cell, RefCell};
 use std::collections::VecDeque;
@@ -80,6 +80,8 @@ pub(crate) struct Channel {
     phase: Cell<Phase>,
     /// True if the link is cut: no data passes in either direction.
     is_cut: Cell<bool>,
+    /// True if the client has exceeded a quota.
+    is_muted: Cell<bool>,
     /// Wakes the channel's task.
     pub(crate) changed: Notify,
     /// True if the task has stopped reading because of a limit.
@@ -114,6 +116,7 @@ impl Channel {
             unanswered: RefCell::default(),
             phase: Cell::new(Phase::Open),
             is_cut: Cell::new(false),
+            is_muted: Cell::new(false),
             changed: Notify::new(),
             held_back: Cell::new(false),
             dirty: Cell::new(false),
@@ -169,6 +172,16 @@ impl Channel {
         }
     }
 
+    /// Stops reading because of a quota, or continues.
+    pub(crate) fn set_muted(&self, is_muted: bool) {
+        self.is_muted.set(is_muted);
+        self.changed.notify_one();
+    }
+
+    pub(crate) fn is_muted(&self) -> bool {
+        self.is_muted.get()
+    }
+
     /// Closes the connection after the remaining data has been sent.
     pub(crate) fn drain(&self) {
         if self.phase.get() == Phase::Open {
@@ -183,10 +196,11 @@ impl Channel {
         self.changed.notify_one();
     }
 
-    /// Returns true if the channel is at its own limits: too many unanswered requests, or responses that the peer does
-    /// not receive.
+    /// Returns true if the channel is at its own limits: a quota, too many unanswered requests, or responses that the
+    /// peer does not receive.
     pub(crate) fn is_at_own_limit(&self, hub: &Hub) -> bool {
-        self.unanswered.borrow().len() >= hub.limits.unanswered
+        self.is_muted()
+            || self.unanswered.borrow().len() >= hub.limits.unanswered
             || self.unsent_bytes.get() >= hub.limits.unsent_max_bytes
     }
 

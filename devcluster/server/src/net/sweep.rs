@@ -34,6 +34,10 @@ fn sweep(hub: &Hub) {
         } else if channel.is_at_own_limit(hub) {
             // The node does not read from this connection, so a frame that makes no progress is not the sender's fault.
             channel.partial.set(channel.partial.get().map(|(_, bytes)| (now, bytes)));
+            // A throttle time can last for days, and the client may have gone.
+            if channel.is_muted() && is_overdue(channel, now, &hub.limits) {
+                ended.push((*conn, channel.clone()));
+            }
         } else if is_overdue(channel, now, &hub.limits) {
             ended.push((*conn, channel.clone()));
         }

@@ -106,7 +106,7 @@ impl TestCluster {
     }
 
     fn call(&self, version: i16) -> Call {
-        Call { version, now: self.now, next_offset: self.next_offset }
+        Call { version, now: self.now, next_offset: self.next_offset, ..Call::default() }
     }
 
     fn append(&mut self, records: Vec<MetadataRecord>) {

@@ -3,7 +3,7 @@
 //! versions: 0-1
 //! behaviours: filters by exact name, default entity or any name; strict filters exclude entities with other types
 //! kips: 546, 612
-//! left out: enforcement of quotas
+//! left out: enforcement of `connection_creation_rate`
 
 use kr_metadata::image::QuotaKey;
 use kr_wire::error_code::ErrorCode;

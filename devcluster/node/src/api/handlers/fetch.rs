@@ -4,8 +4,8 @@
 //! behaviours: waits for the minimum bytes up to the maximum wait time; maximum bytes in total and per partition, but
 //! at least one batch; incremental sessions; fetches of followers update ISR and high watermark; diverging epochs;
 //! consumers can read from followers (v11); read_committed up to the last stable offset
-//! kips: 74, 98, 101, 227, 320, 392, 516, 595, 903, 951
-//! left out: quotas (no throttling)
+//! kips: 13, 74, 98, 101, 219, 227, 320, 392, 516, 595, 903, 951
+//! left out: nothing
 
 use kr_log::Piece;
 use kr_security::acl::AclOperation;
@@ -16,6 +16,7 @@ use crate::broker::replica::Replicas;
 use crate::broker::replica::fetch::{complete_fetch, follower_progress};
 use crate::broker::replica::fetch_waits::{FetchWait, Target};
 use crate::network::request::{Answer, Context};
+use crate::quota::{QuotaKind, throttle_millis};
 use crate::view::ClusterView;
 
 /// Handles Fetch on the broker listener.
@@ -25,16 +26,19 @@ pub(crate) fn handle(
     ctx: &Context,
     request: &FetchRequest,
 ) -> Answer {
-    let now = view.now;
+    let (now, throttle_time_ms) = (view.now, throttle_millis(ctx.throttle_time));
     let plan = match replicas.fetch_sessions.plan(request, now.mono) {
         Ok(plan) => plan,
         Err(error) => {
-            let response: FetchResponse<Piece> = FetchResponse { error, ..FetchResponse::default() };
+            let response: FetchResponse<Piece> =
+                FetchResponse { error, throttle_time_ms, ..FetchResponse::default() };
             return Answer::encoded(response.encode(ctx.correlation_id, ctx.version));
         }
     };
     let max_wait = std::time::Duration::from_millis(u64::try_from(request.max_wait_ms).unwrap_or(0));
-    let max_bytes = request.max_bytes.min(view.settings.fetch_max_bytes);
+    let quota = view.quotas.of(ctx, QuotaKind::Fetch);
+    let allowed_bytes = view.quotas.max_fetch_bytes(quota.as_ref(), now.mono);
+    let max_bytes = request.max_bytes.min(view.settings.fetch_max_bytes).min(allowed_bytes);
     let access = view.access(ctx);
     let as_follower = request.replica.filter(|replica| replica.id.0 >= 0).map(|_| access.require_broker());
     let target = |(topic, asked)| {
@@ -54,11 +58,13 @@ pub(crate) fn handle(
         replica: request.replica,
         isolation: request.isolation_level,
         rack: request.rack.clone(),
-        min_bytes: usize::try_from(request.min_bytes).unwrap_or(0),
+        min_bytes: usize::try_from(request.min_bytes.min(allowed_bytes)).unwrap_or(0),
         max_bytes: usize::try_from(max_bytes).unwrap_or(0),
         session_id: plan.session_id,
         incremental: plan.incremental,
         targets,
+        quota,
+        throttle_time_ms,
     };
     if let Some(replica) = wait.replica {
         follower_progress(view, replicas, replica, &wait.targets);

@@ -3,8 +3,8 @@
 //! versions: 3-13
 //! behaviours: acks 0, 1 and all; idempotent producers; batches are stored unchanged; requests are processed in order;
 //! the first batch of a transaction waits until the transaction coordinator has added the partition
-//! kips: 98, 467 (record errors), 516 (topic ids), 890 (transactions), 951 (leader hints)
-//! left out: quotas (no throttling)
+//! kips: 13 (quotas), 98, 219, 467 (record errors), 516 (topic ids), 890 (transactions), 951 (leader hints)
+//! left out: nothing
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -7,7 +7,7 @@
 //! in smaller parts; isolation level, start offset, lock duration and delivery limit are configs of the group; records
 //! that a member rejects or that were delivered too often are copied to the dead-letter topic of the group
 //! kips: 932, 1191, 1206, 1222
-//! left out: quotas
+//! left out: nothing
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -27,6 +27,7 @@ use crate::broker::share::acknowledgements::{Asked, Outcomes, acknowledgement};
 use crate::broker::share::requests::{NewShareRequest, ShareFetchWait, ShareRequest, Stage};
 use crate::broker::share::sessions::{ENDS, SessionChange, ShareMember};
 use crate::network::request::{Answer, Context};
+use crate::quota::QuotaKind;
 use crate::view::ClusterView;
 
 /// Maximum length of a member id, which is a UUID.
@@ -51,7 +52,7 @@ macro_rules! acknowledgements {
 pub(super) use acknowledgements;
 
 /// Handles ShareFetch.
-pub(crate) fn handle(driver: &mut ShareDriver<'_>, ctx: &Context, request: ShareFetchRequest) -> Answer {
+pub(crate) fn handle(driver: &mut ShareDriver<'_>, ctx: &Context, mut request: ShareFetchRequest) -> Answer {
     let view = &driver.env.view(driver.quorum);
     let member = match member(view, request.group_id.as_ref(), request.member_id.as_ref()) {
         Ok(member) => member,
@@ -62,6 +63,8 @@ pub(crate) fn handle(driver: &mut ShareDriver<'_>, ctx: &Context, request: Share
     let Some(conn) = driver.env.conns.conn_of(ctx.token).filter(|_| !request.is_renew_ack || is_empty) else {
         return refused(ErrorCode::INVALID_REQUEST);
     };
+    let quota = view.quotas.of(ctx, QuotaKind::Fetch);
+    request.max_bytes = request.max_bytes.min(view.quotas.max_fetch_bytes(quota.as_ref(), view.now.mono));
     let asked = acknowledgements!(request.topics);
     let asked: Vec<Asked> =
         asked.filter(|(_, batches): &Asked| batches.as_ref().is_none_or(|b| !b.is_empty())).collect();

@@ -1,5 +1,7 @@
 //! Reads partitions for a fetch, and records the progress of followers.
 
+use std::time::Duration;
+
 use kr_log::{LogError, Piece, Span};
 use kr_wire::error_code::ErrorCode;
 use kr_wire::fetch::{
@@ -16,6 +18,7 @@ use super::partition::Partition;
 use crate::network::advertised::leader_hint;
 use crate::network::conns::Token;
 use crate::network::request::Answer;
+use crate::quota::throttle_millis;
 use crate::view::ClusterView;
 
 /// First version in which a consumer may read from a follower (KIP-392).
@@ -103,8 +106,25 @@ pub(crate) fn complete_fetch(
         replicas.fetches.add(token, wait);
         return Answer::Later;
     }
+    if let Some(quota) = wait.quota.as_ref().filter(|_| bytes > 0)
+        && let Err(time) = view.quotas.meter(quota, view.now.mono, |meter| meter.try_record(bytes as f64))
+    {
+        return throttled(replicas, &wait, time);
+    }
     let response = fetch_response(view, replicas, &wait, answers);
     encode(&response, wait.correlation_id, wait.version)
+}
+
+/// Answers a fetch that exceeds its quota. As in Kafka, the response has no partitions and opens no session.
+fn throttled(replicas: &mut Replicas, wait: &FetchWait, time: Duration) -> Answer {
+    let throttle_time_ms = throttle_millis(time).max(wait.throttle_time_ms);
+    let mut response = FetchResponse { throttle_time_ms, ..FetchResponse::default() };
+    if wait.incremental {
+        response.session_id = wait.session_id;
+    } else {
+        replicas.fetch_sessions.remove(wait.session_id);
+    }
+    Answer::Throttled(time, Box::new(encode(&response, wait.correlation_id, wait.version)))
 }
 
 fn fetch_partition(
@@ -199,7 +219,8 @@ fn fetch_response(
     wait: &FetchWait,
     answers: Vec<FetchPartitionResponse<Piece>>,
 ) -> FetchResponse<Piece> {
-    let mut response = FetchResponse { session_id: wait.session_id, ..FetchResponse::default() };
+    let FetchWait { session_id, throttle_time_ms, .. } = *wait;
+    let mut response = FetchResponse { session_id, throttle_time_ms, ..FetchResponse::default() };
     for (target, mut answer) in wait.targets.iter().zip(answers) {
         if wait.version >= FIRST_WITH_LEADER && needs_leader_hint(answer.error) {
             let (hint, endpoint) = leader_hint(view.image, &target.topic, target.asked.index, &wait.local);

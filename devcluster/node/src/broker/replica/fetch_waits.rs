@@ -17,6 +17,7 @@ use super::fetch::complete_fetch;
 use super::partition::{Partition, PartitionKey};
 use crate::network::advertised::LocalEndpoint;
 use crate::network::conns::Token;
+use crate::quota::ClientQuota;
 
 /// Fetch request that may have to wait for records.
 #[derive(Debug)]
@@ -35,6 +36,10 @@ pub(crate) struct FetchWait {
     pub(crate) session_id: i32,
     pub(crate) incremental: bool,
     pub(crate) targets: Vec<Target>,
+    /// Quota for the records in the response.
+    pub(crate) quota: Option<ClientQuota>,
+    /// Throttle time from the quotas that the request exceeded on arrival.
+    pub(crate) throttle_time_ms: i32,
 }
 
 /// Partition in a fetch request.

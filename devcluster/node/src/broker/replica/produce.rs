@@ -27,6 +27,7 @@ use crate::access::Access;
 use crate::network::advertised::{LocalEndpoint, leader_hint};
 use crate::network::conns::Token;
 use crate::network::request::{Answer, Context};
+use crate::quota::throttle_millis;
 use crate::view::ClusterView;
 
 /// First version that allows zstd compression (KIP-110).
@@ -59,7 +60,8 @@ pub(crate) fn append(
         _ => Some(ErrorCode::INVALID_REQUIRED_ACKS),
     };
     let writing = Writing { ctx, acks: request.acks, refused_writes };
-    let mut response = ProduceResponse::default();
+    let throttle_time_ms = throttle_millis(ctx.throttle_time);
+    let mut response = ProduceResponse { throttle_time_ms, ..ProduceResponse::default() };
     let mut replicating = Vec::new();
     for topic in &request.topics {
         let refused =

@@ -126,7 +126,7 @@ impl FetchSessions {
         Self { sessions, of_followers, max, rng: ChaCha8Rng::seed_from_u64(seed) }
     }
 
-    fn remove(&mut self, id: i32) {
+    pub(super) fn remove(&mut self, id: i32) {
         self.sessions.remove(&id);
         self.of_followers.remove(&id);
     }

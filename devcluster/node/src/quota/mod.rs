@@ -1,0 +1,150 @@
+//! Enforcement of client quotas (KIP-13, KIP-124, KIP-219, KIP-599).
+//!
+//! [`Quotas`] finds the quota of a client and keeps its [`Meter`]. A client over its quota gets a throttle time in the
+//! response, and its connection is muted for that time. Nodes are exempt.
+
+pub(crate) mod meter;
+pub(crate) mod mutations;
+mod mutes;
+mod requests;
+
+use std::cell::RefCell;
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use kr_metadata::image::Image;
+use kr_security::quota::{QuotaEntity, QuotaSubject, QuotaValues, client_quota};
+use kr_wire::time::Mono;
+
+use self::meter::{Meter, Rate, Window};
+use crate::config::Settings;
+use crate::network::request::Context;
+pub(crate) use mutes::Mutes;
+pub(crate) use requests::{RequestQuota, throttle_millis};
+
+/// Maximum number of meters. At the limit, the half that was idle for the longest time is dropped.
+const MAX_METERS: usize = 20_000;
+
+/// Resource that a quota limits.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum QuotaKind {
+    /// Bytes of Produce requests.
+    Produce,
+    /// Bytes of fetched records.
+    Fetch,
+    /// Time spent on requests, in hundredths of a second.
+    RequestTime,
+    /// Partitions that are created or deleted.
+    Mutations,
+}
+
+impl QuotaKind {
+    fn key(self) -> &'static str {
+        match self {
+            Self::Produce => "producer_byte_rate",
+            Self::Fetch => "consumer_byte_rate",
+            Self::RequestTime => "request_percentage",
+            Self::Mutations => "controller_mutation_rate",
+        }
+    }
+}
+
+/// Clients that share a meter. A name is `None` if the quota applies regardless of it.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+struct MeterKey {
+    kind: QuotaKind,
+    user: Option<String>,
+    client_id: Option<String>,
+}
+
+/// Quota that applies to the sender of a request.
+#[derive(Clone, Debug)]
+pub(crate) struct ClientQuota {
+    key: MeterKey,
+    rate: Rate,
+}
+
+/// Client quotas of a node, with their meters.
+pub(crate) struct Quotas {
+    is_enforced: bool,
+    window: Window,
+    mutation_window: Window,
+    /// Quotas of the metadata. Empty if they are not enforced.
+    entities: BTreeMap<QuotaEntity, QuotaValues>,
+    /// True if the metadata has other quotas than `entities`.
+    is_outdated: bool,
+    /// Fetches only read the node, but their bytes must be recorded.
+    meters: RefCell<BTreeMap<MeterKey, Meter>>,
+}
+
+impl Quotas {
+    pub(crate) fn new(settings: &Settings) -> Self {
+        Self {
+            is_enforced: settings.enforces_quotas,
+            window: settings.quota_window,
+            mutation_window: settings.mutation_quota_window,
+            entities: BTreeMap::new(),
+            is_outdated: true,
+            meters: RefCell::default(),
+        }
+    }
+
+    /// Notes that the quotas in the metadata have changed.
+    pub(crate) fn changed(&mut self) {
+        self.is_outdated = true;
+    }
+
+    /// Prepares for a request. Returns false if no client has a quota.
+    pub(crate) fn prepare(&mut self, image: &Image) -> bool {
+        if self.is_enforced && std::mem::take(&mut self.is_outdated) {
+            let quotas = image.quotas().iter();
+            self.entities = quotas
+                .map(|(key, values)| (QuotaEntity(key.iter().cloned().collect()), values.clone()))
+                .collect();
+        }
+        !self.entities.is_empty()
+    }
+
+    /// Returns the quota of the sender of a request, if it has one.
+    pub(crate) fn of(&self, ctx: &Context, kind: QuotaKind) -> Option<ClientQuota> {
+        if self.entities.is_empty() || ctx.is_node() {
+            return None;
+        }
+        let (user, client_id) = (ctx.principal.name(), ctx.client_id.as_str());
+        let subject = QuotaSubject { user: Some(user), client_id: Some(client_id), ip: None };
+        let (entity, value) = client_quota(&self.entities, subject, kind.key())?;
+        let part = |kind: &str, name: &str| entity.0.contains_key(kind).then(|| name.to_owned());
+        let key = MeterKey { kind, user: part("user", user), client_id: part("client-id", client_id) };
+        let rate = match kind {
+            QuotaKind::Mutations => Rate::with_burst(value, self.mutation_window),
+            _ => Rate::steady(value, self.window),
+        };
+        Some(ClientQuota { key, rate })
+    }
+
+    /// Runs a function on the meter of a quota.
+    pub(crate) fn meter<T>(&self, quota: &ClientQuota, now: Mono, run: impl FnOnce(&mut Meter) -> T) -> T {
+        let mut meters = self.meters.borrow_mut();
+        if meters.len() >= MAX_METERS {
+            let mut idle: Vec<Duration> = meters.values().map(|meter| meter.idle_time(now)).collect();
+            let median = *idle.select_nth_unstable(MAX_METERS / 2).1;
+            meters.retain(|_, meter| meter.idle_time(now) < median);
+        }
+        let meter = meters.entry(quota.key.clone()).or_insert_with(|| Meter::new(quota.rate, now));
+        meter.advance(quota.rate, now);
+        run(meter)
+    }
+
+    /// Records an amount that a client has used, and returns its throttle time.
+    pub(crate) fn record(&self, quota: &ClientQuota, amount: usize, now: Mono) -> Duration {
+        self.meter(quota, now, |meter| {
+            meter.record(amount as f64);
+            meter.throttle_time()
+        })
+    }
+
+    /// Returns the maximum size of a fetch, so that the client does not have to wait long for a large response.
+    pub(crate) fn max_fetch_bytes(&self, quota: Option<&ClientQuota>, now: Mono) -> i32 {
+        quota.map_or(i32::MAX, |quota| self.meter(quota, now, |meter| meter.portion().max(1.0) as i32))
+    }
+}

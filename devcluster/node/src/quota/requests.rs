@@ -1,0 +1,109 @@
+//! Quota steps on the path of a request: the charges when it arrives, and the throttle time in its response.
+//!
+//! Kafka handles one request of a connection at a time and charges it with the response. A node handles several, so it
+//! charges each on arrival. Otherwise a client could exceed its quota with all its pipelined requests.
+
+use std::time::Duration;
+
+use kr_metadata::image::Image;
+use kr_wire::api::ApiKey;
+use kr_wire::message::ResponseKind;
+
+use super::{ClientQuota, QuotaKind};
+use crate::env::Env;
+use crate::event::{ConnId, Listener};
+use crate::network::request::Context;
+
+/// Estimated time for a request, and for each of its bytes. A node has no clock with which to measure it.
+const REQUEST_SECONDS: f64 = 100e-6;
+const BYTE_SECONDS: f64 = 1e-9;
+
+/// Quota state of an unanswered request.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct RequestQuota {
+    /// Throttle time from the charges on arrival.
+    throttle_time: Duration,
+    /// Quota for the records in the response to ShareFetch.
+    share_fetch: Option<Box<ClientQuota>>,
+}
+
+/// Converts a throttle time for a response.
+pub(crate) fn throttle_millis(time: Duration) -> i32 {
+    i32::try_from(time.as_millis()).unwrap_or(i32::MAX)
+}
+
+impl Env {
+    /// Charges a request of `size` bytes that has arrived, and mutes the connection if a quota is exceeded.
+    pub(crate) fn charge_request(&mut self, image: &Image, conn: ConnId, ctx: &mut Context, size: usize) {
+        if !self.quotas.prepare(image) || ctx.listener != Listener::Broker {
+            return;
+        }
+        let of_api =
+            |api: ApiKey, kind| (ctx.api_key == api as i16).then(|| self.quotas.of(ctx, kind)).flatten();
+        let produce = of_api(ApiKey::Produce, QuotaKind::Produce);
+        let share_fetch = of_api(ApiKey::ShareFetch, QuotaKind::Fetch).map(Box::new);
+        let for_bytes = produce.map(|quota| self.quotas.record(&quota, size, self.now.mono));
+        let throttle_time = for_bytes.max(self.charge_time(ctx, size)).unwrap_or_default();
+        ctx.throttle_time = throttle_time;
+        self.conns.set_quota(ctx.token, RequestQuota { throttle_time, share_fetch });
+        self.mute(conn, throttle_time);
+    }
+
+    /// Charges the time for a request. As in Kafka, its throttle time is at most one sample.
+    fn charge_time(&self, ctx: &Context, size: usize) -> Option<Duration> {
+        let quota = self.quotas.of(ctx, QuotaKind::RequestTime)?;
+        let time = self.quotas.meter(&quota, self.now.mono, |meter| {
+            meter.record((REQUEST_SECONDS + BYTE_SECONDS * size as f64) * 100.0);
+            meter.limit_debt();
+            meter.throttle_time()
+        });
+        Some(time.min(Duration::from_secs_f64(self.quotas.window.sample_seconds)))
+    }
+
+    /// Sets the throttle time of a response. Mutes the connection if the response itself exceeds a quota, or if the
+    /// controller has set a throttle time.
+    pub(crate) fn throttle_response(
+        &mut self,
+        conn: ConnId,
+        quota: &RequestQuota,
+        response: &mut ResponseKind,
+    ) {
+        let for_bytes = match (&quota.share_fetch, &*response) {
+            (Some(quota), ResponseKind::ShareFetch(response)) => {
+                let partitions = response.responses.iter().flat_map(|topic| &topic.partitions);
+                let size = partitions.filter_map(|p| p.records.as_ref()).map(|records| records.len()).sum();
+                self.quotas.record(quota, size, self.now.mono)
+            }
+            _ => Duration::ZERO,
+        };
+        let Some(millis) = throttle_field(response) else { return };
+        let time = for_bytes.max(Duration::from_millis(u64::try_from(*millis).unwrap_or(0)));
+        *millis = throttle_millis(time.max(quota.throttle_time));
+        self.mute(conn, time);
+    }
+}
+
+/// Returns `throttle_time_ms` of a response to a client.
+pub(super) fn throttle_field(response: &mut ResponseKind) -> Option<&mut i32> {
+    macro_rules! field_of {
+        ($($api:ident)*) => {
+            match response {
+                $(ResponseKind::$api(response) => Some(&mut response.throttle_time_ms),)*
+                _ => None,
+            }
+        };
+    }
+    field_of! {
+        AddOffsetsToTxn AddPartitionsToTxn AddRaftVoter AlterClientQuotas AlterConfigs AlterPartitionReassignments
+        AlterReplicaLogDirs AlterShareGroupOffsets AlterUserScramCredentials ApiVersions ConsumerGroupDescribe
+        ConsumerGroupHeartbeat CreateAcls CreateDelegationToken CreatePartitions CreateTopics DeleteAcls DeleteGroups
+        DeleteRecords DeleteShareGroupOffsets DeleteTopics DescribeAcls DescribeClientQuotas DescribeCluster
+        DescribeConfigs DescribeDelegationToken DescribeGroups DescribeLogDirs DescribeProducers
+        DescribeShareGroupOffsets DescribeTopicPartitions DescribeTransactions DescribeUserScramCredentials
+        ElectLeaders EndTxn ExpireDelegationToken FindCoordinator Heartbeat IncrementalAlterConfigs InitProducerId
+        JoinGroup LeaveGroup ListConfigResources ListGroups ListOffsets ListPartitionReassignments ListTransactions
+        Metadata OffsetCommit OffsetDelete OffsetFetch OffsetForLeaderEpoch RemoveRaftVoter RenewDelegationToken
+        ShareAcknowledge ShareFetch ShareGroupDescribe ShareGroupHeartbeat StreamsGroupDescribe StreamsGroupHeartbeat
+        SyncGroup TxnOffsetCommit UnregisterBroker UnregisterController UpdateFeatures
+    }
+}
