@@ -344,6 +344,8 @@ settings! {
         quota_window: Window = p.window("quota.window")?,
         /// `controller.quota.window.*`
         mutation_quota_window: Window = p.window("controller.quota.window")?,
+        /// `replication.quota.window.*`
+        replication_quota_window: Window = p.window("replication.quota.window")?,
         /// `replica.selector.class`: true if consumers are directed to a replica in their rack
         rack_aware_fetch: bool = p.map.get("replica.selector.class").is_some_and(|class| class == RACK_AWARE),
         /// `max.incremental.fetch.session.cache.slots`

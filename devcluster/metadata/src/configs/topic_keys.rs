@@ -62,14 +62,14 @@ pub const TOPIC_KEYS: &[Key] = &[
         Rule::Any,
         "Deletes tiered data when tiered storage is disabled for the topic.",
     )),
-    inert(key(
+    key(
         "leader.replication.throttled.replicas",
         Kind::List,
         Some(""),
         &[],
         Rule::ThrottledReplicas,
         "Replicas throttled on the leader side: PARTITION:BROKER pairs, or * for all.",
-    )),
+    ),
     inert(key(
         "remote.storage.enable",
         Kind::Boolean,
@@ -126,14 +126,14 @@ pub const TOPIC_KEYS: &[Key] = &[
         Rule::AtLeast(0),
         "Maximum time until data is flushed to disk.",
     ),
-    inert(key(
+    key(
         "follower.replication.throttled.replicas",
         Kind::List,
         Some(""),
         &[],
         Rule::ThrottledReplicas,
         "Replicas throttled on the follower side: PARTITION:BROKER pairs, or * for all.",
-    )),
+    ),
     inert(key(
         "compression.lz4.level",
         Kind::Int,

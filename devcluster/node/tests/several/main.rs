@@ -10,3 +10,4 @@ mod nearest;
 mod recovery;
 mod registering;
 mod secured;
+mod throttles;

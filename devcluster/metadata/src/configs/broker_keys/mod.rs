@@ -57,14 +57,17 @@ static THROTTLES: [Key; 3] = [
         "leader.replication.throttled.rate",
         "Rate limit, in bytes per second, for replication from leaders to throttled followers.",
     ),
-    throttle(
-        "replica.alter.log.dirs.io.max.bytes.per.second",
-        "Rate limit, in bytes per second, for moves between log directories.",
-    ),
+    Key {
+        has_effect: false,
+        ..throttle(
+            "replica.alter.log.dirs.io.max.bytes.per.second",
+            "Rate limit, in bytes per second, for moves between log directories.",
+        )
+    },
 ];
 
 const fn throttle(name: &'static str, doc: &'static str) -> Key {
-    ruled(inert(name, Kind::Long, None, Update::ClusterWide, doc), Rule::AtLeast(0))
+    ruled(key(name, Kind::Long, None, Update::ClusterWide, doc), Rule::AtLeast(0))
 }
 
 /// Keys that Kafka accepts at startup but does not describe: internal ones, those of its standard authorizer, and those

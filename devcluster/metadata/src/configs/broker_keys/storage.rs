@@ -120,7 +120,7 @@ pub(super) const KEYS: &[Key] = &[
     ruled(key("replica.selector.class", Kind::String, None, Update::ReadOnly, "Class that selects the replica that a consumer reads from: the leader, or a replica in the consumer's rack."), Rule::OneOf(&["org.apache.kafka.common.replica.LeaderSelector", "org.apache.kafka.common.replica.RackAwareReplicaSelector"])),
     inert("replica.socket.receive.buffer.bytes", Kind::Int, Some("65536"), Update::ReadOnly, "Receive buffer of a follower's sockets."),
     inert("replica.socket.timeout.ms", Kind::Int, Some("30000"), Update::ReadOnly, "Timeout of a follower's requests."),
-    inert("replication.quota.window.num", Kind::Int, Some("11"), Update::ReadOnly, "Samples over which replication is measured."),
-    inert("replication.quota.window.size.seconds", Kind::Int, Some("1"), Update::ReadOnly, "Length of one sample of replication quotas."),
+    key("replication.quota.window.num", Kind::Int, Some("11"), Update::ReadOnly, "Samples over which replication is measured."),
+    key("replication.quota.window.size.seconds", Kind::Int, Some("1"), Update::ReadOnly, "Length of one sample of replication quotas."),
     key("unclean.leader.election.enable", Kind::Boolean, Some("false"), Update::ClusterWide, "Allows a replica outside the ISR to become leader as a last resort, which can lose committed records."),
 ];

@@ -4,7 +4,7 @@
 //! behaviours: waits for the minimum bytes up to the maximum wait time; maximum bytes in total and per partition, but
 //! at least one batch; incremental sessions; fetches of followers update ISR and high watermark; diverging epochs;
 //! consumers can read from followers (v11); read_committed up to the last stable offset
-//! kips: 13, 74, 98, 101, 219, 227, 320, 392, 516, 595, 903, 951
+//! kips: 13, 73, 74, 98, 101, 219, 227, 320, 392, 516, 595, 903, 951
 //! left out: nothing
 
 use kr_log::Piece;

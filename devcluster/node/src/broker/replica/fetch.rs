@@ -92,8 +92,11 @@ pub(crate) fn complete_fetch(
     let mut bytes = 0;
     let mut urgent = give_up;
     let mut answers = Vec::with_capacity(wait.targets.len());
+    if wait.replica.is_some() {
+        replicas.leader_throttle.refresh(view);
+    }
     for target in &wait.targets {
-        let answer = fetch_partition(view, replicas, &wait, target, left, bytes == 0);
+        let answer = fetch_within_throttle(view, replicas, &wait, target, left, bytes == 0);
         let size = answer.records.as_ref().map_or(0, Piece::len);
         bytes += size;
         left = left.saturating_sub(size);
@@ -125,6 +128,27 @@ fn throttled(replicas: &mut Replicas, wait: &FetchWait, time: Duration) -> Answe
         replicas.fetch_sessions.remove(wait.session_id);
     }
     Answer::Throttled(time, Box::new(encode(&response, wait.correlation_id, wait.version)))
+}
+
+/// Reads a partition. A follower gets only as much as the leader's replication throttle allows.
+fn fetch_within_throttle(
+    view: &ClusterView<'_>,
+    replicas: &mut Replicas,
+    wait: &FetchWait,
+    target: &Target,
+    left: usize,
+    first: bool,
+) -> FetchPartitionResponse<Piece> {
+    let follower = wait.replica.filter(|_| replicas.leader_throttle.has_rate());
+    let found =
+        follower.and_then(|follower| Some((follower.id, replicas.partitions.get(&target.found.ok()?)?)));
+    let Some((follower, partition)) = found else {
+        return fetch_partition(view, replicas, wait, target, left, first);
+    };
+    let allowed = replicas.leader_throttle.allowance(view, partition, follower).unwrap_or(usize::MAX);
+    let answer = fetch_partition(view, replicas, wait, target, left.min(allowed), first && allowed > 0);
+    replicas.leader_throttle.record(view, partition, follower, answer.records.as_ref().map_or(0, Piece::len));
+    answer
 }
 
 fn fetch_partition(

@@ -41,6 +41,9 @@ struct Fetcher {
     changed: BTreeSet<PartitionKey>,
     /// Partitions that are paused after an error, by the end of the pause.
     paused: BTreeSet<(Mono, PartitionKey)>,
+    /// Partitions that wait for the replication throttle, and the time of their next check.
+    throttled: BTreeSet<PartitionKey>,
+    throttle_check_at: Option<Mono>,
     session_id: i32,
     session_epoch: i32,
     /// True if the leader has no room for a session. Each request must then contain all partitions.
@@ -59,6 +62,8 @@ enum State {
     Fetching,
     /// Paused until this time after an error.
     BackedOff(Mono),
+    /// Paused while the replication throttle is exceeded.
+    Throttled,
     /// Paused until the metadata changes.
     Fenced,
 }
@@ -112,7 +117,20 @@ impl Fetcher {
         if self.retry_at.is_some() {
             return self.retry_at;
         }
-        self.paused.first().map(|(until, _)| *until)
+        self.paused.first().map(|(until, _)| *until).into_iter().chain(self.throttle_check_at).min()
+    }
+
+    /// Pauses a partition if the replication throttle delays it, and otherwise continues it.
+    fn throttle(&mut self, key: PartitionKey, delay: Duration, now: Mono) {
+        let Some(state @ (State::Fetching | State::Throttled)) = self.partitions.get_mut(&key) else {
+            return;
+        };
+        *state = if delay.is_zero() { State::Fetching } else { State::Throttled };
+        self.changed.insert(key);
+        if !delay.is_zero() {
+            self.throttled.insert(key);
+            self.throttle_check_at = Some(now + delay.min(THROTTLE_CHECK));
+        }
     }
 
     /// Pauses a partition until a time.
@@ -201,6 +219,9 @@ fn position(partition: &Partition, max_bytes: i32) -> FetchPosition {
     }
 }
 
+/// Maximum time until a throttled partition notices that its throttle was raised or removed.
+const THROTTLE_CHECK: Duration = Duration::from_millis(500);
+
 /// Time in addition to the maximum wait time within which a leader must answer.
 const FETCH_GRACE: Duration = Duration::from_secs(2);
 
@@ -219,9 +240,38 @@ impl ReplicaDriver<'_> {
             .collect();
         let mut sent = false;
         for leader in ready {
+            self.check_throttled(leader);
             sent |= self.send_fetch(leader, epoch);
         }
         sent
+    }
+
+    /// Continues the partitions of a leader that the replication throttle no longer delays.
+    fn check_throttled(&mut self, leader: NodeId) {
+        let (view, replicas) = (&self.env.view(self.quorum), &mut *self.replicas);
+        let Some(fetcher) = replicas.fetchers.by_leader.get_mut(&leader) else { return };
+        if fetcher.throttle_check_at.take_if(|at| *at <= view.now.mono).is_none() {
+            return;
+        }
+        replicas.follower_throttle.refresh(view);
+        for key in std::mem::take(&mut fetcher.throttled) {
+            let Some(partition) = replicas.partitions.get(&key) else { continue };
+            let delay = replicas.follower_throttle.delay(view, partition, view.config.node_id);
+            fetcher.throttle(key, delay, view.now.mono);
+        }
+    }
+
+    /// Records the bytes that a leader has sent for a partition, and pauses it if they exceed the replication throttle.
+    fn charge_throttle(&mut self, leader: NodeId, key: PartitionKey, bytes: usize) {
+        let (view, replicas) = (&self.env.view(self.quorum), &mut *self.replicas);
+        let (throttle, follower) = (&mut replicas.follower_throttle, view.config.node_id);
+        if throttle.has_rate()
+            && let Some(partition) = replicas.partitions.get(&key)
+            && let Some(fetcher) = replicas.fetchers.by_leader.get_mut(&leader)
+        {
+            throttle.record(view, partition, follower, bytes);
+            fetcher.throttle(key, throttle.delay(view, partition, follower), view.now.mono);
+        }
     }
 
     fn send_fetch(&mut self, leader: NodeId, epoch: Option<BrokerEpoch>) -> bool {
@@ -308,11 +358,14 @@ impl ReplicaDriver<'_> {
     }
 
     fn copy(&mut self, leader: NodeId, response: FetchResponse) {
+        self.replicas.follower_throttle.refresh(&self.env.view(self.quorum));
         for topic in response.topics {
             let TopicRef::Id(id) = topic.topic else { continue };
             for answer in topic.partitions {
                 let key = PartitionKey { topic: id, partition: answer.index };
+                let bytes = answer.records.as_ref().map_or(0, Bytes::len);
                 self.copy_partition(leader, key, answer);
+                self.charge_throttle(leader, key, bytes);
             }
         }
     }

@@ -22,6 +22,7 @@ use self::partition::{Partition, PartitionKey};
 use self::placements::Placements;
 use self::preload::Preload;
 use self::sessions::FetchSessions;
+use self::throttles::ReplicationThrottle;
 use self::waits::{AppendWaits, Owner};
 use crate::config::Settings;
 use crate::env::Env;
@@ -51,6 +52,7 @@ pub(crate) mod preload;
 pub(crate) mod produce;
 pub(crate) mod sessions;
 mod storage;
+mod throttles;
 mod upkeep;
 pub(crate) mod verified;
 pub(crate) mod waits;
@@ -78,6 +80,8 @@ pub(crate) struct Replicas {
     pub(crate) fetches: FetchWaits,
     pub(crate) fetch_sessions: FetchSessions,
     pub(crate) fetchers: Fetchers,
+    leader_throttle: ReplicationThrottle,
+    follower_throttle: ReplicationThrottle,
     pub(crate) isr: IsrSender,
     pub(crate) moves: Moves,
     pub(crate) last_settings: LastSettings,
@@ -128,6 +132,8 @@ impl Replicas {
             fetches: FetchWaits::default(),
             fetch_sessions: FetchSessions::new(settings.fetch_sessions, seed),
             fetchers: Fetchers::default(),
+            leader_throttle: ReplicationThrottle::LEADER,
+            follower_throttle: ReplicationThrottle::FOLLOWER,
             isr: IsrSender::default(),
             moves: Moves::default(),
             last_settings: LastSettings::default(),
