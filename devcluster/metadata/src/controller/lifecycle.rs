@@ -22,6 +22,7 @@ pub(super) struct Schedule {
     no_op: Option<Mono>,
     balance: Option<Mono>,
     unclean: Mono,
+    tokens: Option<Mono>,
 }
 
 impl Controller {
@@ -38,6 +39,7 @@ impl Controller {
             no_op: self.config.max_idle.map(|idle| now + idle),
             balance: self.balance_interval().map(|interval| now + interval),
             unclean: now + self.unclean_interval(),
+            tokens: self.token_check_interval().map(|interval| now + interval),
         });
         let mut records: Vec<MetadataRecord> = Vec::new();
         if self.image.in_transaction() {
@@ -94,12 +96,18 @@ impl Controller {
     /// Returns the time at which [`tick`](Self::tick) must be called next, or `None` if the controller is inactive.
     pub fn next_deadline(&self) -> Option<Mono> {
         let schedule = self.schedule?;
-        let periodic =
-            [schedule.no_op, schedule.balance, Some(schedule.unclean), self.recoveries.next_deadline()];
+        let periodic = [
+            schedule.no_op,
+            schedule.balance,
+            schedule.tokens,
+            Some(schedule.unclean),
+            self.recoveries.next_deadline(),
+        ];
         periodic.into_iter().flatten().chain(self.liveness.next_end(&self.image)).min()
     }
 
-    /// Performs one task that is due: fences a broker whose session expired, elects leaders, or writes a NoOp record.
+    /// Performs one task that is due: fences a broker whose session expired, elects leaders, removes expired
+    /// delegation tokens, or writes a NoOp record.
     pub fn tick(&mut self, call: Call) -> Outcome<()> {
         let now = call.now.mono;
         let Some(mut schedule) = self.schedule else {
@@ -121,6 +129,9 @@ impl Controller {
             let more;
             (records, more) = self.elect_unclean();
             schedule.unclean = if more { now } else { now + self.unclean_interval() };
+        } else if schedule.tokens.is_some_and(|due| due <= now) {
+            records = self.remove_expired_tokens(call.now.wall_ms);
+            schedule.tokens = self.token_check_interval().map(|interval| now + interval);
         } else if schedule.no_op.is_some_and(|due| due <= now) {
             if self.metadata_version() >= gate::NO_OP {
                 records.push(NoOpRecord {}.into());

@@ -16,6 +16,7 @@ mod assignment;
 mod client_quotas;
 mod create_partitions;
 mod create_topics;
+mod delegation_tokens;
 mod delete_topics;
 mod elect_leaders;
 mod election;

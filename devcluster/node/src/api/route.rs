@@ -15,6 +15,7 @@
 //! | `node(f)` | `&mut Env, &Quorum, ctx, &R` | uses the connection or the state of the quorum |
 //! | `raft(f)` | `ctx, &RequestKind`, or `&ClusterView, ctx, &R` for Fetch | converts the request for the raft state machine |
 //! | `controller(f)` | a method of `kr_metadata`'s `Controller` | only the active controller answers |
+//! | `for_sender(f)` | `&mut Controller, &ClusterView, ctx, &R` | like `controller`, if the outcome depends on the sender |
 //! | `forward`, `forward(f)` | `&ClusterView, &mut RequestKind` | sent to the active controller, after `f` removed items |
 //! | `envelope` | | contains a forwarded request |
 
@@ -81,8 +82,14 @@ macro_rules! route {
     (Fetch, raft, $f:path) => { Some(Route::Raft(|view, ctx, body| $f(view, ctx, &request!(Fetch, body)))) };
     ($api:ident, raft, $f:path) => { Some(Route::Raft(|_, ctx, body| $f(ctx, &body.into_message()))) };
     ($api:ident, controller, $f:path) => {
-        Some(Route::Controller(|controller, request, call| {
+        Some(Route::Controller(|controller, request, call, _| {
             let Outcome { records, response, atomic } = $f(controller, request!(@ request, RequestKind::$api), call);
+            Outcome { records, response: ResponseKind::$api(response), atomic }
+        }))
+    };
+    ($api:ident, for_sender, $f:path) => {
+        Some(Route::Controller(|controller, request, _, (view, ctx)| {
+            let Outcome { records, response, atomic } = $f(controller, view, ctx, request!(@ request, RequestKind::$api));
             Outcome { records, response: ResponseKind::$api(response), atomic }
         }))
     };

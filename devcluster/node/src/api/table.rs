@@ -133,10 +133,10 @@ static TABLE: &[Api] = table! {
     AlterUserScramCredentials => forward, controller(Controller::alter_user_scram_credentials), [OnCluster(Alter)];
     SaslHandshake => constant(sasl::reject), constant(sasl::reject), [Anyone];
     SaslAuthenticate => constant(sasl::reject), constant(sasl::reject), [Anyone];
-    CreateDelegationToken => constant(delegation_tokens::reject), constant(delegation_tokens::reject), [InHandler];
-    RenewDelegationToken => constant(delegation_tokens::reject), constant(delegation_tokens::reject), [InHandler];
-    ExpireDelegationToken => constant(delegation_tokens::reject), constant(delegation_tokens::reject), [InHandler];
-    DescribeDelegationToken => constant(delegation_tokens::reject), constant(delegation_tokens::reject), [InHandler];
+    CreateDelegationToken => forward, for_sender(delegation_tokens::create), [InHandler];
+    RenewDelegationToken => forward, for_sender(delegation_tokens::renew), [InHandler];
+    ExpireDelegationToken => forward, for_sender(delegation_tokens::expire), [InHandler];
+    DescribeDelegationToken => view(delegation_tokens::describe), view(delegation_tokens::describe), [InHandler];
 
     // Nodes and their requests to the active controller.
     BrokerRegistration => none, controller(Controller::register_broker), [OnlyNodes];

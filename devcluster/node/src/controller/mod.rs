@@ -19,6 +19,7 @@ use crate::output::Level;
 use crate::quorum::Quorum;
 use crate::quorum::driver::QuorumDriver;
 use crate::quota::mutations::MutationQuota;
+use crate::view::ClusterView;
 
 pub(crate) mod registration;
 
@@ -26,7 +27,8 @@ pub(crate) mod registration;
 const RECORDS_PER_TURN: usize = 1_000;
 
 /// Method of the state machine that handles the requests of one API. The table of APIs names it.
-pub(crate) type Decide = fn(&mut Controller, &RequestKind, Call) -> Outcome<ResponseKind>;
+pub(crate) type Decide =
+    fn(&mut Controller, &RequestKind, Call, (&ClusterView<'_>, &Context)) -> Outcome<ResponseKind>;
 
 /// Controller of a node, active or inactive.
 pub(crate) struct ControllerState {
@@ -128,12 +130,13 @@ impl ControllerDriver<'_> {
         decide: Decide,
     ) -> Outcome<ResponseKind> {
         let mut call = self.controller_call(ctx.version);
-        let (machine, quotas, now) = (&mut self.controller.machine, &self.env.quotas, call.now.mono);
+        let view = &self.env.view(self.quorum);
+        let (machine, quotas, now) = (&mut self.controller.machine, view.quotas, call.now.mono);
         let Some(quota) = MutationQuota::of(quotas, ctx, request) else {
-            return decide(machine, request, call);
+            return decide(machine, request, call, (view, ctx));
         };
         call.budget = quota.budget(quotas, now);
-        let mut outcome = decide(machine, request, call);
+        let mut outcome = decide(machine, request, call, (view, ctx));
         quota.charge(quotas, machine.image(), &mut outcome, now);
         outcome
     }

@@ -5,6 +5,7 @@ mod access;
 mod compaction;
 mod consumer_groups;
 mod dead_letters;
+mod delegation_tokens;
 mod log_dirs;
 mod login;
 mod long_tasks;
