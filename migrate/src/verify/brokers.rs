@@ -86,14 +86,17 @@ fn not_in_effect(id: NodeId, entry: &ConfigEntry, log: &Image) -> Option<Differe
     let wanted = dynamic(&id.to_string())
         .or_else(default)
         .filter(|_| key.update != Update::ReadOnly && !entry.is_read_only)?;
-    // Brokers ignore an invalid value in both modes.
-    key.check(wanted).ok()?;
+    // In both modes, brokers ignore an invalid value, and security settings without the prefix of a listener.
+    if key.check(wanted).is_err() || key.name.starts_with("ssl.") || key.name.starts_with("sasl.") {
+        return None;
+    }
     let is_used = entry.value.as_ref().is_some_and(|used| is_same_value(&entry.name, used, wanted));
     let field = (BROKER_CONFIG, id.to_string(), entry.name.clone());
     (!is_used).then(|| Difference::new(field, entry.value.clone(), Some(wanted.clone())))
 }
 
-/// Returns true if two texts are the same value of a broker config. Brokers report values as they have parsed them.
+/// Returns true if two texts are the same value of a broker config. Brokers report values as they have parsed them,
+/// and with the placeholders of config providers resolved, so a placeholder may be any value.
 fn is_same_value(name: &str, one: &str, other: &str) -> bool {
     let (one, other) = (one.trim(), other.trim());
     let is_same_parsed = match configs::broker_key(name).map(|key| key.kind) {
@@ -107,7 +110,7 @@ fn is_same_value(name: &str, one: &str, other: &str) -> bool {
         }
         _ => false,
     };
-    one == other || is_same_parsed
+    one == other || is_same_parsed || other.contains("${")
 }
 
 fn of_brokers(reported: &BrokerMetadata) -> BTreeMap<Key, String> {
@@ -326,6 +329,7 @@ mod tests {
             ("unclean.leader.election.enable", "TRUE", "true"),
             ("log.cleaner.threads", "many", "1"),
             ("num.partitions", "5", "1"),
+            ("metric.reporters", "${env:REPORTERS}", "com.example.Reporter"),
         ] {
             assert_eq!(
                 with_default(name, default, Some(used), ConfigSource::BrokerDefault),
