@@ -179,6 +179,9 @@ pub(super) struct SkippedChecks {
     options: &'static str,
     /// Numbers of the checks.
     checks: Vec<&'static str>,
+    /// The most common way to provide the input.
+    #[serde(skip)]
+    usual_option: &'static str,
 }
 
 impl SkippedChecks {
@@ -191,17 +194,20 @@ impl SkippedChecks {
                 .iter()
                 .for_each(|input| by_input.entry(*input).or_default().push(skipped.check.id));
         }
-        let row =
-            |(input, checks): (Input, _)| Self { input: input.name(), options: input.options(), checks };
+        let row = |(input, checks): (Input, _)| Self {
+            input: input.name(),
+            options: input.options(),
+            usual_option: usual_option(input),
+            checks,
+        };
         by_input.into_iter().map(row).collect()
     }
 
     /// Writes one line per option that would let more checks run. Writes nothing if all checks ran.
     pub(super) fn write(all: &[Self], page: &mut Page) {
         let mut by_option: BTreeMap<&str, BTreeSet<&str>> = BTreeMap::new();
-        for Self { options, checks, .. } in all {
-            let first = options.split([',', ' ']).next().unwrap_or(options);
-            by_option.entry(first).or_default().extend(checks);
+        for Self { usual_option, checks, .. } in all {
+            by_option.entry(usual_option).or_default().extend(checks);
         }
         if !by_option.is_empty() {
             page.heading("Skipped checks");
@@ -212,9 +218,16 @@ impl SkippedChecks {
     }
 }
 
+fn usual_option(input: Input) -> &'static str {
+    match input {
+        Input::ControllerProperties | Input::PropertiesOrControllers => "--properties of the controllers",
+        _ => input.options().split([',', ' ']).next().unwrap_or_default(),
+    }
+}
+
 /// Names the skipped checks and their missing inputs on standard error.
 pub(super) fn note_skipped(verdict: &Verdict, context: &mut Context) {
-    for SkippedChecks { input, options, checks } in SkippedChecks::of(verdict, Step::Later) {
+    for SkippedChecks { input, options, checks, .. } in SkippedChecks::of(verdict, Step::Later) {
         context.note(&format!("skipped without {input} ({options}): {}", checks.join(", ")));
     }
 }
