@@ -29,7 +29,7 @@ pub use check::{Answer, Check, Severity, Step, Symptom, Waiver};
 pub(crate) use evidence::{is_copied, registered, some, time};
 pub use facts::Facts;
 pub use input::Input;
-pub use verdict::{Finding, Skipped, Verdict, blockers, version_in_use};
+pub use verdict::{Finding, Skipped, Verdict, version_in_use};
 
 /// Groups of checks by their letter, in the order in which they are shown.
 pub const GROUPS: [(&str, &str); 8] = [

@@ -130,8 +130,3 @@ pub fn version_in_use(facts: &Facts<'_>) -> Option<i16> {
     let of_brokers = reported.map(String::as_str).chain(configured).find_map(version_level);
     of_brokers.or_else(|| LogFacts::of(log).metadata_version)
 }
-
-/// Returns the findings that block the migration up to and including a step.
-pub fn blockers(facts: &Facts<'_>, last: Step) -> Vec<Finding> {
-    Verdict::of(facts).blockers(last).cloned().collect()
-}
