@@ -3,6 +3,7 @@
 //! [`Quotas`] finds the quota of a client and keeps its [`Meter`]. A client over its quota gets a throttle time in the
 //! response, and its connection is muted for that time. Nodes are exempt.
 
+mod client;
 pub(crate) mod meter;
 pub(crate) mod mutations;
 mod mutes;
@@ -16,53 +17,16 @@ use kr_metadata::image::Image;
 use kr_security::quota::{QuotaEntity, QuotaSubject, QuotaValues, client_quota};
 use kr_wire::time::Mono;
 
+use self::client::MeterKey;
 use self::meter::{Meter, Rate, Window};
 use crate::config::Settings;
 use crate::network::request::Context;
+pub(crate) use client::{ClientQuota, QuotaKind, RequestQuota};
 pub(crate) use mutes::Mutes;
-pub(crate) use requests::{RequestQuota, throttle_millis};
+pub(crate) use requests::throttle_millis;
 
 /// Maximum number of meters. At the limit, the half that was idle for the longest time is dropped.
 const MAX_METERS: usize = 20_000;
-
-/// Resource that a quota limits.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum QuotaKind {
-    /// Bytes of Produce requests.
-    Produce,
-    /// Bytes of fetched records.
-    Fetch,
-    /// Time spent on requests, in hundredths of a second.
-    RequestTime,
-    /// Partitions that are created or deleted.
-    Mutations,
-}
-
-impl QuotaKind {
-    fn key(self) -> &'static str {
-        match self {
-            Self::Produce => "producer_byte_rate",
-            Self::Fetch => "consumer_byte_rate",
-            Self::RequestTime => "request_percentage",
-            Self::Mutations => "controller_mutation_rate",
-        }
-    }
-}
-
-/// Clients that share a meter. A name is `None` if the quota applies regardless of it.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-struct MeterKey {
-    kind: QuotaKind,
-    user: Option<String>,
-    client_id: Option<String>,
-}
-
-/// Quota that applies to the sender of a request.
-#[derive(Clone, Debug)]
-pub(crate) struct ClientQuota {
-    key: MeterKey,
-    rate: Rate,
-}
 
 /// Client quotas of a node, with their meters.
 pub(crate) struct Quotas {

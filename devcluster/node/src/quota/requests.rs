@@ -9,7 +9,7 @@ use kr_metadata::image::Image;
 use kr_wire::api::ApiKey;
 use kr_wire::message::ResponseKind;
 
-use super::{ClientQuota, QuotaKind};
+use super::{QuotaKind, RequestQuota};
 use crate::env::Env;
 use crate::event::{ConnId, Listener};
 use crate::network::request::Context;
@@ -17,15 +17,6 @@ use crate::network::request::Context;
 /// Estimated time for a request, and for each of its bytes. A node has no clock with which to measure it.
 const REQUEST_SECONDS: f64 = 100e-6;
 const BYTE_SECONDS: f64 = 1e-9;
-
-/// Quota state of an unanswered request.
-#[derive(Clone, Debug, Default)]
-pub(crate) struct RequestQuota {
-    /// Throttle time from the charges on arrival.
-    throttle_time: Duration,
-    /// Quota for the records in the response to ShareFetch.
-    share_fetch: Option<Box<ClientQuota>>,
-}
 
 /// Converts a throttle time for a response.
 pub(crate) fn throttle_millis(time: Duration) -> i32 {
