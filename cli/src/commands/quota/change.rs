@@ -1,7 +1,10 @@
 //! `kr quota set` and `kr quota unset`: change quotas, and show the old and new values.
 
-use kr_client::admin::{CLIENT_KEYS, IP_KEY, QuotaEdits, QuotaEntity, QuotaValues};
+use kr_client::admin::{
+    CLIENT_KEYS, ConfigDetail, ConfigTarget, IP_KEY, QuotaEdits, QuotaEntity, QuotaValues,
+};
 use kr_client::undo::{QuotaBefore, UndoData};
+use kr_security::quota::ENFORCE_QUOTAS;
 
 use super::entity::{self, EntityArgs, EntityPart, column, number};
 use crate::commands::config::refuse_conflicts;
@@ -103,8 +106,30 @@ pub async fn set(args: &SetArgs, context: &mut Context) -> Result<Exit, CliError
             CliError::usage(format!("{key} is not a quota for {entity}")).hint(format!("use {known}"))
         );
     }
-    let known = context.client_to_change().await?.list_quotas().await?.remove(&entity).unwrap_or_default();
+    let client = context.client_to_change().await?;
+    let known = client.list_quotas().await?.remove(&entity).unwrap_or_default();
+    match dev_cluster_enforces(&client).await {
+        Some(_) if edits.contains_key(IP_KEY) => {
+            context.warn(&format!("warning: kr dev stores {IP_KEY} but does not enforce it"));
+        }
+        Some(false) => context.warn(
+            "warning: this cluster stores quotas but does not enforce them: start it with `kr dev up --enforce-quotas`",
+        ),
+        Some(true) | None => {}
+    }
     apply(context, &entity, &known, &edits, args.change).await
+}
+
+/// Returns true if a cluster of `kr dev` enforces quotas. `None` for other clusters, or if the config is not readable.
+async fn dev_cluster_enforces(client: &Client) -> Option<bool> {
+    let broker = ConfigTarget::Broker(client.view().brokers().next()?.id);
+    let detail = ConfigDetail { keys: Some(&[ENFORCE_QUOTAS]), ..ConfigDetail::default() };
+    let described = client.describe_all_configs(&[broker], detail).await;
+    // Only a secured cluster hides its configs, and it enforces quotas by default. So nothing is missing.
+    client.take_hidden();
+    let configs = described.ok()?.pop()?.1.ok()?;
+    let config = configs.into_iter().find(|config| config.name == ENFORCE_QUOTAS)?;
+    Some(config.value?.trim().eq_ignore_ascii_case("true"))
 }
 
 /// Runs `kr quota unset`.
