@@ -148,6 +148,9 @@ impl<'a> Scope<'a> {
         let mut others: Vec<&str> = set.filter(|name| broker_keys().all(|key| key.name != *name)).collect();
         let named = options.keys.into_iter().flatten().filter(|name| name.starts_with("kr."));
         others.extend(named.filter_map(|name| broker_key(name)).map(|key| key.name));
+        // Kafka also lists these if they are set, but hides their values. `kr acl can` depends on them.
+        let of_authorizer = ["allow.everyone.if.no.acl.found", "super.users"];
+        others.extend(of_authorizer.into_iter().filter(|name| self.static_config.contains_key(*name)));
         others.sort_unstable();
         others.dedup();
         listed
