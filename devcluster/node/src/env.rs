@@ -15,7 +15,7 @@ use kr_wire::time::Now;
 use rand_chacha::ChaCha8Rng;
 use rand_chacha::rand_core::Rng;
 
-use crate::access::Authorizer;
+use crate::access::{AuditLine, Authorizer};
 use crate::broker::replica::partition::PartitionKey;
 use crate::config::{NodeConfig, Settings};
 use crate::event::FlushToken;
@@ -168,7 +168,10 @@ impl Env {
     /// Logs the denials of the authorizer, and saves the accesses that it has learned.
     pub(crate) fn report_access(&mut self) {
         for line in self.authorizer.report(&*self.disk) {
-            self.log(Level::Warn, line);
+            match line {
+                AuditLine::Always(message) => self.out.push_back(Output::Log { level: Level::Warn, message }),
+                AuditLine::RateLimited(message) => self.log(Level::Warn, message),
+            }
         }
     }
 

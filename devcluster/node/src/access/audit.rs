@@ -14,15 +14,26 @@ use kr_text::shell;
 
 /// Maximum number of denials that are remembered. Beyond that, all are forgotten.
 const MAX_DENIALS: usize = 1000;
+/// Number of different denials after each change of the ACLs that the rate limit of the log does not apply to.
+const UNLIMITED_LINES: usize = 100;
 /// Maximum number of accesses that a node learns.
 const MAX_LEARNED: usize = 100_000;
 /// Maximum length of a resource name that is reported. A client can send names of any length.
 const MAX_NAME_BYTES: usize = 1000;
 
+/// Line for the log of a node.
+pub(crate) enum AuditLine {
+    /// A user who adds missing ACLs one by one must see every denial.
+    Always(String),
+    RateLimited(String),
+}
+
 /// Denials and accesses that a node has seen.
 pub(super) struct Audit {
     logged: BTreeSet<String>,
-    lines: Vec<String>,
+    /// Number of lines since the ACLs have changed.
+    line_count: usize,
+    lines: Vec<AuditLine>,
     file: PathBuf,
     learned: BTreeSet<Acl>,
     /// Encoded accesses that are not in the file yet.
@@ -32,7 +43,7 @@ pub(super) struct Audit {
 impl Audit {
     pub(super) fn new(log_dir: &Path) -> Self {
         let (logged, learned, file) = (BTreeSet::new(), BTreeSet::new(), log_dir.join(LEARNED_FILE));
-        Self { logged, lines: Vec::new(), file, learned, unsaved: Vec::new() }
+        Self { logged, line_count: 0, lines: Vec::new(), file, learned, unsaved: Vec::new() }
     }
 
     /// Logs a line, unless it was logged recently.
@@ -41,11 +52,14 @@ impl Audit {
             self.logged.clear();
         }
         if self.logged.insert(line.clone()) {
-            self.lines.push(line);
+            self.line_count += 1;
+            let is_early = self.line_count <= UNLIMITED_LINES;
+            self.lines.push(if is_early { AuditLine::Always(line) } else { AuditLine::RateLimited(line) });
         }
     }
 
     pub(super) fn forget_denials(&mut self) {
+        self.line_count = 0;
         self.logged.clear();
     }
 
@@ -89,7 +103,7 @@ impl Audit {
     }
 
     /// Saves the new accesses, and returns the new lines for the log.
-    pub(super) fn flush(&mut self, disk: &dyn Disk) -> Vec<String> {
+    pub(super) fn flush(&mut self, disk: &dyn Disk) -> Vec<AuditLine> {
         if !self.unsaved.is_empty() {
             match self.append(disk) {
                 Ok(()) => self.unsaved.clear(),

@@ -21,6 +21,7 @@ use kr_wire::message::ResponseKind;
 use kr_wire::topic_ref::TopicRef;
 
 use self::audit::Audit;
+pub(crate) use self::audit::AuditLine;
 use crate::network::principal::Principal;
 
 const STANDARD_AUTHORIZER: &str = "org.apache.kafka.metadata.authorizer.StandardAuthorizer";
@@ -97,7 +98,7 @@ impl Authorizer {
     }
 
     /// Saves the learned accesses, and returns the lines for the log.
-    pub(crate) fn report(&mut self, disk: &dyn Disk) -> Vec<String> {
+    pub(crate) fn report(&mut self, disk: &dyn Disk) -> Vec<AuditLine> {
         self.audit.get_mut().flush(disk)
     }
 

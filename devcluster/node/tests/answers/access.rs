@@ -325,6 +325,31 @@ fn denial_is_logged_once_with_the_command_that_allows_it() {
 }
 
 #[test]
+fn flood_of_denials_is_limited_until_the_acls_change() {
+    let mut solo = start(&[STANDARD]);
+    add(&mut solo, &["allow read topic *"]);
+    let names: Vec<String> = (0..2000).map(|number| format!("t{number}")).collect();
+    write(&mut solo, &names.iter().map(String::as_str).collect::<Vec<_>>());
+    let logged = denials(&solo).len();
+    assert!((100..200).contains(&logged), "{logged} lines");
+    add(&mut solo, &["allow write topic open"]);
+    write(&mut solo, &["secret"]);
+    assert!(denials(&solo).iter().any(|line| line.ends_with("--op write --topic secret")));
+}
+
+#[test]
+fn settings_of_the_authorizer_are_described_if_they_are_set() {
+    let mut solo = start(&[STANDARD]);
+    let broker = m::describe_configs_request::DescribeConfigsResource::default().with_resource_type(4);
+    let broker = broker.with_resource_name(text("1")).with_configuration_keys(None);
+    let request = m::DescribeConfigsRequest::default().with_resources(vec![broker]);
+    let configs = ask!(solo, DescribeConfigs 4, request).results.remove(0).configs;
+    let find = |name: &str| configs.iter().find(|config| config.name.as_str() == name);
+    assert_eq!(find(EVERYONE.0).and_then(|config| config.value.as_deref()), Some("true"));
+    assert!(find("super.users").is_none());
+}
+
+#[test]
 fn learning_allows_everything_and_records_the_narrowest_rights() {
     let mut solo = start(&[("authorizer.class.name", LEARNING_AUTHORIZER)]);
     add(&mut solo, &["deny all topic open"]);
