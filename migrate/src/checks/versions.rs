@@ -7,6 +7,7 @@ use kr_metadata::features::{version_level, version_name};
 use super::{Check, Facts, Input, Severity, Step, Symptom, some};
 use crate::phase::LogFacts;
 use crate::source::kafka::Mode;
+use crate::source::properties::Properties;
 
 /// Level of 3.4-IV0, the first that can migrate.
 const FIRST: i16 = 8;
@@ -82,6 +83,14 @@ fn protocol(facts: &Facts<'_>) -> Vec<Symptom> {
 /// Protocol versions in the files of the brokers, and as reported by the brokers.
 fn protocol_of_files(facts: &Facts<'_>) -> Vec<Symptom> {
     let files = facts.properties.iter().filter(|node| !node.is_kraft() && !node.is_unresolved(PROTOCOL));
+    // The file for a rollback lacks the version if the original did. The broker's file for the migration has it.
+    let is_superseded = |node: &Properties| {
+        let mut of_broker = facts.properties.iter().filter(|other| other.node_id() == node.node_id());
+        node.node_id().is_some()
+            && node.get(PROTOCOL).is_none()
+            && of_broker.any(|other| other.get(PROTOCOL).is_some())
+    };
+    let files = files.filter(|node| !is_superseded(node));
     let files: Vec<_> = files.map(|node| (node.name.clone(), node.get(PROTOCOL))).collect();
     let nodes = facts.nodes.iter().filter(|node| node.mode() == Mode::ZooKeeper);
     let nodes = nodes

@@ -270,3 +270,15 @@ fn unresolved_protocol_is_not_taken_for_plaintext() {
     broker.set(PROTOCOL_MAP, "${env:MAP}", None);
     assert_eq!(made(&[broker]).err(), Some(ConfigError::Unresolved("b1".to_owned(), PROTOCOL_MAP)));
 }
+
+#[test]
+fn files_of_all_phases_together_have_no_blocker() {
+    use crate::checks::{Facts, Step, Verdict};
+
+    let files = made(&[broker(BROKER)]).expect("files");
+    let nodes: Vec<Properties> = files.files.into_iter().map(|file| file.properties).collect();
+    let settings = crate::convert::Settings::default();
+    let verdict = Verdict::of(&Facts { properties: &nodes, ..Facts::new(&settings, 0) });
+    let blockers: Vec<_> = verdict.blockers(Step::Later).collect();
+    assert!(blockers.is_empty(), "{blockers:?}");
+}
