@@ -160,6 +160,7 @@ class RehearsalSuite(unittest.TestCase):
         report = self.rehearse(kafka, "--no-namespace", "--voters", voter, "--keep", self.home / "kept", "--properties", *files)
         self.assertEqual([], self.contacted())
         self.assertTrue(report["is_done"], json.dumps([report["steps"][-1], report["differences"]], indent=1))
+        self.assertEqual([], report["blockers"])
         sources = {row["subject"]: row["sources"] for row in report["replacements"]}
         self.assertEqual([str(self.home / "2.properties")], sources["ssl.keystore.location"])
         self.assertEqual(["/config/brokers/1", "/config/brokers/2"], sources[_DYNAMIC_LOGIN])

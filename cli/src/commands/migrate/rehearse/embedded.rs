@@ -1,6 +1,5 @@
 //! The embedded rehearsal: the cluster as it will be after the migration, without data, as a cluster of `kr dev`.
 
-use kr_migrate::checks::Step;
 use kr_migrate::convert::{Outcome, convert, rehearsal};
 use kr_rehearsal::embedded::remove_addresses;
 
@@ -15,10 +14,7 @@ use crate::error::{CliError, Exit, Kind};
 pub(super) async fn run(args: RehearseArgs, context: &mut Context) -> Result<Exit, CliError> {
     let inputs = args.inputs.read(context).await?;
     let (_, model) = inputs.require_zookeeper()?;
-    let verdict = inputs.verdict();
-    for blocker in verdict.blockers(Step::Kraft) {
-        context.warn(&format!("warning: the real migration would fail: {blocker}"));
-    }
+    let verdict = args.judge(&inputs, context);
     note_skipped(&verdict, context);
     let mut conversion = convert(model, &inputs.settings);
     if let Outcome::Aborts(stop) | Outcome::Waits(stop) = &conversion.outcome {

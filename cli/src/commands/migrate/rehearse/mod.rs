@@ -7,10 +7,12 @@ mod report;
 
 use std::path::PathBuf;
 
-use kr_migrate::config::Voter;
+use kr_migrate::checks::{Facts, Step, Verdict};
+use kr_migrate::config::{ConfigOptions, Voter, files};
+use kr_migrate::secrets::Mask;
 use kr_rehearsal::Error;
 
-use super::inputs::InputArgs;
+use super::inputs::{InputArgs, Inputs};
 use crate::commands::dev::up_error;
 use crate::commands::prelude::*;
 
@@ -46,7 +48,7 @@ pub struct RehearseArgs {
     /// Keep all files of the rehearsal in this new directory [default: delete them]
     #[arg(long, value_name = "DIR", requires = "kafka")]
     keep: Option<PathBuf>,
-    /// Planned controllers as ID@HOST:PORT, separated by commas; only their ids are used [default: those of the files,
+    /// Planned controllers as ID@HOST:PORT, separated by commas; the stand-ins get their ids [default: those of the files,
     /// or three]
     #[arg(long, value_name = "VOTERS", value_delimiter = ',', requires = "kafka")]
     voters: Vec<Voter>,
@@ -62,6 +64,28 @@ pub struct RehearseArgs {
     /// Run the cluster in the background
     #[arg(short = 'd', long, conflicts_with = "kafka")]
     detach: bool,
+}
+
+impl RehearseArgs {
+    /// Runs the checks and warns of blockers. As in `kr migrate plan`, problems that the generated files solve do not
+    /// count.
+    fn judge(&self, inputs: &Inputs, context: &mut Context) -> Verdict {
+        let options = ConfigOptions {
+            controllers: self.voters.clone(),
+            directory: None,
+            version: self.inputs.target.name().to_owned(),
+            model: inputs.model(),
+            password_secret: inputs.settings.password_secret.clone(),
+        };
+        let verdict = match files(&inputs.properties, &options, &Mask::default()) {
+            Ok(files) => Verdict::of(&Facts { properties: &files.migrating(), ..inputs.facts() }),
+            Err(_) => inputs.verdict(),
+        };
+        for blocker in verdict.blockers(Step::Kraft) {
+            context.warn(&format!("warning: the real migration would fail: {blocker}"));
+        }
+        verdict
+    }
 }
 
 /// Runs `kr migrate rehearse`.

@@ -18,10 +18,7 @@ pub(super) async fn run(args: &RehearseArgs, kafka: &Path, context: &mut Context
     }
     let inputs = args.inputs.read(context).await?;
     let (dump, model) = inputs.require_zookeeper()?;
-    let verdict = inputs.verdict();
-    for blocker in verdict.blockers(Step::Kraft) {
-        context.warn(&format!("warning: the real migration would fail: {blocker}"));
-    }
+    let verdict = args.judge(&inputs, context);
     let isolation =
         if args.no_namespace { Isolation::Shared("--no-namespace".to_owned()) } else { Isolation::detect() };
     let mut signals =
