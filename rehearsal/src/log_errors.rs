@@ -12,9 +12,53 @@ const MAX_CHARS: usize = 300;
 const QUIET: [&str; 3] =
     ["Still waiting for ZK brokers", "Encountered ZooKeeper error", "could not be applied"];
 
-/// Messages of a healthy migration: parts that all occur in the message, and the explanation.
-const HARMLESS: [(&[&str], &str); 1] =
-    [(&["Still waiting for ZK brokers"], "the copy starts after the last broker has restarted")];
+/// Maximum number of times that a step logs a message about a passing state.
+const MAX_PASSING: usize = 10;
+
+/// Condition under which a message is harmless.
+#[derive(Clone, Copy)]
+enum Harmless {
+    /// It never explains a failure.
+    Always,
+    /// The step succeeded.
+    IfStepSucceeds,
+    /// The step succeeded, and the message did not keep repeating.
+    IfPassing,
+}
+
+const STARTING: &str = "a broker got a request about another one that had not started yet";
+const SWITCHING: &str =
+    "a broker forwarded a request while the controller changed, and the client repeated it";
+const RESTARTED: &str = "a restarted broker sent a request with its previous epoch, and repeated it";
+
+/// Messages that a healthy migration logs: a part of the message, the condition, and the explanation.
+const HARMLESS: &[(&str, Harmless, &str)] = &[
+    (
+        "Still waiting for ZK brokers",
+        Harmless::IfStepSucceeds,
+        "the copy starts after the last broker has restarted",
+    ),
+    (
+        "because the event queue is now closed",
+        Harmless::Always,
+        "a controller dropped its pending work at shutdown",
+    ),
+    (
+        "apiKey=DESCRIBE_CLUSTER",
+        Harmless::IfStepSucceeds,
+        "kr asked a node for its state before the node knew it",
+    ),
+    (
+        "Graceful shutdown of RaftClient failed",
+        Harmless::Always,
+        "the last controller stopped without a successor",
+    ),
+    ("cannot become follower since the new leader", Harmless::IfStepSucceeds, STARTING),
+    ("failed authentication due to: Client SASL mechanism", Harmless::IfPassing, SWITCHING),
+    ("-to-controller-forwarding-channel-manager]", Harmless::IfPassing, SWITCHING),
+    ("StaleBrokerEpochException", Harmless::IfPassing, RESTARTED),
+    ("STALE_BROKER_EPOCH. Retrying", Harmless::IfPassing, RESTARTED),
+];
 
 /// A message in the logs.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -51,9 +95,14 @@ impl LogReader {
             }
         }
         let classify = |(message, count): (String, usize)| {
-            let known = HARMLESS.iter().find(|(parts, _)| parts.iter().all(|part| message.contains(part)));
-            let may_be_cause = has_failed && QUIET.iter().any(|quiet| message.contains(quiet));
-            LogError { harmless: known.filter(|_| !may_be_cause).map(|(_, why)| *why), message, count }
+            let holds = |condition| match condition {
+                Harmless::Always => true,
+                Harmless::IfStepSucceeds => !has_failed,
+                Harmless::IfPassing => !has_failed && count <= MAX_PASSING,
+            };
+            let known =
+                HARMLESS.iter().find(|(part, condition, _)| message.contains(part) && holds(*condition));
+            LogError { harmless: known.map(|(_, _, explanation)| *explanation), message, count }
         };
         Ok(counts.into_iter().map(classify).collect())
     }
@@ -84,7 +133,9 @@ fn error_message(line: &str) -> Option<String> {
         _ => message,
     };
     // The details of a request differ each time.
-    Some(message.split(", apiVersion=").next().unwrap_or_default().trim().to_owned())
+    let details =
+        [", apiVersion=", "ClientRequest(", "(requestData="].iter().filter_map(|start| message.find(start));
+    Some(message[..details.min().unwrap_or(message.len())].trim().to_owned())
 }
 
 fn is_cause(line: &str) -> bool {

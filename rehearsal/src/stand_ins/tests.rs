@@ -109,9 +109,9 @@ fn no_address_is_left_in_zookeeper_with_or_without_files() {
             "reporter.url": "http://prod-metrics",
             "max.connections.per.ip.overrides": "prod-app:10",
             "log.retention.ms": "31536000000",
-            "nested": {"host": "prod-1"},
         });
         ["1", "9", "<default>"].into_iter().for_each(|entity| cluster.configure(entity, config.clone()));
+        cluster.configure("8", json!({"nested": {"host": "prod-1"}}));
         cluster.put("/config/brokers/2", r#"{"config":{"listeners":"IN://prod-2:1",}}"#);
         cluster.put("/config/topics/t", r#"{"version":1,"config":{"plugin.target":"prod-2:9092"}}"#);
         cluster.put("/brokers/ids/7", &registration(7));
