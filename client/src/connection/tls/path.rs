@@ -1,22 +1,23 @@
 //! Verifies certificates that webpki rejects because of their format, but Java accepts: X.509 version 1, as
-//! created by `openssl x509 -req`, and server certificates that are also marked as an authority.
+//! created by `openssl x509 -req`, and certificates of peers that are also marked as an authority.
 //!
 //! The rules are those of Java's PKIX validator (RFC 5280, 6.1) or stricter. Issuers outside the trust store must be
-//! authorities with version 3 that are currently valid. Name constraints are not evaluated, so an issuer that has them
-//! is rejected.
+//! authorities with version 3 that are currently valid. Name constraints and policy constraints are not evaluated, so
+//! a chain that has them is rejected. Revocation is not checked.
 
 use rustls::CertificateError;
 use rustls::pki_types::{CertificateDer, SignatureVerificationAlgorithm};
 use x509_parser::certificate::X509Certificate;
-use x509_parser::extensions::{ExtendedKeyUsage, ParsedExtension};
+use x509_parser::extensions::{ExtendedKeyUsage, ParsedExtension, X509Extension};
+use x509_parser::oid_registry::OID_X509_EXT_POLICY_CONSTRAINTS;
 use x509_parser::prelude::{ASN1Time, FromDer, X509Version};
 
 use super::jks::element;
 
-/// Maximum number of authorities between a server's certificate and the trust store.
+/// Maximum number of authorities between a peer's certificate and the trust store.
 const MAX_AUTHORITIES: u32 = 8;
 
-/// Maximum number of signatures to check per server, which limits the time that a chain can take.
+/// Maximum number of signatures to check per peer, which limits the time that a chain can take.
 const MAX_SIGNATURES: u32 = 64;
 
 /// Accepted signature algorithms.
@@ -56,32 +57,62 @@ pub fn verify(
 ) -> Result<(), CertificateError> {
     let Policy { trusted, algorithms, purpose } = policy;
     let now = ASN1Time::from_timestamp(now).map_err(|_| CertificateError::Expired)?;
-    let server = parsed(end_entity).ok_or(CertificateError::BadEncoding)?;
-    if !server.validity().is_valid_at(now) {
+    let leaf = parsed(end_entity).ok_or(CertificateError::BadEncoding)?;
+    if !leaf.validity().is_valid_at(now) {
         return Err(CertificateError::Expired);
     }
-    if !has_known_extensions(&server) {
+    if !has_known_extensions(&leaf) {
         return Err(CertificateError::UnhandledCriticalExtension);
     }
-    if !may_authenticate(&server, purpose) {
+    if !may_authenticate(&leaf, purpose) {
         return Err(CertificateError::InvalidPurpose);
     }
     let shown: Vec<X509Certificate<'_>> = shown.iter().filter_map(parsed).collect();
     let trusted: Vec<X509Certificate<'_>> = trusted.iter().filter_map(parsed).collect();
     let mut search =
         Search { shown: &shown, trusted: &trusted, algorithms, purpose, now, signatures: MAX_SIGNATURES };
-    if search.leads_to_trust(&server, 0) {
+    if search.leads_to_trust(&leaf, 0) {
         return Ok(());
     }
     let is_out_of_date = shown.iter().any(|issuer| !issuer.validity().is_valid_at(now));
     Err(if is_out_of_date { CertificateError::Expired } else { CertificateError::UnknownIssuer })
 }
 
+/// Returns true if a possible issuer of a certificate restricts the names below it. webpki applies the restriction only
+/// to alternative names, so the common name must then not count as a host name.
+pub fn has_name_constraints(
+    end_entity: &CertificateDer<'_>,
+    shown: &[CertificateDer<'_>],
+    trusted: &[CertificateDer<'_>],
+) -> bool {
+    // A certificate that cannot be read here may still be an issuer for webpki.
+    let (Some(leaf), Some(shown)) = (read(end_entity), shown.iter().map(read).collect::<Option<Vec<_>>>())
+    else {
+        return true;
+    };
+    let is_named = |root: &X509Certificate<'_>| {
+        shown.iter().chain([&leaf]).any(|below| below.issuer().as_raw() == root.subject().as_raw())
+    };
+    shown.iter().any(restricts_names)
+        || trusted.iter().filter_map(read).any(|root| is_named(&root) && restricts_names(&root))
+}
+
+fn restricts_names(issuer: &X509Certificate<'_>) -> bool {
+    !matches!(issuer.name_constraints(), Ok(None))
+}
+
+fn read<'a>(der: &'a CertificateDer<'_>) -> Option<X509Certificate<'a>> {
+    let (rest, certificate) = X509Certificate::from_der(der).ok()?;
+    rest.is_empty().then_some(certificate)
+}
+
+/// Reads a certificate whose version is known and agrees with its extensions, none of which occurs twice.
 fn parsed<'a>(der: &'a CertificateDer<'_>) -> Option<X509Certificate<'a>> {
-    X509Certificate::from_der(der)
-        .ok()
-        .filter(|(rest, _)| rest.is_empty())
-        .map(|(_, certificate)| certificate)
+    read(der).filter(|certificate| match certificate.version() {
+        X509Version::V1 | X509Version::V2 => certificate.extensions().is_empty(),
+        X509Version::V3 => certificate.extensions_map().is_ok(),
+        _ => false,
+    })
 }
 
 /// Returns true if the version is below 3. Older versions have no extensions.
@@ -158,15 +189,16 @@ fn may_issue(issuer: &X509Certificate<'_>, below: u32) -> bool {
         Ok(usage) => usage.is_none_or(|usage| usage.value.key_cert_sign()),
         Err(_) => false,
     };
-    let is_limited = issuer.name_constraints().is_ok_and(|found| found.is_none());
     let has_room = constraints.value.path_len_constraint.is_none_or(|most| below <= most);
-    constraints.value.ca && signs_certificates && is_limited && has_room
+    constraints.value.ca && signs_certificates && !restricts_names(issuer) && has_room
 }
 
-/// Returns true if all critical extensions are evaluated here.
+/// Returns true if all extensions that must not be ignored are evaluated here: critical ones and policy constraints.
 fn has_known_extensions(certificate: &X509Certificate<'_>) -> bool {
-    let mut critical = certificate.extensions().iter().filter(|extension| extension.critical);
-    critical.all(|extension| {
+    let is_binding = |extension: &&X509Extension<'_>| {
+        extension.critical || extension.oid == OID_X509_EXT_POLICY_CONSTRAINTS
+    };
+    certificate.extensions().iter().filter(is_binding).all(|extension| {
         matches!(
             extension.parsed_extension(),
             ParsedExtension::BasicConstraints(_)
@@ -208,3 +240,6 @@ fn algorithm_of_signature<'a>(certificate: &'a [u8], signed: &[u8]) -> Option<&'
     let (_, certificate, _) = element(certificate)?;
     element(certificate.get(signed.len()..)?).map(|(_, algorithm, _)| algorithm)
 }
+
+#[cfg(test)]
+mod tests;

@@ -79,7 +79,7 @@ impl ServerCertVerifier for CertificateVerifier {
         let shown = PresentedChain { end_entity, intermediates, server_name, now };
         let verified = shown
             .verify_chain(chain, ocsp_response)
-            .and_then(|()| if self.check_host { shown.verify_host() } else { Ok(()) });
+            .and_then(|()| if self.check_host { shown.verify_host(chain) } else { Ok(()) });
         match verified {
             Ok(()) => Ok(ServerCertVerified::assertion()),
             Err(error) => Err(shown.explain(error, chain)),
@@ -168,7 +168,7 @@ impl PresentedChain<'_> {
     }
 
     /// Verifies that the certificate is valid for the requested host, like Java's `HostnameChecker`.
-    fn verify_host(&self) -> Result<(), Error> {
+    fn verify_host(&self, chain: &ChainVerifier) -> Result<(), Error> {
         let wrong = Error::InvalidCertificate(CertificateError::NotValidForName);
         // Certificates of version 1 have no alternative names, and rustls cannot parse them.
         let by_alternative_name = match ParsedCertificate::try_from(self.end_entity) {
@@ -179,7 +179,9 @@ impl PresentedChain<'_> {
         by_alternative_name.or_else(|error| {
             let common_name = CertificateView::of(self.end_entity).and_then(|view| view.common_name);
             let is_named = common_name.is_some_and(|name| is_name_of(&name, host.as_ref()));
-            if is_named { Ok(()) } else { Err(error) }
+            let is_restricted =
+                path::has_name_constraints(self.end_entity, self.intermediates, &chain.trusted);
+            if is_named && !is_restricted { Ok(()) } else { Err(error) }
         })
     }
 

@@ -2,7 +2,7 @@
 //! rules were compared with the trust manager of a JDK.
 
 use kr_client::{Client, Error};
-use rcgen::{BasicConstraints, IsCa, Issuer, KeyPair};
+use rcgen::{BasicConstraints, GeneralSubtree, IsCa, Issuer, KeyPair, NameConstraints};
 use rustls::pki_types::CertificateDer;
 
 use super::authority::{Authority, Leaf, named};
@@ -98,6 +98,21 @@ async fn common_name_is_used_only_without_a_dns_name_and_never_for_an_address() 
             format!("TLS: the broker's certificate is valid for {names}, not for \"{host}\"")
         );
     }
+}
+
+#[tokio::test]
+async fn common_name_cannot_evade_the_name_constraints_of_an_issuer() {
+    let (cluster, root) = (FakeCluster::start(1), Authority::new("Root CA"));
+    let mut params = named("Team CA", &[]);
+    params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
+    let permitted_subtrees = vec![GeneralSubtree::DnsName("team.example.org".to_owned())];
+    params.name_constraints = Some(NameConstraints { permitted_subtrees, excluded_subtrees: Vec::new() });
+    let (team_key, key) = (KeyPair::generate().unwrap(), KeyPair::generate().unwrap());
+    let chain = vec![root.sign_for(params.clone(), &team_key)];
+    let issued = named("localhost", &[]).signed_by(&key, &Issuer::new(params, &team_key)).unwrap();
+    let server = Leaf { certificate: issued.der().clone(), chain, pem: String::new(), key };
+    connect(&cluster, &server, &root.pem(), &[("ssl.endpoint.identification.algorithm", "")]).await.unwrap();
+    assert!(connect(&cluster, &server, &root.pem(), &[]).await.is_err());
 }
 
 /// `openssl req -x509` marks every certificate as an authority.
