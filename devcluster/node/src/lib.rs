@@ -30,7 +30,7 @@ mod view;
 pub use kr_metadata::snapshot::SnapshotError;
 
 pub use api::table::{served, versions};
-pub use config::listeners::{ListenerConfig, Listeners, SecurityProtocol};
+pub use config::listeners::{ListenerConfig, Listeners, SecurityProtocol, SocketRules};
 pub use config::login::{ListenerError, TlsSettings};
 pub use config::{
     BadProperty, NodeConfig, Profile, Roles, Settings, SettingsError, StoreCheck, Voter, check_property,
@@ -40,7 +40,6 @@ pub use inspect::{CoordinatorView, Inspection, ReplicaView};
 #[cfg(feature = "mutants")]
 pub use mutants::Mutants;
 pub use network::login::node::{NODE_LOGIN_PREFIX, NodeSecret};
-pub use network::login::rules::SocketRules;
 pub use network::login::scram_records;
 pub use node::Node;
 pub use output::{Level, Output};

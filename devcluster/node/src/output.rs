@@ -6,8 +6,8 @@ use std::sync::Arc;
 use kr_log::{Cleaning, DiskFile, Piece};
 use kr_wire::frame::Frame;
 
+use crate::config::listeners::SocketRules;
 use crate::event::{CleaningToken, ConnId, FlushToken, LinkId};
-use crate::network::login::rules::SocketRules;
 
 /// Severity of a log line.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

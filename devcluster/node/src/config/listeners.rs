@@ -87,6 +87,31 @@ pub struct Listeners {
     pub(crate) inter_broker: usize,
 }
 
+/// Rules that the driver enforces on the connections to one port.
+#[derive(Clone)]
+pub struct SocketRules {
+    /// Name of the listener.
+    pub listener: String,
+    /// Bound port.
+    pub port: u16,
+    /// TLS settings, if clients must use TLS.
+    pub tls: Option<TlsSettings>,
+    /// Maximum size of a frame before [`Output::LoggedIn`](crate::Output::LoggedIn), if clients must use SASL.
+    pub login_max_bytes: Option<usize>,
+}
+
+impl SocketRules {
+    /// Returns the rules of a listener.
+    pub fn of(listener: &ListenerConfig) -> Self {
+        Self {
+            listener: listener.name.clone(),
+            port: listener.port,
+            tls: listener.tls.clone(),
+            login_max_bytes: listener.sasl.as_ref().map(|sasl| sasl.max_frame_bytes),
+        }
+    }
+}
+
 /// Entry of `listeners` or `advertised.listeners`.
 struct Address {
     name: String,
@@ -311,7 +336,8 @@ mod tests {
             (sasl("GSSAPI"), "GSSAPI is not supported"),
             (sasl("PLAIN"), "listener.name.sasl_plaintext.plain.sasl.jaas.config"),
             (sasl("PLAIN\nsasl.jaas.config=X required user_a=\"geheim"), "closing quote is missing"),
-            (sasl("OAUTHBEARER\nsasl.server.callback.handler.class=a.B"), "jwks.endpoint.url"),
+            (sasl("OAUTHBEARER\nsasl.server.callback.handler.class=org.apache.kafka.B"), "jwks.endpoint.url"),
+            (sasl("PLAIN\nsasl.server.callback.handler.class=a.B"), "cannot load a.B"),
             (sasl("OAUTHBEARER\nsasl.oauthbearer.jwks.endpoint.url=https://a:geheim@b/"), "file:"),
         ] {
             let error = read(&lines).expect_err(&lines).to_string();

@@ -180,6 +180,12 @@ impl SaslSettings {
             let known = Mechanism::ALL.into_iter().find(|known| known.name().eq_ignore_ascii_case(name));
             let mechanism = known.ok_or_else(unsupported)?;
             let own = properties.of_mechanism(mechanism);
+            if let Some(class) = own.get(HANDLER).filter(|class| !class.starts_with("org.apache.kafka.")) {
+                return Err(ListenerError::of(
+                    HANDLER,
+                    format!("cannot load {class}; leave out the property"),
+                ));
+            }
             match mechanism {
                 Mechanism::Plain => settings.passwords = passwords(&own)?,
                 Mechanism::OauthBearer => settings.jwt = JwtRules::read(&own)?,
@@ -196,6 +202,7 @@ impl SaslSettings {
     }
 }
 
+const HANDLER: &str = "sasl.server.callback.handler.class";
 const JAAS: &str = "sasl.jaas.config";
 
 fn jaas_entry(properties: &ListenerProperties<'_>) -> Result<Option<JaasEntry>, ListenerError> {
@@ -230,7 +237,7 @@ impl JwtRules {
         const JWKS: &str = "sasl.oauthbearer.jwks.endpoint.url";
         let Some(url) = properties.get(JWKS) else {
             // A listener that was meant to verify signatures must not fall back to unsecured tokens.
-            let handler = properties.get("sasl.server.callback.handler.class");
+            let handler = properties.get(HANDLER);
             if handler.is_some_and(|class| !class.ends_with("OAuthBearerUnsecuredValidatorCallbackHandler")) {
                 return Err(properties.missing(JWKS, "the keys that sign tokens"));
             }

@@ -4,7 +4,7 @@
 //! Without such a host, it receives the address that it connected to, because `localhost` would not work from a
 //! container. The address for other machines, if there is one, overrides both unless the client used 127.0.0.1 or ::1.
 
-use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
+use std::net::IpAddr;
 
 use kr_metadata::image::{Broker, Image};
 use kr_wire::ids::{NodeId, PartitionId};
@@ -13,10 +13,11 @@ use kr_wire::message::StrBytes;
 use kr_wire::metadata_records::Endpoint;
 use kr_wire::topic_ref::TopicRef;
 
+use super::endpoint::LocalEndpoint;
 use super::request::Context;
 use crate::config::NodeConfig;
-use crate::config::listeners::{ListenerConfig, Listeners, SecurityProtocol};
-use crate::event::{BROKER_LISTENER, Listener, NODES_LISTENER};
+use crate::config::listeners::{ListenerConfig, Listeners};
+use crate::event::{BROKER_LISTENER, NODES_LISTENER};
 use crate::view::ClusterView;
 
 /// Node with the address that a client should use.
@@ -27,36 +28,6 @@ pub(crate) struct Advertised {
     pub(crate) port: i32,
     pub(crate) rack: Option<StrBytes>,
     pub(crate) fenced: bool,
-}
-
-/// Listener and address that a client connected to.
-#[derive(Debug)]
-pub(crate) struct LocalEndpoint {
-    pub(crate) ip: IpAddr,
-    /// Name of the listener.
-    pub(crate) listener: String,
-    pub(crate) protocol: SecurityProtocol,
-    /// Name of the endpoint for other machines, unless the client connected to localhost.
-    remote_listener: Option<String>,
-    /// True if the properties define the advertised host.
-    has_fixed_host: bool,
-}
-
-impl LocalEndpoint {
-    pub(crate) fn new(listeners: &Listeners, kind: Listener, address: SocketAddr) -> Self {
-        let by_port = || listeners.brokers.iter().find(|listener| listener.port == address.port());
-        let listener = match kind {
-            Listener::Broker => by_port().unwrap_or(&listeners.brokers[0]),
-            Listener::Controller => &listeners.controller,
-        };
-        Self {
-            ip: address.ip(),
-            listener: listener.name.clone(),
-            protocol: listener.protocol,
-            remote_listener: (!is_localhost(address.ip())).then(|| listeners.remote_name(listener)),
-            has_fixed_host: listener.advertised_host.is_some(),
-        }
-    }
 }
 
 /// Returns the endpoints with which a broker registers.
@@ -102,12 +73,6 @@ pub(crate) fn host(advertised: &str, local: IpAddr) -> StrBytes {
     } else {
         StrBytes::from_string(advertised.to_owned())
     }
-}
-
-/// Returns true if the client connected to a loopback address on which all nodes listen.
-fn is_localhost(local: IpAddr) -> bool {
-    let local = local.to_canonical();
-    local == Ipv4Addr::LOCALHOST || local == Ipv6Addr::LOCALHOST
 }
 
 /// Returns a broker with the address for a client that connected to `local`. Returns `None` if it does not have that
@@ -165,11 +130,12 @@ pub(crate) fn controller_for_clients(view: &ClusterView<'_>) -> Option<NodeId> {
 #[cfg(test)]
 mod tests {
     use std::collections::BTreeMap;
+    use std::net::SocketAddr;
 
     use kr_wire::ids::{BrokerEpoch, Uuid};
 
     use super::*;
-    use crate::event::EXTERNAL_LISTENER;
+    use crate::event::{EXTERNAL_LISTENER, Listener};
 
     fn advertised_host(advertised: &str, dialled: &str) -> String {
         host(advertised, dialled.parse().expect("an address")).to_string()

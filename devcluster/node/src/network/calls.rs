@@ -10,8 +10,9 @@ use std::time::Duration;
 use kr_wire::header::RequestHeader;
 use kr_wire::message::{RequestKind, ResponseKind};
 
-use super::advertised::{LocalEndpoint, node_endpoint};
+use super::advertised::node_endpoint;
 use super::conns::Origin;
+use super::endpoint::LocalEndpoint;
 use super::links::{Call, CallBody, CallFailure, CallReply, CallTag, Purpose};
 use super::principal::Principal;
 use super::request::Sender;

@@ -13,7 +13,7 @@ use kr_wire::frame::Frame;
 use kr_wire::header::RequestHeader;
 use kr_wire::ids::NodeId;
 
-use super::advertised::LocalEndpoint;
+use super::endpoint::LocalEndpoint;
 use super::login::Stage;
 use super::principal::Principal;
 use super::rejected_items::ResponseChanges;

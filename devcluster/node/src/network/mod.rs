@@ -3,6 +3,7 @@
 pub(crate) mod advertised;
 pub(crate) mod calls;
 pub(crate) mod conns;
+pub(crate) mod endpoint;
 pub(crate) mod forward;
 pub(crate) mod item_refusals;
 pub(crate) mod links;

@@ -9,8 +9,8 @@ use kr_wire::frame::Frame;
 use kr_wire::header::RequestHeader;
 use kr_wire::message::{EncodeError, ResponseKind};
 
-use super::advertised::LocalEndpoint;
 use super::conns::Token;
+use super::endpoint::LocalEndpoint;
 use super::principal::Principal;
 use crate::event::Listener;
 

@@ -66,7 +66,7 @@ pub(super) const KEYS: &[Key] = &[
     inert("sasl.oauthbearer.scope.claim.name", Kind::String, Some("scope"), Update::ReadOnly, "Claim of an OAuth token that holds the scope."),
     key("sasl.oauthbearer.sub.claim.name", Kind::String, Some("sub"), Update::ReadOnly, "Claim of an OAuth token that holds the user."),
     inert("sasl.oauthbearer.token.endpoint.url", Kind::String, None, Update::ReadOnly, "URL of the OAuth token endpoint."),
-    inert("sasl.server.callback.handler.class", Kind::Class, None, Update::ReadOnly, "Callback handler class for SASL servers."),
+    key("sasl.server.callback.handler.class", Kind::Class, None, Update::ReadOnly, "Callback handler class for SASL servers; only those of Apache Kafka are supported."),
     key("sasl.server.max.receive.size", Kind::Int, Some("524288"), Update::ReadOnly, "Maximum size of a SASL message."),
     key("security.inter.broker.protocol", Kind::String, Some("PLAINTEXT"), Update::ReadOnly, "Security protocol between brokers, if inter.broker.listener.name is not set."),
     inert("security.providers", Kind::String, None, Update::ReadOnly, "Classes that create security providers."),

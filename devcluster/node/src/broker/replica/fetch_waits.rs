@@ -15,8 +15,8 @@ use kr_wire::topic_ref::TopicRef;
 use super::ReplicaDriver;
 use super::fetch::complete_fetch;
 use super::partition::{Partition, PartitionKey};
-use crate::network::advertised::LocalEndpoint;
 use crate::network::conns::Token;
+use crate::network::endpoint::LocalEndpoint;
 use crate::quota::ClientQuota;
 
 /// Fetch request that may have to wait for records.

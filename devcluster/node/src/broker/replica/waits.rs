@@ -10,8 +10,8 @@ use kr_wire::produce::ProduceResponse;
 use kr_wire::time::Mono;
 
 use super::partition::{Partition, PartitionKey};
-use crate::network::advertised::LocalEndpoint;
 use crate::network::conns::Token;
+use crate::network::endpoint::LocalEndpoint;
 
 /// Component or request that waits for an append to be replicated.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

@@ -15,8 +15,8 @@ use super::fetching::FetchedPartition;
 use super::responses::{acknowledge_response, fetch_response};
 use super::sessions::ShareMember;
 use crate::broker::replica::partition::PartitionKey;
-use crate::network::advertised::LocalEndpoint;
 use crate::network::conns::Token;
+use crate::network::endpoint::LocalEndpoint;
 use crate::network::request::Answer;
 
 /// A request of a member that has no response yet.

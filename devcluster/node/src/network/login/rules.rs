@@ -1,4 +1,4 @@
-//! Rules for the sockets of each listener, which the driver enforces, and their change by dynamic configs (KIP-226).
+//! Settings of the listeners in a running node: their checks, and their change by dynamic configs (KIP-226).
 
 use std::collections::BTreeMap;
 
@@ -7,36 +7,11 @@ use kr_metadata::image::{Image, ResourceType};
 
 use super::jwt;
 use crate::config::NodeConfig;
-use crate::config::listeners::{ListenerConfig, Listeners};
-use crate::config::login::{ListenerError, TlsSettings};
+use crate::config::listeners::{Listeners, SocketRules};
+use crate::config::login::ListenerError;
 use crate::env::Env;
 use crate::output::{Level, Output};
 use crate::view::ClusterView;
-
-/// Rules for the connections to one port.
-#[derive(Clone)]
-pub struct SocketRules {
-    /// Name of the listener.
-    pub listener: String,
-    /// Bound port.
-    pub port: u16,
-    /// TLS settings, if clients must use TLS.
-    pub tls: Option<TlsSettings>,
-    /// Maximum size of a frame before [`Output::LoggedIn`], if clients must use SASL.
-    pub login_max_bytes: Option<usize>,
-}
-
-impl SocketRules {
-    /// Returns the rules of a listener.
-    pub fn of(listener: &ListenerConfig) -> Self {
-        Self {
-            listener: listener.name.clone(),
-            port: listener.port,
-            tls: listener.tls.clone(),
-            login_max_bytes: listener.sasl.as_ref().map(|sasl| sasl.max_frame_bytes),
-        }
-    }
-}
 
 /// Checks that the key sets for OAUTHBEARER can be read.
 pub(crate) fn check_key_sets(listeners: &Listeners, disk: &dyn Disk) -> Result<(), ListenerError> {
