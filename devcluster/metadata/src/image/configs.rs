@@ -49,6 +49,11 @@ impl ResourceType {
 
 type Values = BTreeMap<String, String>;
 
+/// Returns true if a resource has a TLS config of a listener.
+fn has_tls_configs(values: &Values) -> bool {
+    values.keys().any(|key| key.starts_with("listener.name.") && key.contains(".ssl."))
+}
+
 /// All dynamic configs. Unknown resource types are kept, so that snapshots are complete.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Configs {
@@ -123,8 +128,8 @@ impl Configs {
         })
     }
 
-    /// Returns the resources whose configs differ. A broker is also listed if a value was set again, because it then
-    /// reloads its key stores.
+    /// Returns the resources whose configs differ. A broker with TLS configs is also listed if a value was set again,
+    /// because it then reloads its key stores.
     pub(crate) fn difference(&self, other: &Self) -> Vec<(ResourceType, String)> {
         if Arc::ptr_eq(&self.resources, &other.resources) {
             return Vec::new();
@@ -144,9 +149,8 @@ impl Configs {
             let set = new
                 .iter()
                 .filter(|(name, values)| {
-                    !old.get(*name).is_some_and(|v| {
-                        Arc::ptr_eq(v, values) || kind != ResourceType::Broker && v == *values
-                    })
+                    !old.get(*name)
+                        .is_some_and(|v| Arc::ptr_eq(v, values) || v == *values && !has_tls_configs(v))
                 })
                 .map(|(name, _)| name);
             changed.extend(gone.chain(set).map(|name| (kind, name.clone())));
