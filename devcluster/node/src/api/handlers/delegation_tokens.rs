@@ -32,6 +32,8 @@ use crate::view::ClusterView;
 
 /// Timestamp in a response with an error.
 const NO_TIME: i64 = -1;
+/// First version of CreateDelegationToken and DescribeDelegationToken with the requester (KIP-373).
+const FIRST_WITH_REQUESTER: i16 = 3;
 const RENEW_PERIOD: &str = "delegation.token.expiry.time.ms";
 
 /// Handles CreateDelegationToken.
@@ -48,8 +50,10 @@ pub(crate) fn create(
     };
     let mut response = CreateDelegationTokenResponse::default();
     (response.principal_type, response.principal_name) = type_and_name(&owner);
-    (response.token_requester_principal_type, response.token_requester_principal_name) =
-        type_and_name(&requester);
+    if ctx.version >= FIRST_WITH_REQUESTER {
+        (response.token_requester_principal_type, response.token_requester_principal_name) =
+            type_and_name(&requester);
+    }
     let secret = match check_creation(controller, view, ctx, request, &owner) {
         Ok(secret) => secret,
         Err(code) => {
@@ -162,14 +166,14 @@ pub(crate) fn describe(
     match check_login(ctx).and_then(|()| secret_key(view)) {
         Ok(secret) => {
             let tokens = view.image.tokens().values().filter(is_requested).filter(is_visible);
-            response.tokens = tokens.map(|token| described(token, secret)).collect();
+            response.tokens = tokens.map(|token| described(token, secret, ctx.version)).collect();
         }
         Err(code) => response.error_code = code.0,
     }
     Answer::now(ResponseKind::DescribeDelegationToken(response))
 }
 
-fn described(token: &DelegationTokenRecord, secret: &str) -> DescribedDelegationToken {
+fn described(token: &DelegationTokenRecord, secret: &str, version: i16) -> DescribedDelegationToken {
     let renewers = token.renewers.iter().map(|renewer| {
         let (kind, name) = type_and_name(renewer);
         DescribedDelegationTokenRenewer::default().with_principal_type(kind).with_principal_name(name)
@@ -182,8 +186,10 @@ fn described(token: &DelegationTokenRecord, secret: &str) -> DescribedDelegation
         .with_hmac(token_hmac(secret, &token.token_id).into())
         .with_renewers(renewers.collect());
     (entry.principal_type, entry.principal_name) = type_and_name(&token.owner);
-    (entry.token_requester_principal_type, entry.token_requester_principal_name) =
-        type_and_name(&token.requester);
+    if version >= FIRST_WITH_REQUESTER {
+        (entry.token_requester_principal_type, entry.token_requester_principal_name) =
+            type_and_name(&token.requester);
+    }
     entry
 }
 
