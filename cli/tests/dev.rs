@@ -12,6 +12,8 @@ mod rehearse;
 mod run;
 #[path = "dev/running.rs"]
 mod running;
+#[path = "dev/secure.rs"]
+mod secure;
 #[path = "dev/selection.rs"]
 mod selection;
 #[path = "dev/waiting.rs"]

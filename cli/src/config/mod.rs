@@ -26,6 +26,7 @@
 
 mod client_options;
 pub mod controller_listener;
+mod dev_login;
 pub mod export;
 pub mod import;
 pub mod paths;
@@ -228,6 +229,9 @@ impl Config {
                 }
             };
         check_servers(&bootstrap)?;
+        if entry.is_none() {
+            properties.splice(0..0, layers.properties_of_dev_cluster(&bootstrap.value));
+        }
         let safety = entry.as_ref().map(|(_, _, entry)| entry.safety.clone()).unwrap_or_default();
         let color = entry.as_ref().and_then(|(_, _, entry)| entry.color);
         let context = entry.map(|(name, source, entry)| {
@@ -516,6 +520,13 @@ impl Layers<'_> {
                 Some(Property { key: name.to_owned(), value: SourcedValue { value, source } })
             })
             .collect()
+    }
+
+    /// Returns the login that `kr dev env` exported for these brokers.
+    fn properties_of_dev_cluster(&self, brokers: &[String]) -> Vec<Property> {
+        let source = ValueSource::Variable(dev_login::VARIABLE.to_owned());
+        let property = |(key, value)| Property { key, value: SourcedValue { value, source: source.clone() } };
+        dev_login::properties(self.environment, brokers).into_iter().map(property).collect()
     }
 
     /// Returns the properties in the text of `--command-config`, then those of `-X`.

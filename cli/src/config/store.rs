@@ -126,6 +126,7 @@ pub fn register_dev_context(
     flag: Option<&Path>,
     name: &str,
     bootstrap: &[String],
+    properties: &[(&str, String)],
 ) -> Result<Registered, CliError> {
     let file = path(flag, environment).ok_or_else(no_home)?;
     let mut store = Store::read(&file, false)?;
@@ -138,7 +139,7 @@ pub fn register_dev_context(
             format!("contexts \"{name}\" and \"{context}\" already exist and do not belong to a dev cluster"),
         ));
     }
-    store.set_dev_context(&context, bootstrap)?;
+    store.set_dev_context(&context, bootstrap, properties)?;
     if store.current.is_none() {
         store.set_current(&context);
     }
@@ -300,14 +301,24 @@ impl Store {
         secrets::write_private(&file, self.document.to_string()).map_err(failed)
     }
 
-    fn set_dev_context(&mut self, name: &str, bootstrap: &[String]) -> Result<(), CliError> {
+    fn set_dev_context(
+        &mut self,
+        name: &str,
+        bootstrap: &[String],
+        properties: &[(&str, String)],
+    ) -> Result<(), CliError> {
         let mut entry = Table::new();
         entry["bootstrap_servers"] = value(bootstrap.iter().collect::<Array>());
         entry["managed_by"] = value(DEV);
+        if !properties.is_empty() {
+            entry["properties"] =
+                Item::Table(properties.iter().map(|(key, text)| (*key, Value::from(text))).collect());
+        }
         self.all_tables()?.insert(name, Item::Table(entry));
         let entry = ContextEntry {
             bootstrap_servers: bootstrap.to_vec(),
             managed_by: Some(DEV.to_owned()),
+            properties: properties.iter().map(|(key, text)| ((*key).to_owned(), text.clone())).collect(),
             ..ContextEntry::default()
         };
         self.contexts.insert(name.to_owned(), entry);
@@ -431,9 +442,9 @@ mod tests {
     fn first_dev_cluster_becomes_current() {
         let (_dir, environment, file) = home();
         let servers = ["127.0.0.1:9092".to_owned()];
-        let registered = register_dev_context(&environment, None, "dev", &servers).unwrap();
+        let registered = register_dev_context(&environment, None, "dev", &servers, &[]).unwrap();
         assert_eq!(registered, Registered { context: "dev".to_owned(), is_current: true });
-        let other = register_dev_context(&environment, None, "two", &servers).unwrap();
+        let other = register_dev_context(&environment, None, "two", &servers, &[]).unwrap();
         assert!(!other.is_current);
         insta::assert_snapshot!(std::fs::read_to_string(&file).unwrap(), @r#"
         current = "dev"
@@ -459,7 +470,7 @@ mod tests {
         let written = "# mine\ncurrent = \"prod\" # careful\n\n[contexts.prod]\nbootstrap_servers = \"p:1\"\n\n\
             [contexts.dev]\nbootstrap_servers = [\"real-dev:9092\"]\n";
         std::fs::write(&file, written).unwrap();
-        let registered = register_dev_context(&environment, None, "dev", &["l:1".to_owned()]).unwrap();
+        let registered = register_dev_context(&environment, None, "dev", &["l:1".to_owned()], &[]).unwrap();
         assert_eq!(registered, Registered { context: "dev-dev".to_owned(), is_current: false });
         let now = std::fs::read_to_string(&file).unwrap();
         assert!(now.starts_with(written), "{now}");

@@ -84,7 +84,7 @@ fn stopped_dev_cluster_has_a_hint_how_to_start_it() {
     let port = std::net::TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().port();
     let address = format!("127.0.0.1:{port}");
     let environment = kr::Environment::of(home.clone());
-    kr::config::register_dev_context(&environment, None, "two", std::slice::from_ref(&address)).unwrap();
+    kr::config::register_dev_context(&environment, None, "two", std::slice::from_ref(&address), &[]).unwrap();
     let ran = run_in(Setting { environment: home.to_vec(), ..Setting::clean() }, &["topic", "list"]);
     let page = ran.page().replace(&address, "ADDRESS").replace(&dir.path().display().to_string(), "HOME");
     insta::assert_snapshot!(page, @r#"

@@ -16,6 +16,7 @@ use crate::links::Cuts;
 use crate::logs;
 use crate::lookup;
 use crate::readiness::{self, Seen};
+use crate::secure::supervisor_options;
 use crate::spec::TopicSpec;
 use crate::state_file::State;
 use crate::status::{Action, ClusterStatus, NodeReport, NodeView, profile_name};
@@ -134,7 +135,7 @@ impl Cluster {
         if topics.is_empty() {
             return Ok(());
         }
-        lookup::create_topics(&self.bootstrap(), topics, timeout).await?;
+        lookup::create_topics(supervisor_options(self.cluster_dir(), self.state())?, topics, timeout).await?;
         self.ready(timeout).await
     }
 
@@ -267,7 +268,8 @@ impl Cluster {
             .collect();
         let mut leaders = BTreeMap::new();
         if !partitions.is_empty() {
-            leaders = lookup::leaders(&self.bootstrap(), &partitions).await;
+            leaders =
+                lookup::leaders(supervisor_options(self.cluster_dir(), self.state()), &partitions).await;
         }
         for leader in leaders.values_mut() {
             // A broker that has not received the latest metadata may still report a stopped leader.

@@ -5,6 +5,7 @@
 //!                       lock           held while the cluster runs
 //!                       control.sock   answers `kr dev status` and the like
 //!                       logs/          node-1.log, process.log
+//!                       security/      certificates, users and client files of a secured cluster
 //!                       node-1/        log directory of node 1, in Kafka's format
 //! ```
 
@@ -27,6 +28,7 @@ pub const PROCESS_LOG: &str = "process.log";
 
 const LOCK: &str = "lock";
 const LOGS: &str = "logs";
+pub(crate) const SECURITY: &str = "security";
 const CONTROL: &str = "control.sock";
 /// Maximum length of a socket path. The operating system allows 108 bytes on Linux and 104 on macOS.
 const SOCKET_PATH_MAX: usize = 100;
@@ -161,7 +163,7 @@ impl ClusterDir {
     pub fn holds_foreign_files(&self) -> io::Result<Option<String>> {
         for entry in fs::read_dir(&self.dir)? {
             let name = entry?.file_name();
-            let ours = [LOCK, LOGS, CONTROL].iter().any(|known| name == *known)
+            let ours = [LOCK, LOGS, CONTROL, SECURITY].iter().any(|known| name == *known)
                 || name.as_bytes().ends_with(b".tmp");
             if !ours {
                 return Ok(Some(name.to_string_lossy().into_owned()));

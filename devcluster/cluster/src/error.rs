@@ -92,6 +92,28 @@ pub enum UpError {
         /// Reason why there is no majority.
         reason: String,
     },
+    /// A certificate or a user could not be created, or the brokers did not accept it.
+    #[error("cannot {action}: {reason}")]
+    Security {
+        /// Attempted action.
+        action: String,
+        /// Reason for the failure.
+        reason: String,
+    },
+    /// The cluster has no certificates and users.
+    #[error("cluster \"{name}\" was not created with --secure")]
+    NotSecured {
+        /// Name of the cluster.
+        name: String,
+    },
+    /// The cluster has no files for this user.
+    #[error("there is no user \"{name}\"; the users are {}", users.join(", "))]
+    UnknownUser {
+        /// Name of the user.
+        name: String,
+        /// Names of all users.
+        users: Vec<String>,
+    },
     /// A topic could not be created.
     #[error("cannot create topic \"{topic}\": {reason}")]
     Topic {
@@ -142,7 +164,11 @@ impl UpError {
             Self::NodeEnded { reason, .. } if reason.contains(&Errno::NOSPC.to_string()) => {
                 "free some space, or choose another directory with KR_DATA_DIR"
             }
-            Self::NodeEnded { .. } | Self::NotReady { .. } => "see `kr dev logs` for details",
+            Self::NodeEnded { .. } | Self::NotReady { .. } | Self::Security { .. } => {
+                "see `kr dev logs` for details"
+            }
+            Self::NotSecured { .. } => "create a secured cluster with `kr dev up --secure MODE --name NAME`",
+            Self::UnknownUser { .. } => "add it with `kr dev add-user NAME`",
             Self::Topic { .. } => return None,
         };
         Some(hint.to_owned())

@@ -16,6 +16,7 @@ use crate::cluster_dir::ClusterDir;
 use crate::logs;
 use crate::open_files::Shares;
 use crate::ports::Port;
+use crate::secure::NodeSettings;
 use crate::state_file::{NodeState, State};
 
 /// Address at which the nodes of a cluster reach each other.
@@ -34,6 +35,7 @@ pub(crate) struct Site {
     pub(crate) shares: Shares,
     pub(crate) seed: Option<Arc<Seed>>,
     pub(crate) node_secret: NodeSecret,
+    pub(crate) settings: NodeSettings,
 }
 
 impl Site {
@@ -45,7 +47,7 @@ impl Site {
             port: other.controller_port,
         });
         let mut properties = self.defaults();
-        properties.extend(self.state.properties.iter().map(|(name, value)| (name.clone(), value.clone())));
+        properties.extend(self.settings.properties.clone());
         let names = node.log_dir_names(self.state.log_dirs);
         let mut log_dirs = names.iter().map(|name| self.cluster_dir.dir().join(name));
         let first = log_dirs.next().unwrap_or_else(|| self.cluster_dir.dir().join(node.dir_name()));
@@ -61,6 +63,7 @@ impl Site {
             profile: self.state.profile,
             properties,
             seed: self.seed.clone(),
+            first_records: self.settings.first_records.clone(),
             node_secret: Some(self.node_secret.clone()),
             check_stores: Some(kr_server::check_tls),
             ..NodeConfig::new(NodeId(node.id), self.state.cluster_id.clone(), node.roles, first)

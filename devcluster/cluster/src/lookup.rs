@@ -17,10 +17,8 @@ use crate::targets::Partition;
 /// Maximum time for one lookup.
 const LOOKUP_TIMEOUT: Duration = Duration::from_secs(2);
 
-async fn connect(bootstrap: &str, timeout: Duration) -> Result<Client, Error> {
-    let mut options = Options { timeout, client_id: "kr-dev".to_owned(), ..Options::default() };
-    options.set_bootstrap(&[bootstrap])?;
-    Client::connect(options).await
+async fn connect(options: Options, timeout: Duration) -> Result<Client, Error> {
+    Client::connect(Options { timeout, ..options }).await
 }
 
 fn topic_name(name: &str) -> TopicName {
@@ -29,10 +27,13 @@ fn topic_name(name: &str) -> TopicName {
 
 /// Returns the leader of each partition, or the reason why there is none.
 pub(crate) async fn leaders(
-    bootstrap: &str,
+    options: Result<Options, UpError>,
     partitions: &[Partition],
 ) -> BTreeMap<Partition, Result<i32, String>> {
-    let metadata = metadata(bootstrap, partitions).await.map_err(|error| error.to_string());
+    let metadata = match options {
+        Ok(options) => metadata(options, partitions).await.map_err(|error| error.to_string()),
+        Err(error) => Err(error.to_string()),
+    };
     let leader = |partition: &Partition| match &metadata {
         Ok(metadata) => leader(metadata, partition),
         Err(reason) => Err(reason.clone()),
@@ -41,8 +42,8 @@ pub(crate) async fn leaders(
 }
 
 /// Returns the metadata of the partitions' topics.
-async fn metadata(bootstrap: &str, partitions: &[Partition]) -> Result<MetadataResponse, Error> {
-    let client = connect(bootstrap, LOOKUP_TIMEOUT).await?;
+async fn metadata(options: Options, partitions: &[Partition]) -> Result<MetadataResponse, Error> {
+    let client = connect(options, LOOKUP_TIMEOUT).await?;
     let request = |_| {
         let named = |partition: &Partition| {
             MetadataRequestTopic::default().with_name(Some(topic_name(&partition.topic)))
@@ -70,13 +71,13 @@ fn leader(metadata: &MetadataResponse, partition: &Partition) -> Result<i32, Str
 
 /// Creates topics. Existing topics are left unchanged.
 pub(crate) async fn create_topics(
-    bootstrap: &str,
+    options: Options,
     topics: &[TopicSpec],
     timeout: Duration,
 ) -> Result<(), UpError> {
     let first = topics.first().map_or_else(String::new, |topic| topic.name.clone());
     let failed = |error: Error| UpError::Topic { topic: first.clone(), reason: error.to_string() };
-    let client = connect(bootstrap, timeout).await.map_err(failed)?;
+    let client = connect(options, timeout).await.map_err(failed)?;
     let request = |_| {
         let creatable = |topic: &TopicSpec| {
             CreatableTopic::default()

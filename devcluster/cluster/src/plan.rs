@@ -5,10 +5,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use kr_node::{Roles, Seed};
+use kr_node::{Listeners, Roles, Seed};
 
 use crate::listen::is_localhost;
 use crate::properties;
+use crate::secure_mode::describe_mode;
+use crate::secure_properties::planned_properties;
 use crate::spec::{Layout, MAX_NODES, Spec, is_valid_name};
 use crate::state_file::{NodeState, State};
 
@@ -118,6 +120,17 @@ pub enum PlanError {
         /// Name of the cluster.
         name: String,
     },
+    /// The way in which clients log in would change. The first users are created with the cluster.
+    #[error("cluster \"{name}\" was created {has}; this cannot be changed")]
+    SecureMode {
+        /// Name of the cluster.
+        name: String,
+        /// Description of the current mode.
+        has: String,
+    },
+    /// A wrong certificate was requested, but the cluster has no generated one.
+    #[error("--wrong-certificate needs a cluster with --secure")]
+    WrongCertificateWithoutSecure,
     /// A metadata snapshot was given, but the cluster already exists.
     #[error("cluster \"{name}\" exists; only a new cluster can start from a metadata snapshot")]
     Metadata {
@@ -166,6 +179,7 @@ impl PlanError {
             | Self::Quorum { .. }
             | Self::Port { .. }
             | Self::Racks { .. }
+            | Self::SecureMode { .. }
             | Self::Metadata { .. } => {
                 Some("leave out the option, use another --name, or start again with --fresh")
             }
@@ -174,6 +188,7 @@ impl PlanError {
             Self::Name(_) | Self::Count { .. } | Self::OwnProperty { .. } | Self::PropertyValue { .. } => {
                 None
             }
+            Self::WrongCertificateWithoutSecure => Some("add --secure, for example --secure tls"),
             Self::AdvertiseWithoutListen => Some("add --listen, for example --listen 0.0.0.0"),
             Self::PortRange { .. } => Some("choose a lower --port, or --port 0 for any free ones"),
         }
@@ -191,6 +206,29 @@ pub fn check(spec: &Spec) -> Result<(), PlanError> {
     properties::check(&spec.properties)
 }
 
+/// Returns the listeners of the cluster, after checking that the options for security fit together.
+pub(crate) fn listeners(spec: &Spec, observed: Option<&State>) -> Result<Listeners, PlanError> {
+    let mode = observed.map_or(spec.secure, |state| state.secure);
+    if let Some(state) = observed.filter(|_| spec.secure.is_some() && spec.secure != mode) {
+        return Err(PlanError::SecureMode { name: state.name.clone(), has: describe_mode(mode) });
+    }
+    if spec.wrong_certificate.is_some() && mode.is_none() {
+        return Err(PlanError::WrongCertificateWithoutSecure);
+    }
+    let mut merged = observed.map(|state| state.properties.clone()).unwrap_or_default();
+    merged.extend(spec.properties.clone());
+    let listeners = properties::listeners(&planned_properties(mode, &merged))?;
+    match mode.filter(|mode| mode.protocol() != listeners.brokers[0].protocol) {
+        Some(mode) => {
+            let (name, protocol) = (mode.name(), mode.protocol().name());
+            let reason =
+                format!("with --secure {name}, the first listener must have the protocol {protocol}");
+            Err(PlanError::PropertyValue { reason })
+        }
+        None => Ok(listeners),
+    }
+}
+
 /// Plans a cluster whose options passed [`check`]. With a seed, plans a new cluster with the seed's brokers. `taken`
 /// contains the ports reserved for other clusters. `new_id` becomes the id of a new cluster.
 pub fn plan(
@@ -200,9 +238,7 @@ pub fn plan(
     taken: &BTreeSet<u16>,
     new_id: String,
 ) -> Result<Plan, PlanError> {
-    let mut merged = observed.map(|state| state.properties.clone()).unwrap_or_default();
-    merged.extend(spec.properties.clone());
-    let listeners = properties::listeners(&merged)?.brokers;
+    let listeners = listeners(spec, observed)?.brokers;
     let listed_port =
         Some(listeners[0].port).filter(|port| *port != 0 && spec.properties.contains_key("listeners"));
     let spec = &Spec { port: spec.port.or(listed_port), ..spec.clone() };
@@ -217,12 +253,16 @@ pub fn plan(
     let rule =
         |port: u16| if port == 0 || spec.port == Some(0) { PortRule::Any } else { PortRule::From(port) };
     plan.more_listeners = listeners[1..].iter().map(|other| (other.name.clone(), rule(other.port))).collect();
-    if observed.is_some_and(|state| state.properties.get("listeners") != merged.get("listeners")) {
+    if observed
+        .is_some_and(|state| state.properties.get("listeners") != plan.state.properties.get("listeners"))
+    {
         plan.nodes.iter_mut().for_each(|planned| planned.node.listener_ports.clear());
     }
     // Not kept from earlier runs: a cluster is reachable from other machines only if the current command requests it.
     plan.state.listen = spec.listen;
     plan.state.advertise = spec.advertise.clone();
+    plan.state.wrong_certificate = spec.wrong_certificate;
+    plan.state.learns_acls = spec.learn_acls;
     let brokers = plan.nodes.iter().filter(|planned| planned.node.roles.is_broker()).count() as u16;
     match spec.advertise.as_ref().and_then(|advertise| advertise.port) {
         Some(first) if first.checked_add(brokers - 1).is_none() => {
@@ -266,6 +306,7 @@ fn plan_new(spec: &Spec, taken: &BTreeSet<u16>, new_id: String) -> Result<Plan, 
     let profile = spec.profile.unwrap_or_default();
     let mut state =
         State::new(spec.name.clone(), spec.copy_of.clone().unwrap_or(new_id), profile, spec.ephemeral);
+    state.secure = spec.secure;
     state.is_copy = spec.copy_of.is_some();
     state.properties = spec.properties.clone();
     state.log_dirs = check_count("log directories", spec.log_dirs.unwrap_or(1), MAX_LOG_DIRS)?;

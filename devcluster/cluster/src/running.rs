@@ -8,6 +8,7 @@ use kr_client::options::secret::is_secret_name;
 use kr_node::Roles;
 
 use crate::listen::is_localhost;
+use crate::secure_mode::describe_mode;
 use crate::spec::{Layout, Spec};
 use crate::state_file::State;
 use crate::status::profile_name;
@@ -91,8 +92,20 @@ pub(crate) fn check(spec: &Spec, state: &State) -> Result<(), OptionRefused> {
             let has = has.map_or_else(|| " without it".to_owned(), |has| format!(" and advertises {has}"));
             refuse(format!("--advertise {advertise}"), has)
         }
-        _ => Ok(()),
+        _ => other_security(spec, state).map_or(Ok(()), |(option, has)| refuse(option, has)),
     }
+}
+
+/// Returns the first option for security that does not match, and the current value.
+fn other_security(spec: &Spec, state: &State) -> Option<(String, String)> {
+    if let Some(mode) = spec.secure.filter(|_| spec.secure != state.secure) {
+        return Some((format!("--secure {}", mode.name()), format!(" {}", describe_mode(state.secure))));
+    }
+    if let Some(defect) = spec.wrong_certificate.filter(|_| spec.wrong_certificate != state.wrong_certificate)
+    {
+        return Some((format!("--wrong-certificate {}", defect.name()), " without it".to_owned()));
+    }
+    (spec.learn_acls && !state.learns_acls).then(|| ("--learn-acls".to_owned(), " without it".to_owned()))
 }
 
 fn counted(count: usize, what: &str) -> String {

@@ -9,6 +9,7 @@ use std::str::FromStr;
 use kr_node::Profile;
 
 use crate::listen::AdvertisedAddress;
+use crate::secure_mode::{CertificateDefect, SecureMode};
 
 /// Maximum number of nodes. They share a process, and the ids of separate controllers start above this number.
 pub const MAX_NODES: u32 = 100;
@@ -48,6 +49,12 @@ pub struct Spec {
     pub profile: Option<Profile>,
     /// Kafka properties of every node.
     pub properties: BTreeMap<String, String>,
+    /// Way in which clients log in.
+    pub secure: Option<SecureMode>,
+    /// Deliberate defect of the brokers' certificate. Applies to this run only.
+    pub wrong_certificate: Option<CertificateDefect>,
+    /// True if the nodes allow everything and record the ACLs that it needs. Applies to this run only.
+    pub learn_acls: bool,
     /// True if the data is deleted when the cluster ends.
     pub ephemeral: bool,
     /// True if existing data is deleted before the start.

@@ -13,6 +13,7 @@ use kr_node::{Profile, Roles};
 use serde::{Deserialize, Serialize};
 
 use crate::listen::{AdvertisedAddress, is_localhost, server};
+use crate::secure_mode::{CertificateDefect, SecureMode};
 
 /// Name of the file.
 pub const FILE_NAME: &str = "cluster.json";
@@ -50,6 +51,18 @@ pub struct State {
     /// Address for clients that do not connect through 127.0.0.1 or ::1.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub advertise: Option<AdvertisedAddress>,
+    /// Mode of `--secure`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub secure: Option<SecureMode>,
+    /// Deliberate defect of the brokers' certificate.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub wrong_certificate: Option<CertificateDefect>,
+    /// Port of the token endpoint.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub token_port: Option<u16>,
+    /// True if the nodes learn ACLs instead of enforcing them.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub learns_acls: bool,
 }
 
 /// Identity and ports of a node.
@@ -132,6 +145,10 @@ impl State {
             pid: None,
             listen: None,
             advertise: None,
+            secure: None,
+            wrong_certificate: None,
+            token_port: None,
+            learns_acls: false,
         }
     }
 
@@ -197,7 +214,7 @@ impl State {
 
     /// Returns all ports that are reserved for this cluster.
     pub fn ports(&self) -> impl Iterator<Item = u16> {
-        self.nodes.iter().flat_map(NodeState::ports)
+        self.nodes.iter().flat_map(NodeState::ports).chain(self.token_port)
     }
 }
 

@@ -29,6 +29,9 @@ pub struct ClusterStatus {
     /// address that the client connects to.
     #[serde(default)]
     pub advertised_servers: Option<String>,
+    /// `tls`, `mtls`, `plain`, `scram` or `oauth`; null without `--secure`.
+    #[serde(default)]
+    pub secure: Option<String>,
     /// `fast` or `real`
     pub profile: String,
     /// True if it is removed when it ends.
@@ -138,6 +141,7 @@ impl ClusterStatus {
             uptime_ms: None,
             bootstrap: state.bootstrap(),
             advertised_servers: state.advertised_servers(),
+            secure: state.secure.map(|mode| mode.name().to_owned()),
             profile: profile_name(state.profile).to_owned(),
             ephemeral: state.ephemeral,
             data_dir,

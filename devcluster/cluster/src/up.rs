@@ -9,11 +9,11 @@ use std::time::{Duration, Instant};
 
 use kr_log::RealDisk;
 use kr_log::meta_properties::MetaProperties;
-use kr_node::{Listener, Seed};
+use kr_node::{Listener, Listeners, Seed};
 use kr_server::FlushPool;
 use tokio::sync::{broadcast, mpsc, watch};
 
-use crate::cluster::{self, Cluster, Inner};
+use crate::cluster::{self, Cluster, End, Inner};
 use crate::cluster_dir::{ClusterDir, ClusterLock};
 use crate::control::{self, Remote};
 use crate::dispatcher::{COMMANDS, Dispatcher};
@@ -25,8 +25,10 @@ use crate::plan::{self, NodePlan, Plan, PlanError, PortRule};
 use crate::ports::{Port, PortError};
 use crate::properties;
 use crate::running;
+use crate::secure::{self, TokenEndpoint};
+use crate::secure_mode::SecureMode;
 use crate::spec::Spec;
-use crate::state_file::{State, StateError};
+use crate::state_file::{NodeState, State, StateError};
 
 /// Maximum time to wait for a process that has the lock but does not respond.
 const BUSY_TIMEOUT: Duration = Duration::from_secs(10);
@@ -55,7 +57,10 @@ pub async fn up(root: &Path, spec: &Spec) -> Result<Up, UpError> {
     plan::check(spec)?;
     if spec.fresh {
         // The properties are complete, so a mistake is found before the data is deleted.
-        check_listeners(&spec.properties)?;
+        let listeners = plan::listeners(spec, None)?;
+        if spec.secure.is_none() {
+            check_stores(&listeners)?;
+        }
     }
     let seed = spec.metadata.as_deref().map(seed).transpose()?;
     let cluster_dir = ClusterDir::of(root, &spec.name);
@@ -86,10 +91,9 @@ pub async fn up(root: &Path, spec: &Spec) -> Result<Up, UpError> {
     Ok(Up::Started(started?))
 }
 
-/// Checks the settings of the listeners and loads their key stores.
-fn check_listeners(properties: &BTreeMap<String, String>) -> Result<(), PlanError> {
-    kr_server::check_tls(&properties::listeners(properties)?)
-        .map_err(|reason| PlanError::PropertyValue { reason })
+/// Loads the key stores of the listeners.
+fn check_stores(listeners: &Listeners) -> Result<(), PlanError> {
+    kr_server::check_tls(listeners).map_err(|reason| PlanError::PropertyValue { reason })
 }
 
 /// Maximum size of a metadata snapshot. It is enough for more than a million partitions.
@@ -126,7 +130,6 @@ async fn plan_and_start(
     let taken = others.keys().copied().collect();
     let new_id = kr_wire::ids::uuid_text(random_id());
     let plan = plan::plan(spec, seed.as_deref(), observed.as_ref(), &taken, new_id)?;
-    check_listeners(&plan.state.properties)?;
     start(cluster_dir.clone(), lock, (plan, seed), &others, started).await
 }
 
@@ -212,6 +215,12 @@ async fn start(
     let hosts = reserve_ports_with_retry(&plan, others).await?;
     let mut state = plan.state;
     state.nodes = hosts.iter().map(|host| host.node.clone()).collect();
+    let (ended, _) = watch::channel(None);
+    if state.secure == Some(SecureMode::Oauth) {
+        state.token_port = Some(start_token_endpoint(&cluster_dir, &state, others, &ended)?);
+    }
+    let settings = secure::prepare(&cluster_dir, &state)?;
+    check_stores(&properties::listeners(&settings.properties)?)?;
     state.pid = Some(std::process::id());
     state.write(cluster_dir.dir()).map_err(|source| UpError::disk("write", cluster_dir.dir(), source))?;
     let path = cluster_dir.control_socket();
@@ -227,11 +236,11 @@ async fn start(
         shares,
         seed,
         node_secret: random_secret(),
+        settings,
     };
     let mut dispatcher = Dispatcher::new(site, hosts, commands.downgrade(), notices.clone());
     dispatcher.start_all();
     tokio::spawn(dispatcher.run(inbox));
-    let (ended, _) = watch::channel(None);
     let lock = Mutex::new(Some(lock));
     let inner = Arc::new(Inner { cluster_dir, state, commands, notices, started, lock, ended });
     tokio::spawn(control::serve(socket, Arc::downgrade(&inner)));
@@ -239,6 +248,22 @@ async fn start(
     #[cfg(all(target_os = "linux", target_env = "gnu"))]
     tokio::spawn(crate::heap::trim_when_idle(Arc::downgrade(&inner)));
     Ok(Cluster::new(inner))
+}
+
+/// Serves tokens until the cluster ends, on the port of the last run if that is free. Returns the port.
+fn start_token_endpoint(
+    cluster_dir: &ClusterDir,
+    state: &State,
+    others: &BTreeMap<u16, String>,
+    ended: &watch::Sender<Option<End>>,
+) -> Result<u16, UpError> {
+    let promised = others.keys().copied().chain(state.nodes.iter().flat_map(NodeState::ports)).collect();
+    let rule = state.token_port.map_or(PortRule::Any, PortRule::From);
+    let mut port = take(rule, &addresses(state.listen), &promised, others)?;
+    let endpoint = TokenEndpoint::open(cluster_dir)?;
+    let started = port.listen().and_then(|sockets| endpoint.spawn(sockets, ended));
+    started.map_err(|source| PortError::Refused { port: port.number(), source })?;
+    Ok(port.number())
 }
 
 /// Rejects a node directory that was formatted for another node or cluster, before anything is changed.

@@ -57,7 +57,7 @@ pub fn run(args: &AclsArgs, context: &mut Context) -> Result<Exit, CliError> {
         return context.show(&Report::<LearnedAcl>::default());
     }
     let class = state.properties.get("authorizer.class.name");
-    if accesses.is_empty() && class.is_none_or(|class| class != LEARNING_AUTHORIZER) {
+    if accesses.is_empty() && !state.learns_acls && class.is_none_or(|class| class != LEARNING_AUTHORIZER) {
         return Err(CliError::failed(format!("cluster \"{}\" has not learned any ACLs", state.name))
             .hint("start it with `kr dev up --learn-acls`, and run your application"));
     }

@@ -2,17 +2,24 @@
 
 use std::collections::BTreeMap;
 
-use kr_devcluster::State;
+use kr_devcluster::{ADMIN, ClusterDir, Login, State, UpError};
 use kr_text::shell::quoted;
 
-use super::clusters::{NAME_VARIABLE, WhichArgs, existing, name_option};
+use super::clusters::{NAME_VARIABLE, WhichArgs, existing, name_option, up_error};
 use crate::commands::prelude::*;
+
+/// Variable with options for the JVM of Kafka's tools.
+const JAVA_OPTIONS: &str = "KAFKA_OPTS";
 
 /// Arguments of `kr dev env`.
 #[derive(Debug, Args)]
 pub struct EnvArgs {
     #[command(flatten)]
     name: WhichArgs,
+
+    /// Print the files and credentials of this user of a secured cluster [default: admin]
+    #[arg(long, value_name = "NAME")]
+    user: Option<String>,
 }
 
 /// The variables of a cluster.
@@ -41,8 +48,13 @@ impl Item for Variables {
 
 published!(Variables, "dev env");
 
-/// Returns the variables with which clients connect to a cluster.
-pub(super) fn variables(state: &State) -> BTreeMap<&'static str, String> {
+/// Returns the variables with which clients connect to a cluster, as this user or as the administrator.
+pub(super) fn variables(
+    cluster_dir: &ClusterDir,
+    state: &State,
+    user: Option<&str>,
+    context: &Context,
+) -> Result<BTreeMap<&'static str, String>, CliError> {
     let bootstrap = state.bootstrap();
     let mut variables = BTreeMap::from([
         ("KR_BOOTSTRAP", bootstrap.clone()),
@@ -52,7 +64,21 @@ pub(super) fn variables(state: &State) -> BTreeMap<&'static str, String> {
         (NAME_VARIABLE, state.name.clone()),
     ]);
     variables.extend(state.advertised_servers().map(|servers| ("KR_ADVERTISED_SERVERS", servers)));
-    variables
+    match Login::read(cluster_dir, state, user.unwrap_or(ADMIN)).map_err(up_error)? {
+        Some(login) => {
+            variables.extend(login.variables());
+            let present = context.environment.var(JAVA_OPTIONS).unwrap_or_default();
+            variables.extend(login.java_option().map(|option| (JAVA_OPTIONS, with_option(present, &option))));
+        }
+        None if user.is_some() => return Err(up_error(UpError::NotSecured { name: state.name.clone() })),
+        None => {}
+    }
+    Ok(variables)
+}
+
+/// Appends an option to those of Java, unless they end with it. The last value of a system property applies.
+fn with_option(present: &str, option: &str) -> String {
+    format!("{} {option}", present.trim_end_matches(option).trim_end()).trim_start().to_owned()
 }
 
 /// Runs `kr dev env`.
@@ -64,6 +90,7 @@ pub fn run(args: &EnvArgs, context: &mut Context) -> Result<Exit, CliError> {
         context
             .note(&format!("cluster \"{}\" is not running; start it with `kr dev up{option}`", state.name));
     }
-    let variables = Variables { name: state.name.clone(), running, variables: variables(&state) };
+    let variables = variables(&cluster_dir, &state, args.user.as_deref(), context)?;
+    let variables = Variables { name: state.name, running, variables };
     context.show(&Report::of(vec![variables]))
 }

@@ -215,6 +215,7 @@ mod tests {
             uptime_ms: None,
             bootstrap: String::new(),
             advertised_servers: None,
+            secure: None,
             profile: "fast".to_owned(),
             ephemeral: false,
             data_dir: String::new(),

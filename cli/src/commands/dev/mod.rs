@@ -4,6 +4,7 @@
 //! use its control socket, or read its files.
 
 mod acls;
+mod add_user;
 mod clusters;
 mod detach;
 mod down;
@@ -15,7 +16,9 @@ mod list;
 mod logs;
 mod other_target;
 mod partition;
+mod renew;
 mod run;
+mod security_args;
 mod selection;
 mod status;
 mod up;
@@ -49,6 +52,10 @@ pub enum DevCommand {
     Logs(logs::LogsArgs),
     /// Show the ACLs that clients needed on a cluster with --learn-acls
     Acls(acls::AclsArgs),
+    /// Add a user with its credentials and client files to a secured cluster
+    AddUser(add_user::AddUserArgs),
+    /// Replace the certificate of the brokers without a restart
+    Renew(renew::RenewArgs),
     /// List local clusters
     List,
     /// Kill nodes without a clean shutdown
@@ -115,6 +122,8 @@ pub async fn run(command: DevCommand, context: &mut Context) -> Result<Exit, Cli
         DevCommand::Run(args) => run::run(args, context).await,
         DevCommand::Logs(args) => logs::run(args, context).await,
         DevCommand::Acls(args) => acls::run(&args, context),
+        DevCommand::AddUser(args) => add_user::run(args, context).await,
+        DevCommand::Renew(args) => renew::run(args, context).await,
         DevCommand::List => list::run(context),
         DevCommand::Kill(args) => fault::run(Action::Kill, args, context).await,
         DevCommand::Stop(args) => fault::run(Action::Stop, args, context).await,

@@ -16,6 +16,7 @@ use tokio::process::{Child, Command};
 use super::clusters::{ready_timeout, remove_leftovers, root, up_error};
 use super::env::variables;
 use super::foreground::DIRECTORY_DELETED;
+use super::security_args::{warn_of_access, warn_of_wrong_certificate};
 use super::up::{ShapeArgs, wait_until_ready};
 use crate::config::forget_dev_context;
 use crate::context::Context;
@@ -33,6 +34,10 @@ pub struct RunArgs {
     #[command(flatten)]
     shape: ShapeArgs,
 
+    /// Give the command the credentials of this user [default: admin]
+    #[arg(long, value_name = "NAME", requires = "secure")]
+    user: Option<String>,
+
     /// Command with its arguments
     #[arg(required = true, trailing_var_arg = true, allow_hyphen_values = true, value_name = "COMMAND")]
     command: Vec<OsString>,
@@ -45,7 +50,8 @@ pub async fn run(args: RunArgs, context: &mut Context) -> Result<Exit, CliError>
         .map_err(|error| CliError::internal("cannot handle signals").caused_by(error))?;
     let cluster = start_temporary(&args.shape, context).await?;
     args.shape.note_unused_properties(context);
-    args.shape.warn_of_access(context);
+    warn_of_access(cluster.state(), context);
+    warn_of_wrong_certificate(cluster.state().wrong_certificate, context);
     let exit = with_cluster(&cluster, &args, &mut signals, context).await;
     // The data is deleted, so no clean shutdown is needed.
     cluster.crash().await;
@@ -98,7 +104,7 @@ async fn with_cluster(
         .args(arguments)
         .env_clear()
         .envs(context.environment.variables())
-        .envs(variables(cluster.state()))
+        .envs(variables(cluster.cluster_dir(), cluster.state(), args.user.as_deref(), context)?)
         .env(RUN_VARIABLE, &cluster.state().cluster_id)
         .kill_on_drop(true)
         .spawn();

@@ -1,22 +1,25 @@
 //! `kr dev up`: starts a cluster and waits until it ends, or reports that it is already running.
 
+use std::collections::BTreeMap;
 use std::net::IpAddr;
 use std::path::PathBuf;
 use std::str::FromStr;
 use std::time::{Duration, Instant};
 
 use kr_devcluster::{
-    AdvertisedAddress, Cluster, Layout, Profile, Remote, Spec, TopicSpec, Up, is_localhost, up,
+    ADMIN, AdvertisedAddress, Cluster, Layout, Login, Profile, Remote, SecurityDir, Spec, TopicSpec, Up, up,
     without_effect,
 };
 use serde::Deserialize;
 
 use super::clusters::{
-    NameArgs, READY_TIMEOUT, ready_timeout, remote_error, remove_leftovers, root, running, up_error,
+    NameArgs, READY_TIMEOUT, cluster_directory, existing, ready_timeout, remote_error, remove_leftovers,
+    root, running, up_error,
 };
 use super::detach;
 use super::foreground::{StatusLine, wait_until_stopped};
 use super::other_target::warn_of_other_target;
+use super::security_args::{SecurityArgs, warn_of_access, warn_of_wrong_certificate};
 use super::status::warn_of_offline_partitions;
 use crate::commands::config::value::in_kafkas_unit;
 use crate::commands::prelude::*;
@@ -48,8 +51,8 @@ pub struct ShapeArgs {
     #[arg(long, value_name = "RACK,...", value_delimiter = ',')]
     pub racks: Vec<String>,
 
-    /// Listen on this address too, for clients in containers and on other machines; 0.0.0.0 is every address. The
-    /// cluster has no authentication: anyone who can reach it has full access
+    /// Listen on this address too, for clients in containers and on other machines; 0.0.0.0 is every address.
+    /// Without --secure, anyone who can reach the cluster has full access
     #[arg(long, value_name = "ADDRESS")]
     pub listen: Option<IpAddr>,
 
@@ -69,6 +72,9 @@ pub struct ShapeArgs {
     /// Create this topic if it does not exist; may be repeated
     #[arg(long = "topic", value_name = "NAME[:PARTITIONS[:RF]]")]
     pub topics: Vec<Topic>,
+
+    #[command(flatten)]
+    pub security: SecurityArgs,
 }
 
 /// Arguments of `kr dev up`.
@@ -170,7 +176,7 @@ impl FromStr for Topic {
 impl ShapeArgs {
     /// Returns the specification of the cluster with this name.
     pub fn spec(&self, name: &str) -> Spec {
-        Spec {
+        let spec = Spec {
             name: name.to_owned(),
             nodes: self.nodes,
             controllers: self.controllers,
@@ -189,7 +195,8 @@ impl ShapeArgs {
             properties: self.set.iter().map(|set| (set.key.clone(), set.value.clone())).collect(),
             topics: self.topics.iter().map(|topic| topic.spec.clone()).collect(),
             ..Spec::default()
-        }
+        };
+        self.security.applied_to(spec)
     }
 
     /// Returns the equivalent command-line arguments.
@@ -226,6 +233,7 @@ impl ShapeArgs {
         for topic in &self.topics {
             option("topic", topic.text.clone());
         }
+        args.extend(self.security.to_args());
         args
     }
 
@@ -233,16 +241,6 @@ impl ShapeArgs {
     pub(super) fn note_unused_properties(&self, context: &mut Context) {
         for name in without_effect(&self.spec("").properties) {
             context.note(&format!("property {name} has no effect here"));
-        }
-    }
-
-    /// Warns if other machines can access the cluster.
-    pub(super) fn warn_of_access(&self, context: &mut Context) {
-        if let Some(listen) = self.listen.filter(|address| !is_localhost(*address)) {
-            context.warn(&format!(
-                "warning: the cluster has no authentication: anyone who can reach {listen} can read, change and delete \
-                 its data"
-            ));
         }
     }
 }
@@ -305,6 +303,10 @@ pub struct ReadyCluster {
     pub data_dir: PathBuf,
     /// The context that points to it.
     pub kr_context: Option<String>,
+    /// `tls`, `mtls`, `plain`, `scram` or `oauth`; null without `--secure`.
+    pub secure: Option<String>,
+    /// Directory with the credentials and client files of each user; empty without `--secure`.
+    pub users: BTreeMap<String, PathBuf>,
 }
 
 impl Item for ReadyCluster {
@@ -327,6 +329,8 @@ impl Item for ReadyCluster {
             if let Some(servers) = &ready.advertised_servers {
                 fields.insert(1, ("advertised", servers.clone()));
             }
+            fields.extend(ready.secure.clone().map(|mode| ("secure", mode)));
+            fields.extend(ready.users.values().map(|directory| ("user", directory.display().to_string())));
             page.fields(fields);
         }
     }
@@ -365,7 +369,7 @@ pub(super) async fn start(
     began: Instant,
 ) -> Result<(ReadyCluster, Option<Cluster>), CliError> {
     match up(&root(context)?, &args.spec()).await.map_err(up_error)? {
-        Up::Running(remote) => Ok((describe_running_cluster(&remote, args, began).await?, None)),
+        Up::Running(remote) => Ok((describe_running_cluster(&remote, args, context, began).await?, None)),
         Up::Started(cluster) => {
             Ok((wait_for_new_cluster(&cluster, args, signals, began).await?, Some(cluster)))
         }
@@ -433,6 +437,8 @@ async fn wait_for_new_cluster(
         already_running: false,
         data_dir: cluster.cluster_dir().dir().to_owned(),
         kr_context: None,
+        secure: state.secure.map(|mode| mode.name().to_owned()),
+        users: SecurityDir::of(cluster.cluster_dir()).users().map_err(up_error)?,
     })
 }
 
@@ -440,6 +446,7 @@ async fn wait_for_new_cluster(
 async fn describe_running_cluster(
     remote: &Remote,
     args: &UpArgs,
+    context: &Context,
     began: Instant,
 ) -> Result<ReadyCluster, CliError> {
     remote.ready(args.ready_timeout()).await.map_err(remote_error)?;
@@ -448,7 +455,10 @@ async fn describe_running_cluster(
         remote.create_topics(topics, args.ready_timeout()).await.map_err(remote_error)?;
     }
     let status = remote.status().await.map_err(remote_error)?;
+    let users = SecurityDir::of(&cluster_directory(context, &status.name)?).users().map_err(up_error)?;
     Ok(ReadyCluster {
+        secure: status.secure,
+        users,
         name: status.name,
         cluster_id: status.cluster_id,
         bootstrap_servers: status.bootstrap,
@@ -466,7 +476,10 @@ async fn describe_running_cluster(
 async fn announce(mut ready: ReadyCluster, args: &UpArgs, context: &mut Context) -> Result<Exit, CliError> {
     let servers: Vec<String> = ready.bootstrap_servers.split(',').map(str::to_owned).collect();
     let flag = context.global.config.as_deref();
-    match register_dev_context(&context.environment, flag, &ready.name, &servers) {
+    let (cluster_dir, state) = existing(context, &ready.name)?;
+    let login = Login::read(&cluster_dir, &state, ADMIN).map_err(up_error)?;
+    let properties = login.as_ref().map(Login::context_properties).unwrap_or_default();
+    match register_dev_context(&context.environment, flag, &ready.name, &servers, &properties) {
         Ok(registered) => ready.kr_context = Some(registered.context),
         // The cluster works without a context.
         Err(error) => context.warn(&format!("warning: cannot register a context for the cluster: {error}")),
@@ -476,8 +489,9 @@ async fn announce(mut ready: ReadyCluster, args: &UpArgs, context: &mut Context)
     }
     args.shape.note_unused_properties(context);
     if !ready.already_running {
-        args.shape.warn_of_access(context);
+        warn_of_access(&state, context);
     }
+    warn_of_wrong_certificate(state.wrong_certificate, context);
     let exit = context.show(&Report::of(vec![ready.clone()]))?;
     warn_of_other_target(&ready, context);
     // Another process may stop the cluster as soon as it is announced.

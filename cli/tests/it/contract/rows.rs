@@ -48,6 +48,7 @@ use Effect::{Changes, Local, LosesData, Reads, Streams};
 /// Commands that other tests cover, with the location of these tests.
 pub const TESTED_ELSEWHERE: &[(&str, &str)] = &[
     ("dev acls", "cli/tests/dev.rs"),
+    ("dev add-user", "cli/tests/dev.rs"),
     ("dev down", "cli/tests/dev.rs"),
     ("dev env", "cli/tests/dev.rs"),
     ("dev heal", "cli/tests/dev.rs"),
@@ -56,6 +57,7 @@ pub const TESTED_ELSEWHERE: &[(&str, &str)] = &[
     ("dev logs", "cli/tests/dev.rs"),
     ("dev partition", "cli/tests/dev.rs"),
     ("dev pause", "cli/tests/dev.rs"),
+    ("dev renew", "cli/tests/dev.rs"),
     ("dev resume", "cli/tests/dev.rs"),
     ("dev run", "cli/tests/dev.rs"),
     ("dev start", "cli/tests/dev.rs"),

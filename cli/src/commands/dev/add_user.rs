@@ -1,0 +1,82 @@
+//! `kr dev add-user`: adds a user to a secured cluster, with a generated password or certificate and client files.
+
+use std::path::PathBuf;
+
+use kr_devcluster::{NodeView, SecureMode, add_user, is_valid_name};
+
+use super::clusters::{WhichArgs, existing, name_option, ready_timeout, remote_error, running, up_error};
+use crate::commands::prelude::*;
+
+const EXAMPLES: &str = "\
+Examples:
+  kr dev add-user billing
+  eval \"$(kr dev env --user billing)\"
+
+A new user has no ACLs; add them with `kr acl add`. A user that exists keeps its credentials.";
+
+/// Arguments of `kr dev add-user`.
+#[derive(Debug, Args)]
+#[command(after_help = EXAMPLES)]
+pub struct AddUserArgs {
+    #[command(flatten)]
+    name: WhichArgs,
+
+    /// Name of the user
+    #[arg(value_name = "USER")]
+    user: String,
+}
+
+/// A user of a secured cluster.
+#[derive(Debug, Serialize, JsonSchema)]
+struct AddedUser {
+    /// Name of the user.
+    name: String,
+    /// Its principal in ACLs.
+    principal: String,
+    /// Directory with its credentials and client files.
+    directory: PathBuf,
+}
+
+impl Item for AddedUser {
+    const KIND: &'static str = "kr.dev.add-user/v1";
+
+    fn write(items: &[Self], page: &mut Page) {
+        for user in items {
+            page.fields(vec![
+                ("principal", user.principal.clone()),
+                ("files", user.directory.display().to_string()),
+            ]);
+        }
+    }
+
+    fn name(&self) -> String {
+        self.name.clone()
+    }
+}
+
+published!(AddedUser, "dev add-user");
+
+/// Runs `kr dev add-user`.
+pub async fn run(args: AddUserArgs, context: &mut Context) -> Result<Exit, CliError> {
+    if !is_valid_name(&args.user) {
+        return Err(CliError::usage(format!("\"{}\" is not a valid user name", args.user)).hint(
+            "use 1 to 64 letters, digits, dots, dashes and underscores, and begin with no dot or dash",
+        ));
+    }
+    let name = args.name.name(context)?;
+    let (cluster_dir, state) = existing(context, &name)?;
+    let remote = running(context, &name)?;
+    let nodes = remote.status().await.map_err(remote_error)?.nodes;
+    let is_missing = |node: &&NodeView| node.broker_port.is_some() && node.state != "running";
+    if let Some(node) = nodes.iter().find(is_missing).filter(|_| state.secure == Some(SecureMode::Plain)) {
+        let message =
+            format!("broker {} is {}, and each broker has its own list of PLAIN users", node.id, node.state);
+        return Err(CliError::failed(message).hint(format!("run `kr dev heal{}` first", name_option(&name))));
+    }
+    let login = add_user(&cluster_dir, &state, &args.user).await.map_err(up_error)?;
+    // Every broker knows the user when it has applied the committed metadata.
+    remote.ready(ready_timeout(None, context)).await.map_err(remote_error)?;
+    let user =
+        AddedUser { principal: format!("User:{}", args.user), name: args.user, directory: login.directory() };
+    context.show(&Report::of(vec![user]))
+}

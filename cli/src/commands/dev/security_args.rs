@@ -1,0 +1,112 @@
+//! Options of `kr dev up` and `kr dev run` for TLS, SASL, ACLs and quotas, and the warnings about them.
+
+use kr_devcluster::{CertificateDefect, SecureMode, Spec, State, is_localhost, requires_login};
+
+use crate::commands::prelude::*;
+
+/// Security options of a cluster.
+#[derive(Clone, Debug, Default, Args)]
+pub struct SecurityArgs {
+    /// Use TLS and this kind of login, and enforce ACLs and quotas; creates certificates, users and client files
+    #[arg(long, value_enum, value_name = "MODE")]
+    secure: Option<SecureArg>,
+
+    /// Give the brokers a certificate that clients must reject, until the cluster stops
+    #[arg(long, value_enum, value_name = "DEFECT")]
+    wrong_certificate: Option<DefectArg>,
+
+    /// Allow everything and record the ACLs that clients need, until the cluster stops; see `kr dev acls`
+    #[arg(long)]
+    learn_acls: bool,
+}
+
+/// `--secure`
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+enum SecureArg {
+    /// Encryption; clients need no credentials
+    Tls,
+    /// Client certificates
+    Mtls,
+    /// SASL/PLAIN
+    Plain,
+    /// SASL/SCRAM-SHA-256 and SCRAM-SHA-512
+    Scram,
+    /// SASL/OAUTHBEARER with a local token endpoint
+    Oauth,
+}
+
+/// `--wrong-certificate`
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+pub(super) enum DefectArg {
+    /// It expired yesterday
+    Expired,
+    /// It is for another host
+    HostName,
+    /// An unknown authority signed it
+    Authority,
+}
+
+impl SecureArg {
+    fn mode(self) -> SecureMode {
+        match self {
+            Self::Tls => SecureMode::Tls,
+            Self::Mtls => SecureMode::Mtls,
+            Self::Plain => SecureMode::Plain,
+            Self::Scram => SecureMode::Scram,
+            Self::Oauth => SecureMode::Oauth,
+        }
+    }
+}
+
+impl DefectArg {
+    pub(super) fn defect(self) -> CertificateDefect {
+        match self {
+            Self::Expired => CertificateDefect::Expired,
+            Self::HostName => CertificateDefect::HostName,
+            Self::Authority => CertificateDefect::Authority,
+        }
+    }
+}
+
+impl SecurityArgs {
+    /// Adds the options to the specification of a cluster.
+    pub(super) fn applied_to(&self, spec: Spec) -> Spec {
+        Spec {
+            secure: self.secure.map(SecureArg::mode),
+            wrong_certificate: self.wrong_certificate.map(DefectArg::defect),
+            learn_acls: self.learn_acls,
+            ..spec
+        }
+    }
+
+    /// Returns the equivalent command-line arguments.
+    pub(super) fn to_args(&self) -> impl Iterator<Item = String> {
+        let args = [
+            self.secure.map(|secure| format!("--secure={}", secure.mode().name())),
+            self.wrong_certificate.map(|wrong| format!("--wrong-certificate={}", wrong.defect().name())),
+            self.learn_acls.then(|| "--learn-acls".to_owned()),
+        ];
+        args.into_iter().flatten()
+    }
+}
+
+/// Warns if other machines can access the cluster without a login.
+pub(super) fn warn_of_access(state: &State, context: &mut Context) {
+    if let Some(listen) = state.listen.filter(|address| !is_localhost(*address))
+        && !requires_login(state)
+    {
+        context.warn(&format!(
+            "warning: the cluster has no authentication: anyone who can reach {listen} can read, change and delete its data"
+        ));
+    }
+}
+
+/// Warns that no client can connect.
+pub(super) fn warn_of_wrong_certificate(defect: Option<CertificateDefect>, context: &mut Context) {
+    if let Some(defect) = defect {
+        let name = defect.name();
+        context.note(&format!(
+            "warning: clients reject the certificate ({name}); `kr dev renew` issues a valid one"
+        ));
+    }
+}

@@ -1,0 +1,103 @@
+//! Changes to a secured cluster after its start: more users, and a new certificate for the brokers.
+//!
+//! The brokers learn of them through Kafka's own APIs, as they would from an operator.
+
+use std::num::NonZeroU32;
+
+use kr_client::Client;
+use kr_client::admin::{ConfigEdit, ConfigTarget, CredentialChange, ScramMechanism};
+use kr_wire::ids::NodeId;
+
+use super::clients::{Login, supervisor_options};
+use super::files::SecurityDir;
+use super::{broker, certificates};
+use crate::cluster_dir::ClusterDir;
+use crate::error::UpError;
+use crate::secure_mode::{CertificateDefect, SecureMode};
+use crate::secure_properties::{of_first_listener, plain_property};
+use crate::state_file::State;
+
+/// Kafka's default number of iterations.
+const SCRAM_ITERATIONS: NonZeroU32 = NonZeroU32::new(4096).expect("the number is not zero");
+
+/// Adds a user to a running cluster. A user that exists keeps its credentials, so a failed call can be repeated.
+///
+/// # Errors
+/// Fails if the cluster is open, a file cannot be written, or a broker does not accept the user.
+pub async fn add_user(cluster_dir: &ClusterDir, state: &State, name: &str) -> Result<Login, UpError> {
+    let mode = mode(state)?;
+    let dir = SecurityDir::of(cluster_dir);
+    let login = Login::create(&dir, state, mode, name)?;
+    login.write_files()?;
+    let options = supervisor_options(cluster_dir, state)?;
+    let outcome = match (mode, &login.password) {
+        (SecureMode::Plain, _) => {
+            let edit = ConfigEdit::set(plain_property(&state.properties), broker::plain_users(&dir)?);
+            let brokers = state.nodes.iter().filter(|node| node.roles.is_broker());
+            set_config(options, brokers.map(|node| node.id).collect(), edit).await
+        }
+        (SecureMode::Scram, Some(password)) => set_scram_password(options, name, password.expose()).await,
+        _ => Ok(()),
+    };
+    outcome.map_err(|error| failed(format!("add user \"{name}\""), &error))?;
+    Ok(login)
+}
+
+/// Issues a new certificate and makes these brokers load it. The others load it when they start.
+///
+/// # Errors
+/// Fails if the cluster is open, a file cannot be written, or a broker does not accept the certificate.
+pub async fn renew_certificate(
+    cluster_dir: &ClusterDir,
+    mut state: State,
+    defect: Option<CertificateDefect>,
+    brokers: Vec<i32>,
+) -> Result<(), UpError> {
+    let property = of_first_listener(mode(&state)?, &state.properties, "ssl.keystore.location");
+    let dir = SecurityDir::of(cluster_dir);
+    state.wrong_certificate = defect;
+    certificates::issue_for_brokers(&dir, &state)?;
+    state.write(cluster_dir.dir()).map_err(|source| UpError::disk("write", cluster_dir.dir(), source))?;
+    if brokers.is_empty() {
+        return Ok(());
+    }
+    let edit = ConfigEdit::set(property, dir.broker_keystore().display().to_string());
+    let outcome = set_config(supervisor_options(cluster_dir, &state)?, brokers, edit).await;
+    outcome.map_err(|error| failed("load the new certificate".to_owned(), &error))
+}
+
+fn mode(state: &State) -> Result<SecureMode, UpError> {
+    state.secure.ok_or_else(|| UpError::NotSecured { name: state.name.clone() })
+}
+
+fn failed(action: String, error: &kr_client::Error) -> UpError {
+    UpError::Security { action, reason: error.to_string() }
+}
+
+async fn set_config(
+    options: kr_client::Options,
+    brokers: Vec<i32>,
+    edit: ConfigEdit,
+) -> Result<(), kr_client::Error> {
+    let changes: Vec<_> =
+        brokers.into_iter().map(|id| (ConfigTarget::Broker(NodeId(id)), vec![edit.clone()])).collect();
+    let results = Client::connect(options).await?.alter_configs(&changes, false).await?;
+    results.into_iter().try_for_each(|(_, result)| result)
+}
+
+async fn set_scram_password(
+    options: kr_client::Options,
+    name: &str,
+    password: &str,
+) -> Result<(), kr_client::Error> {
+    let change = |mechanism: ScramMechanism| {
+        let salt = rand::random::<[u8; 16]>().to_vec();
+        let salted_password = mechanism.salted(password, &salt, SCRAM_ITERATIONS)?;
+        let change = CredentialChange::Set { mechanism, iterations: SCRAM_ITERATIONS, salt, salted_password };
+        Some((name.to_owned(), change))
+    };
+    let changes: Vec<_> =
+        [ScramMechanism::Sha256, ScramMechanism::Sha512].into_iter().filter_map(change).collect();
+    let results = Client::connect(options).await?.alter_users(&changes).await?;
+    results.into_iter().try_for_each(|(_, result)| result)
+}

@@ -1,0 +1,112 @@
+//! Files of a secured cluster. Only their owner can read them, except for the certificate of the authority.
+//!
+//! ```text
+//! security/  ca.pem, ca.key          the authority
+//!            broker.pem              key and certificate of the brokers
+//!            token.key, jwks.json    signing key of the token endpoint, and its public part
+//!            delegation.key          secret of delegation tokens
+//!            users/NAME/             password, or key and certificate; client files
+//! ```
+
+use std::collections::BTreeMap;
+use std::fs::{self, DirBuilder, OpenOptions};
+use std::io::{self, Write};
+use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt};
+use std::path::{Path, PathBuf};
+
+use crate::cluster_dir::{ClusterDir, SECURITY};
+use crate::error::UpError;
+use crate::secure_properties::{AUTHORITY_FILE, KEY_SET_FILE, KEYSTORE_FILE};
+use crate::spec::is_valid_name;
+
+/// Directory with the certificates, secrets and client files of a cluster.
+#[derive(Clone, Debug)]
+pub struct SecurityDir(PathBuf);
+
+impl SecurityDir {
+    /// Returns the directory of this cluster. It exists only if the cluster is secured.
+    pub fn of(cluster_dir: &ClusterDir) -> Self {
+        Self(cluster_dir.dir().join(SECURITY))
+    }
+
+    /// Returns the path of the directory.
+    pub fn path(&self) -> &Path {
+        &self.0
+    }
+
+    /// Returns the file with the certificate of the authority.
+    pub fn authority(&self) -> PathBuf {
+        self.0.join(AUTHORITY_FILE)
+    }
+
+    /// Returns the file with the key and the certificate of the brokers.
+    pub fn broker_keystore(&self) -> PathBuf {
+        self.0.join(KEYSTORE_FILE)
+    }
+
+    pub(super) fn key_set(&self) -> PathBuf {
+        self.0.join(KEY_SET_FILE)
+    }
+
+    pub(super) fn user(&self, name: &str) -> PathBuf {
+        self.0.join("users").join(name)
+    }
+
+    pub(super) fn password(&self, user: &str) -> PathBuf {
+        self.user(user).join("password")
+    }
+
+    /// Returns the names of all users, with their directories.
+    ///
+    /// # Errors
+    /// Fails if the directory cannot be read.
+    pub fn users(&self) -> Result<BTreeMap<String, PathBuf>, UpError> {
+        let path = self.0.join("users");
+        let entries = match fs::read_dir(&path) {
+            Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(BTreeMap::new()),
+            entries => entries.map_err(|source| UpError::disk("read", &path, source))?,
+        };
+        let directories = entries.flatten().filter(|entry| entry.path().is_dir());
+        let names = directories.filter_map(|entry| entry.file_name().into_string().ok());
+        Ok(names.filter(|name| is_valid_name(name)).map(|name| (name.clone(), self.user(&name))).collect())
+    }
+}
+
+/// Reads a text file without its final line break.
+pub(super) fn read(path: &Path) -> Result<String, UpError> {
+    let text = kr_text::file::read(path).map_err(|source| UpError::disk("read", path, source))?;
+    Ok(text.trim_end().to_owned())
+}
+
+/// Returns the secret in a file. A missing file is created with a random one.
+pub(super) fn secret(path: &Path) -> Result<String, UpError> {
+    if !path.exists() {
+        // Hexadecimal digits need no escaping in JAAS entries, URLs or shells.
+        write_private(path, &format!("{:032x}", rand::random::<u128>()))?;
+    }
+    read(path)
+}
+
+/// Atomically replaces a file by one that only its owner can read.
+pub(super) fn write_private(path: &Path, content: &str) -> Result<(), UpError> {
+    write(path, content, 0o600)
+}
+
+/// Atomically replaces a file without secrets, which may be mounted into a container of another user.
+pub(super) fn write_public(path: &Path, content: &str) -> Result<(), UpError> {
+    write(path, content, 0o644)
+}
+
+fn write(path: &Path, content: &str, mode: u32) -> Result<(), UpError> {
+    let temporary = path.with_extension(format!("{}.tmp", std::process::id()));
+    let replace = || {
+        if let Some(parent) = path.parent() {
+            DirBuilder::new().recursive(true).mode(0o700).create(parent)?;
+        }
+        let mut file =
+            OpenOptions::new().write(true).create(true).truncate(true).mode(mode).open(&temporary)?;
+        file.write_all(content.as_bytes())?;
+        fs::rename(&temporary, path)
+    };
+    replace().map_err(|source| UpError::disk("write", path, source))
+}

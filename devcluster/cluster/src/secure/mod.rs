@@ -1,0 +1,76 @@
+//! Secured clusters (`--secure`): certificates, users, client files and the token endpoint.
+//!
+//! A mode is only a set of Kafka's own properties with generated files; the nodes know nothing about it. Secrets are
+//! stored in [`SecurityDir`], never in the state file.
+
+mod broker;
+mod certificates;
+mod changes;
+mod clients;
+mod files;
+mod tokens;
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use kr_node::{ListenerConfig, Listeners};
+use kr_wire::metadata_records::MetadataRecord;
+
+pub use self::changes::{add_user, renew_certificate};
+pub use self::clients::Login;
+pub(crate) use self::clients::supervisor_options;
+pub use self::files::SecurityDir;
+pub(crate) use self::tokens::TokenEndpoint;
+use crate::cluster_dir::ClusterDir;
+use crate::error::UpError;
+use crate::secure_mode::SecureMode;
+use crate::secure_properties::{AUTHORIZER, planned_properties};
+use crate::state_file::State;
+
+/// Returns true if every listener of the brokers needs SASL or a client certificate.
+pub fn requires_login(state: &State) -> bool {
+    let properties = planned_properties(state.secure, &state.properties);
+    let needs_login = |listener: &ListenerConfig| {
+        let own = format!("listener.name.{}.ssl.client.auth", listener.name.to_ascii_lowercase());
+        let client_auth = properties.get(&own).or(properties.get("ssl.client.auth"));
+        listener.protocol.is_sasl()
+            || (listener.protocol.is_tls() && client_auth.is_some_and(|auth| auth == "required"))
+    };
+    Listeners::read(&properties).is_ok_and(|listeners| listeners.brokers.iter().all(needs_login))
+}
+
+/// Settings that all nodes of a cluster get.
+#[derive(Debug)]
+pub(crate) struct NodeSettings {
+    /// Properties of the user, with those of the mode.
+    pub(crate) properties: BTreeMap<String, String>,
+    /// SCRAM credentials of a new cluster.
+    pub(crate) first_records: Vec<MetadataRecord>,
+}
+
+/// Creates the missing files of a secured cluster, issues a new certificate for the brokers, and writes the client files
+/// with the current ports. An open cluster gets no files.
+pub(crate) fn prepare(cluster_dir: &ClusterDir, state: &State) -> Result<NodeSettings, UpError> {
+    let mut settings = NodeSettings { properties: state.properties.clone(), first_records: Vec::new() };
+    if let Some(mode) = state.secure {
+        let dir = SecurityDir::of(cluster_dir);
+        certificates::create_authority(&dir, state)?;
+        certificates::issue_for_brokers(&dir, state)?;
+        let mut names: BTreeSet<String> = dir.users()?.into_keys().collect();
+        names.extend(mode.first_users().map(str::to_owned));
+        for name in &names {
+            let login = Login::create(&dir, state, mode, name)?;
+            login.write_files()?;
+            if let Some(password) = login.password.filter(|_| mode == SecureMode::Scram)
+                && mode.first_users().contains(&name.as_str())
+            {
+                let salt: [u8; 16] = rand::random();
+                settings.first_records.extend(kr_node::scram_records(name, password.expose(), &salt));
+            }
+        }
+        settings.properties = broker::properties(mode, &dir, &state.properties)?;
+    }
+    if state.learns_acls {
+        settings.properties.insert(AUTHORIZER.to_owned(), kr_client::admin::LEARNING_AUTHORIZER.to_owned());
+    }
+    Ok(settings)
+}
