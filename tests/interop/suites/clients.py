@@ -45,7 +45,11 @@ class Client:
         return [*self._program("Main"), bootstrap, prefix]
 
     def program(self, name: str, *words: str) -> list[str]:
-        """The command of `bank` or `members`, for the newest Apache Kafka, franz-go and confluent-kafka."""
+        """The command of `bank`, `members` or `secure`, for the newest release of a library that has the program."""
+        if self.library == "kafkajs":
+            return ["node", f"{self._home}/{name}.js", *words]
+        if self.library == "kafka-python":
+            return [f"{self._home}/bin/python", f"{SOURCES}/python/kafka_python_{name}.py", *words]
         if self.library == "confluent-kafka":
             return [f"{self._home}/bin/python", f"{SOURCES}/python/{name}.py", *words]
         return [f"{self._home}/{name}", *words] if self.library in _GO else [*self._program(name.capitalize()), *words]
@@ -78,7 +82,7 @@ class Client:
         elif self.library == "kafkajs":
             packages = [f"kafkajs@{self.version}", *COMPANIONS["kafkajs"]]
             _run("npm", "install", "--silent", "--no-fund", "--no-audit", "--prefix", self._home, *packages)
-            shutil.copy(folder / "kafkajs.js", self._home)
+            shutil.copytree(folder, self._home, dirs_exist_ok=True)
         else:
             own = folder / ("newest" if self.is_newest else "older")
             sources = [*folder.glob("*.java"), *own.glob("*.java")]
@@ -105,7 +109,7 @@ class Client:
         _run("go", "build", "-tags", tags, "-o", self._home / "client", f"./{folder}", folder=source)
         if self.library == "franz-go" and self.is_newest:
             _run("go", "build", "-o", LOAD_PROGRAM, "./load", folder=source)
-            for name in ("bank", "members"):
+            for name in ("bank", "members", "secure"):
                 _run("go", "vet", f"./{name}", folder=source)
                 _run("go", "build", "-o", self._home / name, f"./{name}", folder=source)
 

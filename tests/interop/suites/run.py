@@ -17,6 +17,7 @@ LONG = {
     "admin_zookeeper",
     "agreement",
     "bank",
+    "dev_secure",
     "faults",
     "group_members",
     "groups",
