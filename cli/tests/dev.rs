@@ -4,6 +4,8 @@
 mod acls;
 #[path = "dev/documents.rs"]
 mod documents;
+#[path = "dev/partial_rights.rs"]
+mod partial_rights;
 #[path = "dev/recovery.rs"]
 mod recovery;
 #[path = "dev/rehearse.rs"]
