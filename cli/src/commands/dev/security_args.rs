@@ -1,6 +1,7 @@
 //! Options of `kr dev up` and `kr dev run` for TLS, SASL, ACLs and quotas, and the warnings about them.
 
 use kr_devcluster::{CertificateDefect, SecureMode, Spec, State, is_localhost, requires_login};
+use kr_security::quota::ENFORCE_QUOTAS;
 
 use crate::commands::prelude::*;
 
@@ -18,6 +19,10 @@ pub struct SecurityArgs {
     /// Allow everything and record the ACLs that clients need, until the cluster stops; see `kr dev acls`
     #[arg(long)]
     learn_acls: bool,
+
+    /// Enforce quotas and replication throttles, as a secured cluster does
+    #[arg(long)]
+    enforce_quotas: bool,
 }
 
 /// `--secure`
@@ -70,7 +75,10 @@ impl DefectArg {
 
 impl SecurityArgs {
     /// Adds the options to the specification of a cluster.
-    pub(super) fn applied_to(&self, spec: Spec) -> Spec {
+    pub(super) fn applied_to(&self, mut spec: Spec) -> Spec {
+        if self.enforce_quotas {
+            spec.properties.insert(ENFORCE_QUOTAS.to_owned(), "true".to_owned());
+        }
         Spec {
             secure: self.secure.map(SecureArg::mode),
             wrong_certificate: self.wrong_certificate.map(DefectArg::defect),
@@ -85,6 +93,7 @@ impl SecurityArgs {
             self.secure.map(|secure| format!("--secure={}", secure.mode().name())),
             self.wrong_certificate.map(|wrong| format!("--wrong-certificate={}", wrong.defect().name())),
             self.learn_acls.then(|| "--learn-acls".to_owned()),
+            self.enforce_quotas.then(|| "--enforce-quotas".to_owned()),
         ];
         args.into_iter().flatten()
     }
