@@ -10,26 +10,8 @@ import unittest
 from versions import SHORT
 
 HERE = pathlib.Path(__file__).parent
-# Suites that `--short` leaves out: they use old brokers or run for a long time, and rarely fail.
-LONG = {
-    "access",
-    "admin_secure",
-    "admin_zookeeper",
-    "agreement",
-    "bank",
-    "dev_secure",
-    "faults",
-    "group_members",
-    "groups",
-    "migration",
-    "migration_secure",
-    "partial_rights",
-    "recovery",
-    "rehearsal",
-    "share_groups",
-    "share_state",
-    "streams_groups",
-}
+# Suites of `--short`, which has a few minutes.
+SHORT_SUITES = ["admin_dev", "admin_kraft", "clients", "files", "kcat"]
 
 
 class Result(unittest.TextTestResult):
@@ -71,7 +53,7 @@ def main(words):
     unknown = set(names) - set(known)
     if unknown:
         sys.exit(f"interop: no suite {', '.join(sorted(unknown))}; there are {', '.join(known)}")
-    default = [name for name in known if not (SHORT and name in LONG)]
+    default = SHORT_SUITES if SHORT else known
     suites = [loader.loadTestsFromName(f"test_{name}") for name in names or default]
     runner = unittest.TextTestRunner(stream=sys.stdout, verbosity=2, resultclass=Result)
     result = runner.run(unittest.TestSuite(suites))
