@@ -1,6 +1,6 @@
 """Clients of five libraries and kcat on `kr dev up --secure`, with nothing but the environment of `kr dev env`.
 
-Each client has a cluster of its own, so that a line in the log can come only from it.
+Each client has a broker of its own, so that a line in the log can come only from it.
 """
 
 import os
@@ -37,7 +37,9 @@ def command(library):
 
 
 def variables(cluster, user):
-    return cluster.kr_json("dev", "env", "--name", cluster.name, "--user", user)["items"][0]["variables"]
+    """Returns the variables of a user. Only Kafka's scripts read KAFKA_OPTS, so the JVM gets it under its own name."""
+    found = cluster.kr_json("dev", "env", "--name", cluster.name, "--user", user)["items"][0]["variables"]
+    return found | {"JAVA_TOOL_OPTIONS": found.get("KAFKA_OPTS", "")}
 
 
 class SecuredClusters(unittest.TestCase):
@@ -67,7 +69,7 @@ class SecuredClusters(unittest.TestCase):
         return self.cluster.kr("dev", "logs", "--name", self.cluster.name).stdout.decode()
 
     def check(self, library, mode):
-        self.cluster = self.enterContext(Cluster(mode, "--secure", mode, "--topic", f"{TOPIC}:1"))
+        self.cluster = self.enterContext(Cluster(mode, "--nodes", "1", "--secure", mode, "--topic", f"{TOPIC}:1"))
         user = "ANONYMOUS" if mode == "tls" else "alice"
         right = variables(self.cluster, user)
         self.cluster.kr(*f"acl add --allow {user} --producer --consumer -t {TOPIC} -g {TOPIC} --yes".split())
