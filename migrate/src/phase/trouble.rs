@@ -52,6 +52,7 @@ pub struct Trouble {
     #[schemars(with = "String")]
     pub urgency: Urgency,
     /// Id of the related check; see `kr migrate check --list`.
+    #[schemars(with = "Option<String>")]
     pub check: &'static str,
     /// Observation and its consequence.
     pub what: String,

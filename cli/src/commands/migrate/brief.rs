@@ -9,6 +9,7 @@ use kr_migrate::model::Model;
 use kr_migrate::phase::Phase as MigrationPhase;
 use kr_migrate::runbook::{self, Runbook};
 
+use super::evidence::one_log_at_a_time;
 use super::finding::SkippedChecks;
 use super::inputs::{InputArgs, Inputs};
 use super::plan::planned;
@@ -34,7 +35,7 @@ const STEPS: [(MigrationPhase, &str, &str); 4] = [
 
 /// Arguments of `kr migrate brief`.
 #[derive(Debug, Args)]
-#[command(after_help = HELP)]
+#[command(after_help = HELP, mut_arg("logs", one_log_at_a_time))]
 pub struct BriefArgs {
     #[command(flatten)]
     inputs: InputArgs,

@@ -7,6 +7,7 @@ use kr_migrate::source::logs::Logs;
 
 use super::access::AccessArgs;
 use super::config::create_files;
+use super::evidence::one_log_at_a_time;
 use super::inputs::{InputArgs, Inputs};
 use super::nodes::request_nodes;
 use super::runbook::{RunbookArgs, ShowArgs, show, without_controllers};
@@ -26,7 +27,7 @@ Exit code 3 means that a problem must be solved first.";
 
 /// Arguments of `kr migrate plan`.
 #[derive(Debug, Args)]
-#[command(after_help = EXAMPLES, mut_arg("controller_config", without_controllers))]
+#[command(after_help = EXAMPLES, mut_arg("controller_config", without_controllers), mut_arg("logs", one_log_at_a_time))]
 pub struct PlanArgs {
     #[command(flatten)]
     inputs: InputArgs,
