@@ -38,7 +38,8 @@ fn works_as_administrator_and_as_new_user(mode: &str) {
         assert_eq!(user.done(&["consume", "orders", "--command-config", &file]), "0\n1\n");
     }
     let file = client_file(&user, "bob", "KR_JAVA_CONFIG");
-    user.fails(&["topic", "delete", "orders", "--yes", "--command-config", &file]);
+    let (code, error) = user.fails(&["topic", "config", "get", "orders", "--command-config", &file]);
+    assert_eq!(code, 5, "{error}");
     assert_eq!(user.consume("orders"), [0, 1]);
 }
 
