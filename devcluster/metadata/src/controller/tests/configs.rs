@@ -236,7 +236,7 @@ fn described_broker_configs_hide_secrets_and_mark_keys_without_effect() {
     for secret in ["ssl.key.password", "my.plugin"] {
         assert_eq!((entry(secret).value.clone(), entry(secret).is_sensitive), (None::<StrBytes>, true));
     }
-    assert!(entry("ssl.key.password").documentation.as_deref().unwrap().contains("no effect"));
+    assert!(entry("ssl.provider").documentation.as_deref().unwrap().contains("no effect"));
     assert!(entry("num.partitions").read_only);
     assert!(!entry("log.retention.ms").read_only);
     assert_eq!(described.len(), 351);
