@@ -43,6 +43,14 @@ module completions {
     [ "fast" "real" ]
   }
 
+  def "nu-complete kr dev up secure" [] {
+    [ "tls" "mtls" "plain" "scram" "oauth" ]
+  }
+
+  def "nu-complete kr dev up wrong_certificate" [] {
+    [ "expired" "host-name" "authority" ]
+  }
+
   def "nu-complete kr dev up output" [] {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
   }
@@ -55,13 +63,18 @@ module completions {
     --roles: string@"nu-complete kr dev up roles" # Run controllers in the broker nodes, or in nodes of their own [default: combined]
     --log-dirs: string        # Number of log directories of each broker [default: 1]
     --racks: string           # Rack names, assigned to the brokers in turn
-    --listen: string          # Listen on this address too, for clients in containers and on other machines; 0.0.0.0 is every address. The cluster has no authentication: anyone who can reach it has full access
+    --listen: string          # Listen on this address too, for clients in containers and on other machines; 0.0.0.0 is every address. Without --secure, anyone who can reach the cluster has full access
     --advertise: string       # Address that clients from elsewhere connect to. A port is that of the first broker; the others follow [default: the address that the client connected to]
     --profile: string@"nu-complete kr dev up profile" # Timers: `fast` reacts to failures within milliseconds, `real` uses Kafka's defaults [default: fast]
     --set: string             # Set a Kafka property on every node; times and sizes may have units, such as 7d or 1Gi; may be repeated
     --topic: string           # Create this topic if it does not exist; may be repeated
+    --secure: string@"nu-complete kr dev up secure" # Use TLS and this kind of login, and enforce ACLs and quotas; creates certificates, users and client files
+    --wrong-certificate: string@"nu-complete kr dev up wrong_certificate" # Give the brokers a certificate that clients must reject, until the cluster stops
+    --learn-acls              # Allow everything and record the ACLs that clients need, until the cluster stops; see `kr dev acls`
+    --enforce-quotas          # Enforce quotas and replication throttles, as a secured cluster does
     --port: string            # Port of the first broker; the others follow; 0 selects free ports [default: 9092]
     --metadata: path          # Start a new cluster with the brokers, racks, topics, configs, users, ACLs and quotas of a metadata snapshot, such as `kr migrate dry-run --out` writes
+    --copy-of: string         # Id of the cluster that the snapshot comes from; the new cluster gets the same id
     --ephemeral               # Delete the cluster when it stops
     --fresh                   # Delete the data of an earlier cluster with this name first
     --detach(-d)              # Run the cluster in the background
@@ -152,6 +165,7 @@ module completions {
   # Print environment variables for clients of a cluster
   export extern "kr dev env" [
     --name: string            # Name of the cluster [default: $KR_DEV_NAME, or the cluster of the current context, or dev]
+    --user: string            # Print the files and credentials of this user of a secured cluster [default: admin]
     --output(-o): string@"nu-complete kr dev env output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
@@ -180,6 +194,14 @@ module completions {
     [ "fast" "real" ]
   }
 
+  def "nu-complete kr dev run secure" [] {
+    [ "tls" "mtls" "plain" "scram" "oauth" ]
+  }
+
+  def "nu-complete kr dev run wrong_certificate" [] {
+    [ "expired" "host-name" "authority" ]
+  }
+
   # Run a command with a temporary cluster
   export extern "kr dev run" [
     --nodes(-n): string       # Number of brokers [default: 3]
@@ -187,11 +209,16 @@ module completions {
     --roles: string@"nu-complete kr dev run roles" # Run controllers in the broker nodes, or in nodes of their own [default: combined]
     --log-dirs: string        # Number of log directories of each broker [default: 1]
     --racks: string           # Rack names, assigned to the brokers in turn
-    --listen: string          # Listen on this address too, for clients in containers and on other machines; 0.0.0.0 is every address. The cluster has no authentication: anyone who can reach it has full access
+    --listen: string          # Listen on this address too, for clients in containers and on other machines; 0.0.0.0 is every address. Without --secure, anyone who can reach the cluster has full access
     --advertise: string       # Address that clients from elsewhere connect to. A port is that of the first broker; the others follow [default: the address that the client connected to]
     --profile: string@"nu-complete kr dev run profile" # Timers: `fast` reacts to failures within milliseconds, `real` uses Kafka's defaults [default: fast]
     --set: string             # Set a Kafka property on every node; times and sizes may have units, such as 7d or 1Gi; may be repeated
     --topic: string           # Create this topic if it does not exist; may be repeated
+    --secure: string@"nu-complete kr dev run secure" # Use TLS and this kind of login, and enforce ACLs and quotas; creates certificates, users and client files
+    --wrong-certificate: string@"nu-complete kr dev run wrong_certificate" # Give the brokers a certificate that clients must reject, until the cluster stops
+    --learn-acls              # Allow everything and record the ACLs that clients need, until the cluster stops; see `kr dev acls`
+    --enforce-quotas          # Enforce quotas and replication throttles, as a secured cluster does
+    --user: string            # Give the command the credentials of this user [default: admin]
     --context(-c): string     # Context to use, see `kr context list`
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
@@ -227,6 +254,99 @@ module completions {
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help
     ...nodes: string          # Only show the logs of these nodes: 1, 1-3 or 1,3 [default: all]
+  ]
+
+  def "nu-complete kr dev acls output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Show the ACLs that clients needed on a cluster with --learn-acls
+  export extern "kr dev acls" [
+    --name: string            # Name of the cluster [default: $KR_DEV_NAME, or the cluster of the current context, or dev]
+    --principal: string       # Only show the ACLs of this principal, NAME or User:NAME; may be repeated
+    --exact                   # Only allow what was seen: no prefixes for generated names, and nothing that Kafka Streams needs later
+    --reset                   # Forget everything that was learned so far
+    --output(-o): string@"nu-complete kr dev acls output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help
+  ]
+
+  def "nu-complete kr dev add-user output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Add a user with its credentials and client files to a secured cluster
+  export extern "kr dev add-user" [
+    --name: string            # Name of the cluster [default: $KR_DEV_NAME, or the cluster of the current context, or dev]
+    --output(-o): string@"nu-complete kr dev add-user output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help
+    user: string              # Name of the user
+  ]
+
+  def "nu-complete kr dev renew wrong_certificate" [] {
+    [ "expired" "host-name" "authority" ]
+  }
+
+  def "nu-complete kr dev renew output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Replace the certificate of the brokers without a restart
+  export extern "kr dev renew" [
+    --name: string            # Name of the cluster [default: $KR_DEV_NAME, or the cluster of the current context, or dev]
+    --wrong-certificate: string@"nu-complete kr dev renew wrong_certificate" # Issue a certificate that clients must reject
+    --output(-o): string@"nu-complete kr dev renew output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help (see more with '--help')
   ]
 
   def "nu-complete kr dev list output" [] {
@@ -465,6 +585,14 @@ module completions {
     [ "fast" "real" ]
   }
 
+  def "nu-complete kr dev supervise secure" [] {
+    [ "tls" "mtls" "plain" "scram" "oauth" ]
+  }
+
+  def "nu-complete kr dev supervise wrong_certificate" [] {
+    [ "expired" "host-name" "authority" ]
+  }
+
   # Runs the cluster that `up -d` starts
   export extern "kr dev supervise" [
     --name: string            # Name of the cluster [default: $KR_DEV_NAME, or dev]
@@ -473,13 +601,18 @@ module completions {
     --roles: string@"nu-complete kr dev supervise roles" # Run controllers in the broker nodes, or in nodes of their own [default: combined]
     --log-dirs: string        # Number of log directories of each broker [default: 1]
     --racks: string           # Rack names, assigned to the brokers in turn
-    --listen: string          # Listen on this address too, for clients in containers and on other machines; 0.0.0.0 is every address. The cluster has no authentication: anyone who can reach it has full access
+    --listen: string          # Listen on this address too, for clients in containers and on other machines; 0.0.0.0 is every address. Without --secure, anyone who can reach the cluster has full access
     --advertise: string       # Address that clients from elsewhere connect to. A port is that of the first broker; the others follow [default: the address that the client connected to]
     --profile: string@"nu-complete kr dev supervise profile" # Timers: `fast` reacts to failures within milliseconds, `real` uses Kafka's defaults [default: fast]
     --set: string             # Set a Kafka property on every node; times and sizes may have units, such as 7d or 1Gi; may be repeated
     --topic: string           # Create this topic if it does not exist; may be repeated
+    --secure: string@"nu-complete kr dev supervise secure" # Use TLS and this kind of login, and enforce ACLs and quotas; creates certificates, users and client files
+    --wrong-certificate: string@"nu-complete kr dev supervise wrong_certificate" # Give the brokers a certificate that clients must reject, until the cluster stops
+    --learn-acls              # Allow everything and record the ACLs that clients need, until the cluster stops; see `kr dev acls`
+    --enforce-quotas          # Enforce quotas and replication throttles, as a secured cluster does
     --port: string            # Port of the first broker; the others follow; 0 selects free ports [default: 9092]
     --metadata: path          # Start a new cluster with the brokers, racks, topics, configs, users, ACLs and quotas of a metadata snapshot, such as `kr migrate dry-run --out` writes
+    --copy-of: string         # Id of the cluster that the snapshot comes from; the new cluster gets the same id
     --ephemeral               # Delete the cluster when it stops
     --fresh                   # Delete the data of an earlier cluster with this name first
     --detach(-d)              # Run the cluster in the background
@@ -2025,7 +2158,7 @@ module completions {
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help
-    ...places: string         # Partitions, as TOPIC-NUMBER
+    ...partition_names: string # Partitions, as TOPIC-NUMBER
   ]
 
   # Elect leaders
@@ -2077,7 +2210,7 @@ module completions {
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help
-    ...places: string         # Partitions, as TOPIC-NUMBER
+    ...partition_names: string # Partitions, as TOPIC-NUMBER
   ]
 
   def "nu-complete kr partition elect output" [] {
@@ -2112,7 +2245,7 @@ module completions {
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help
-    ...places: string         # Partitions, as TOPIC-NUMBER
+    ...partition_names: string # Partitions, as TOPIC-NUMBER
   ]
 
   def "nu-complete kr partition explain output" [] {
@@ -2143,7 +2276,7 @@ module completions {
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help
-    ...places: string         # Partitions, as TOPIC-NUMBER
+    ...partition_names: string # Partitions, as TOPIC-NUMBER
   ]
 
   def "nu-complete kr partition verify output" [] {
@@ -2174,7 +2307,7 @@ module completions {
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help
-    ...places: string         # Partitions, as TOPIC-NUMBER
+    ...partition_names: string # Partitions, as TOPIC-NUMBER
   ]
 
   def "nu-complete kr produce partitioner" [] {
@@ -4604,21 +4737,21 @@ module completions {
     --chroot: string          # Chroot of the cluster in these files: the path after the hosts in zookeeper.connect
     --target-mv: string       # Release or metadata.version to format the controllers with, such as 3.9 or 3.9-IV0
     --password-encoder-secret: string # Reference to the controllers' password.encoder.secret, env:NAME or file:PATH; without it, passwords stay encrypted
-    --properties: string      # server.properties files of brokers and planned controllers, or patterns such as 'nodes/*/server.properties'
+    --properties: string      # server.properties of brokers and planned controllers, env or Compose files with their KAFKA_* variables, or patterns such as 'nodes/*/server.properties'
     --metadata-dir: path      # __cluster_metadata-0 directory of a controller, or a snapshot file
     --controllers: string     # Controllers as HOST:PORT, separated by commas; the metadata log is read from them unless --metadata-dir is given
-    --controller-config: path # File of client properties for the controller listener [default: --command-config]
+    --controller-config: path # Client properties for the controller listener, or the server.properties of a controller [default: --command-config]
     --fs: path                # Log directories of a broker or controller on this machine
     --zk-servers: string      # ZooKeeper servers to ask for their health, as HOST:PORT, separated by commas
     --logs: string            # server.log and kafka-request.log files of nodes
     --scan: string            # Scripts, runbooks, alert rules and dashboards to search for uses of ZooKeeper
     --certificates: string    # PEM certificates of planned controllers
     --kafka-release: string   # Kafka release that all nodes run, such as 3.9.2
+    --waivers: path           # TOML file with accepted findings; see `kr migrate check --help`
     --fail-on: string@"nu-complete kr migrate check fail_on" # Exit with code 3 if a finding has at least this severity
     --phase: string@"nu-complete kr migrate check phase" # Only run checks that matter up to this phase
     --only: string            # Only run these checks
     --skip: string            # Skip these checks
-    --waivers: path           # TOML file with accepted findings
     --report: string          # Also write a report: FILE.md as Markdown, FILE.xml for JUnit
     --list                    # List the checks without running them
     --output(-o): string@"nu-complete kr migrate check output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
@@ -4665,19 +4798,19 @@ module completions {
     --chroot: string          # Chroot of the cluster in these files: the path after the hosts in zookeeper.connect
     --target-mv: string       # Release or metadata.version to format the controllers with, such as 3.9 or 3.9-IV0
     --password-encoder-secret: string # Reference to the controllers' password.encoder.secret, env:NAME or file:PATH; without it, passwords stay encrypted
-    --properties: string      # server.properties files of brokers and planned controllers, or patterns such as 'nodes/*/server.properties'
+    --properties: string      # server.properties of brokers and planned controllers, env or Compose files with their KAFKA_* variables, or patterns such as 'nodes/*/server.properties'
     --metadata-dir: path      # __cluster_metadata-0 directory of a controller, or a snapshot file
     --controllers: string     # Controllers as HOST:PORT, separated by commas; the metadata log is read from them unless --metadata-dir is given
-    --controller-config: path # File of client properties for the controller listener [default: --command-config]
+    --controller-config: path # Client properties for the controller listener, or the server.properties of a controller [default: --command-config]
     --fs: path                # Log directories of a broker or controller on this machine
     --zk-servers: string      # ZooKeeper servers to ask for their health, as HOST:PORT, separated by commas
     --logs: string            # server.log and kafka-request.log files of nodes
     --scan: string            # Scripts, runbooks, alert rules and dashboards to search for uses of ZooKeeper
     --certificates: string    # PEM certificates of planned controllers
     --kafka-release: string   # Kafka release that all nodes run, such as 3.9.2
+    --waivers: path           # TOML file with accepted findings; see `kr migrate check --help`
     --dir: path               # Directory for the results of all runs
     --fail-on: string@"nu-complete kr migrate nightly fail_on" # Exit with code 3 if a finding has at least this severity
-    --waivers: path           # TOML file with accepted findings
     --output(-o): string@"nu-complete kr migrate nightly output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
@@ -4705,7 +4838,7 @@ module completions {
 
   # Write the server.properties of every node for every phase, and explain each change
   export extern "kr migrate config" [
-    --properties: string      # server.properties files of brokers and planned controllers, or patterns such as 'nodes/*/server.properties'
+    --properties: string      # server.properties of brokers and planned controllers, env or Compose files with their KAFKA_* variables, or patterns such as 'nodes/*/server.properties'
     --zookeeper: string       # Running ensemble, as in zookeeper.connect: HOST:PORT,HOST:PORT/CHROOT. kr never writes to it
     --zk-config: path         # Use zookeeper.connect and zookeeper.ssl.* of this broker's server.properties
     --zk-jaas: path           # Use the Client section of this broker's JAAS file
@@ -4762,6 +4895,17 @@ module completions {
     --chroot: string          # Chroot of the cluster in these files: the path after the hosts in zookeeper.connect
     --target-mv: string       # Release or metadata.version to format the controllers with, such as 3.9 or 3.9-IV0
     --password-encoder-secret: string # Reference to the controllers' password.encoder.secret, env:NAME or file:PATH; without it, passwords stay encrypted
+    --properties: string      # server.properties of brokers and planned controllers, env or Compose files with their KAFKA_* variables, or patterns such as 'nodes/*/server.properties'
+    --metadata-dir: path      # __cluster_metadata-0 directory of a controller, or a snapshot file
+    --controllers: string     # Controllers as HOST:PORT, separated by commas; the metadata log is read from them unless --metadata-dir is given
+    --controller-config: path # Client properties for the controller listener, or the server.properties of a controller [default: --command-config]
+    --fs: path                # Log directories of a broker or controller on this machine
+    --zk-servers: string      # ZooKeeper servers to ask for their health, as HOST:PORT, separated by commas
+    --logs: string            # server.log and kafka-request.log files of nodes
+    --scan: string            # Scripts, runbooks, alert rules and dashboards to search for uses of ZooKeeper
+    --certificates: string    # PEM certificates of planned controllers
+    --kafka-release: string   # Kafka release that all nodes run, such as 3.9.2
+    --waivers: path           # TOML file with accepted findings; see `kr migrate check --help`
     --out: path               # Write the records to a file that kafka-metadata-shell can read
     --output(-o): string@"nu-complete kr migrate dry-run output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
@@ -4803,8 +4947,21 @@ module completions {
     --chroot: string          # Chroot of the cluster in these files: the path after the hosts in zookeeper.connect
     --target-mv: string       # Release or metadata.version to format the controllers with, such as 3.9 or 3.9-IV0
     --password-encoder-secret: string # Reference to the controllers' password.encoder.secret, env:NAME or file:PATH; without it, passwords stay encrypted
+    --properties: string      # server.properties of brokers and planned controllers, env or Compose files with their KAFKA_* variables, or patterns such as 'nodes/*/server.properties'
+    --metadata-dir: path      # __cluster_metadata-0 directory of a controller, or a snapshot file
+    --controllers: string     # Controllers as HOST:PORT, separated by commas; the metadata log is read from them unless --metadata-dir is given
+    --controller-config: path # Client properties for the controller listener, or the server.properties of a controller [default: --command-config]
+    --fs: path                # Log directories of a broker or controller on this machine
+    --zk-servers: string      # ZooKeeper servers to ask for their health, as HOST:PORT, separated by commas
+    --logs: string            # server.log and kafka-request.log files of nodes
+    --scan: string            # Scripts, runbooks, alert rules and dashboards to search for uses of ZooKeeper
+    --certificates: string    # PEM certificates of planned controllers
+    --kafka-release: string   # Kafka release that all nodes run, such as 3.9.2
+    --waivers: path           # TOML file with accepted findings; see `kr migrate check --help`
     --kafka: path             # Directory of a Kafka 3.9 distribution: go through the whole migration with it
     --keep: path              # Keep all files of the rehearsal in this new directory [default: delete them]
+    --voters: string          # Planned controllers as ID@HOST:PORT, separated by commas; the stand-ins get their ids [default: those of the files, or three]
+    --no-namespace            # Do not use a network namespace, so that other programs on this machine can connect to the nodes
     --name: string            # Name of the local cluster; an earlier one with this name is replaced
     --port: string            # First port; the others follow; 0 selects free ports [default: 9092, or 23100 with --kafka]
     --detach(-d)              # Run the cluster in the background
@@ -4910,7 +5067,7 @@ module completions {
     --password-encoder-secret: string # Reference to the controllers' password.encoder.secret, env:NAME or file:PATH; without it, passwords stay encrypted
     --metadata-dir: path      # __cluster_metadata-0 directory of a controller, or a snapshot file
     --controllers: string     # Controllers as HOST:PORT, separated by commas; the metadata log is read from them unless --metadata-dir is given
-    --controller-config: path # File of client properties for the controller listener [default: --command-config]
+    --controller-config: path # Client properties for the controller listener, or the server.properties of a controller [default: --command-config]
     --output(-o): string@"nu-complete kr migrate verify output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
@@ -4951,9 +5108,19 @@ module completions {
     --zk-data: path           # Data directory of a ZooKeeper server or a copy of it, and its log directory if that is separate. Of several servers, the newest data is used and compared with the others
     --zk-dump: path           # JSON document of `kr migrate export`, or any {path: {data, stat, acl}}
     --chroot: string          # Chroot of the cluster in these files: the path after the hosts in zookeeper.connect
+    --target-mv: string       # Release or metadata.version to format the controllers with, such as 3.9 or 3.9-IV0
+    --password-encoder-secret: string # Reference to the controllers' password.encoder.secret, env:NAME or file:PATH; without it, passwords stay encrypted
+    --properties: string      # server.properties of brokers and planned controllers, env or Compose files with their KAFKA_* variables, or patterns such as 'nodes/*/server.properties'
     --metadata-dir: path      # __cluster_metadata-0 directory of a controller, or a snapshot file
     --controllers: string     # Controllers as HOST:PORT, separated by commas; the metadata log is read from them unless --metadata-dir is given
-    --controller-config: path # File of client properties for the controller listener [default: --command-config]
+    --controller-config: path # Client properties for the controller listener, or the server.properties of a controller [default: --command-config]
+    --fs: path                # Log directories of a broker or controller on this machine
+    --zk-servers: string      # ZooKeeper servers to ask for their health, as HOST:PORT, separated by commas
+    --logs: string            # server.log and kafka-request.log files of nodes
+    --scan: string            # Scripts, runbooks, alert rules and dashboards to search for uses of ZooKeeper
+    --certificates: string    # PEM certificates of planned controllers
+    --kafka-release: string   # Kafka release that all nodes run, such as 3.9.2
+    --waivers: path           # TOML file with accepted findings; see `kr migrate check --help`
     --output(-o): string@"nu-complete kr migrate status output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
@@ -4997,7 +5164,7 @@ module completions {
     --chroot: string          # Chroot of the cluster in these files: the path after the hosts in zookeeper.connect
     --metadata-dir: path      # __cluster_metadata-0 directory of a controller, or a snapshot file
     --controllers: string     # Controllers as HOST:PORT, separated by commas; the metadata log is read from them unless --metadata-dir is given
-    --controller-config: path # File of client properties for the controller listener [default: --command-config]
+    --controller-config: path # Client properties for the controller listener, or the server.properties of a controller [default: --command-config]
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --config: path            # Configuration file [default: ~/.config/kr/config.toml]
@@ -5030,6 +5197,10 @@ module completions {
     --help(-h)                # Print help
   ]
 
+  def "nu-complete kr migrate gate controllers fail_on" [] {
+    [ "information" "warning" "error" "blocker" ]
+  }
+
   def "nu-complete kr migrate gate controllers output" [] {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
   }
@@ -5047,12 +5218,20 @@ module completions {
     --zk-data: path           # Data directory of a ZooKeeper server or a copy of it, and its log directory if that is separate. Of several servers, the newest data is used and compared with the others
     --zk-dump: path           # JSON document of `kr migrate export`, or any {path: {data, stat, acl}}
     --chroot: string          # Chroot of the cluster in these files: the path after the hosts in zookeeper.connect
-    --metadata-dir: path      # __cluster_metadata-0 directory of a controller, or a snapshot file
-    --controllers: string     # Controllers as HOST:PORT, separated by commas; the metadata log is read from them unless --metadata-dir is given
-    --controller-config: path # File of client properties for the controller listener [default: --command-config]
     --target-mv: string       # Release or metadata.version to format the controllers with, such as 3.9 or 3.9-IV0
     --password-encoder-secret: string # Reference to the controllers' password.encoder.secret, env:NAME or file:PATH; without it, passwords stay encrypted
-    --logs: string            # server.log files of nodes, to find faults that Kafka reports nowhere else
+    --properties: string      # server.properties of brokers and planned controllers, env or Compose files with their KAFKA_* variables, or patterns such as 'nodes/*/server.properties'
+    --metadata-dir: path      # __cluster_metadata-0 directory of a controller, or a snapshot file
+    --controllers: string     # Controllers as HOST:PORT, separated by commas; the metadata log is read from them unless --metadata-dir is given
+    --controller-config: path # Client properties for the controller listener, or the server.properties of a controller [default: --command-config]
+    --fs: path                # Log directories of a broker or controller on this machine
+    --zk-servers: string      # ZooKeeper servers to ask for their health, as HOST:PORT, separated by commas
+    --logs: string            # server.log and kafka-request.log files of nodes
+    --scan: string            # Scripts, runbooks, alert rules and dashboards to search for uses of ZooKeeper
+    --certificates: string    # PEM certificates of planned controllers
+    --kafka-release: string   # Kafka release that all nodes run, such as 3.9.2
+    --waivers: path           # TOML file with accepted findings; see `kr migrate check --help`
+    --fail-on: string@"nu-complete kr migrate gate controllers fail_on" # Close the gate if a finding has at least this severity
     --output(-o): string@"nu-complete kr migrate gate controllers output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
@@ -5071,8 +5250,12 @@ module completions {
     --quiet(-q)               # Print only errors to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
   ]
+
+  def "nu-complete kr migrate gate brokers fail_on" [] {
+    [ "information" "warning" "error" "blocker" ]
+  }
 
   def "nu-complete kr migrate gate brokers output" [] {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
@@ -5091,12 +5274,20 @@ module completions {
     --zk-data: path           # Data directory of a ZooKeeper server or a copy of it, and its log directory if that is separate. Of several servers, the newest data is used and compared with the others
     --zk-dump: path           # JSON document of `kr migrate export`, or any {path: {data, stat, acl}}
     --chroot: string          # Chroot of the cluster in these files: the path after the hosts in zookeeper.connect
-    --metadata-dir: path      # __cluster_metadata-0 directory of a controller, or a snapshot file
-    --controllers: string     # Controllers as HOST:PORT, separated by commas; the metadata log is read from them unless --metadata-dir is given
-    --controller-config: path # File of client properties for the controller listener [default: --command-config]
     --target-mv: string       # Release or metadata.version to format the controllers with, such as 3.9 or 3.9-IV0
     --password-encoder-secret: string # Reference to the controllers' password.encoder.secret, env:NAME or file:PATH; without it, passwords stay encrypted
-    --logs: string            # server.log files of nodes, to find faults that Kafka reports nowhere else
+    --properties: string      # server.properties of brokers and planned controllers, env or Compose files with their KAFKA_* variables, or patterns such as 'nodes/*/server.properties'
+    --metadata-dir: path      # __cluster_metadata-0 directory of a controller, or a snapshot file
+    --controllers: string     # Controllers as HOST:PORT, separated by commas; the metadata log is read from them unless --metadata-dir is given
+    --controller-config: path # Client properties for the controller listener, or the server.properties of a controller [default: --command-config]
+    --fs: path                # Log directories of a broker or controller on this machine
+    --zk-servers: string      # ZooKeeper servers to ask for their health, as HOST:PORT, separated by commas
+    --logs: string            # server.log and kafka-request.log files of nodes
+    --scan: string            # Scripts, runbooks, alert rules and dashboards to search for uses of ZooKeeper
+    --certificates: string    # PEM certificates of planned controllers
+    --kafka-release: string   # Kafka release that all nodes run, such as 3.9.2
+    --waivers: path           # TOML file with accepted findings; see `kr migrate check --help`
+    --fail-on: string@"nu-complete kr migrate gate brokers fail_on" # Close the gate if a finding has at least this severity
     --output(-o): string@"nu-complete kr migrate gate brokers output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
@@ -5115,8 +5306,12 @@ module completions {
     --quiet(-q)               # Print only errors to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
   ]
+
+  def "nu-complete kr migrate gate dual-write fail_on" [] {
+    [ "information" "warning" "error" "blocker" ]
+  }
 
   def "nu-complete kr migrate gate dual-write output" [] {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
@@ -5135,12 +5330,20 @@ module completions {
     --zk-data: path           # Data directory of a ZooKeeper server or a copy of it, and its log directory if that is separate. Of several servers, the newest data is used and compared with the others
     --zk-dump: path           # JSON document of `kr migrate export`, or any {path: {data, stat, acl}}
     --chroot: string          # Chroot of the cluster in these files: the path after the hosts in zookeeper.connect
-    --metadata-dir: path      # __cluster_metadata-0 directory of a controller, or a snapshot file
-    --controllers: string     # Controllers as HOST:PORT, separated by commas; the metadata log is read from them unless --metadata-dir is given
-    --controller-config: path # File of client properties for the controller listener [default: --command-config]
     --target-mv: string       # Release or metadata.version to format the controllers with, such as 3.9 or 3.9-IV0
     --password-encoder-secret: string # Reference to the controllers' password.encoder.secret, env:NAME or file:PATH; without it, passwords stay encrypted
-    --logs: string            # server.log files of nodes, to find faults that Kafka reports nowhere else
+    --properties: string      # server.properties of brokers and planned controllers, env or Compose files with their KAFKA_* variables, or patterns such as 'nodes/*/server.properties'
+    --metadata-dir: path      # __cluster_metadata-0 directory of a controller, or a snapshot file
+    --controllers: string     # Controllers as HOST:PORT, separated by commas; the metadata log is read from them unless --metadata-dir is given
+    --controller-config: path # Client properties for the controller listener, or the server.properties of a controller [default: --command-config]
+    --fs: path                # Log directories of a broker or controller on this machine
+    --zk-servers: string      # ZooKeeper servers to ask for their health, as HOST:PORT, separated by commas
+    --logs: string            # server.log and kafka-request.log files of nodes
+    --scan: string            # Scripts, runbooks, alert rules and dashboards to search for uses of ZooKeeper
+    --certificates: string    # PEM certificates of planned controllers
+    --kafka-release: string   # Kafka release that all nodes run, such as 3.9.2
+    --waivers: path           # TOML file with accepted findings; see `kr migrate check --help`
+    --fail-on: string@"nu-complete kr migrate gate dual-write fail_on" # Close the gate if a finding has at least this severity
     --output(-o): string@"nu-complete kr migrate gate dual-write output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
@@ -5159,8 +5362,12 @@ module completions {
     --quiet(-q)               # Print only errors to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
   ]
+
+  def "nu-complete kr migrate gate finalize fail_on" [] {
+    [ "information" "warning" "error" "blocker" ]
+  }
 
   def "nu-complete kr migrate gate finalize output" [] {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
@@ -5179,12 +5386,20 @@ module completions {
     --zk-data: path           # Data directory of a ZooKeeper server or a copy of it, and its log directory if that is separate. Of several servers, the newest data is used and compared with the others
     --zk-dump: path           # JSON document of `kr migrate export`, or any {path: {data, stat, acl}}
     --chroot: string          # Chroot of the cluster in these files: the path after the hosts in zookeeper.connect
-    --metadata-dir: path      # __cluster_metadata-0 directory of a controller, or a snapshot file
-    --controllers: string     # Controllers as HOST:PORT, separated by commas; the metadata log is read from them unless --metadata-dir is given
-    --controller-config: path # File of client properties for the controller listener [default: --command-config]
     --target-mv: string       # Release or metadata.version to format the controllers with, such as 3.9 or 3.9-IV0
     --password-encoder-secret: string # Reference to the controllers' password.encoder.secret, env:NAME or file:PATH; without it, passwords stay encrypted
-    --logs: string            # server.log files of nodes, to find faults that Kafka reports nowhere else
+    --properties: string      # server.properties of brokers and planned controllers, env or Compose files with their KAFKA_* variables, or patterns such as 'nodes/*/server.properties'
+    --metadata-dir: path      # __cluster_metadata-0 directory of a controller, or a snapshot file
+    --controllers: string     # Controllers as HOST:PORT, separated by commas; the metadata log is read from them unless --metadata-dir is given
+    --controller-config: path # Client properties for the controller listener, or the server.properties of a controller [default: --command-config]
+    --fs: path                # Log directories of a broker or controller on this machine
+    --zk-servers: string      # ZooKeeper servers to ask for their health, as HOST:PORT, separated by commas
+    --logs: string            # server.log and kafka-request.log files of nodes
+    --scan: string            # Scripts, runbooks, alert rules and dashboards to search for uses of ZooKeeper
+    --certificates: string    # PEM certificates of planned controllers
+    --kafka-release: string   # Kafka release that all nodes run, such as 3.9.2
+    --waivers: path           # TOML file with accepted findings; see `kr migrate check --help`
+    --fail-on: string@"nu-complete kr migrate gate finalize fail_on" # Close the gate if a finding has at least this severity
     --output(-o): string@"nu-complete kr migrate gate finalize output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
@@ -5203,7 +5418,7 @@ module completions {
     --quiet(-q)               # Print only errors to stderr
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
-    --help(-h)                # Print help
+    --help(-h)                # Print help (see more with '--help')
   ]
 
   def "nu-complete kr migrate plan output" [] {
@@ -5212,7 +5427,6 @@ module completions {
 
   # Print the steps of the migration for this cluster, in order
   export extern "kr migrate plan" [
-    --properties: string      # server.properties files of brokers and planned controllers, or patterns such as 'nodes/*/server.properties'
     --zookeeper: string       # Running ensemble, as in zookeeper.connect: HOST:PORT,HOST:PORT/CHROOT. kr never writes to it
     --zk-config: path         # Use zookeeper.connect and zookeeper.ssl.* of this broker's server.properties
     --zk-jaas: path           # Use the Client section of this broker's JAAS file
@@ -5226,14 +5440,21 @@ module completions {
     --chroot: string          # Chroot of the cluster in these files: the path after the hosts in zookeeper.connect
     --target-mv: string       # Release or metadata.version to format the controllers with, such as 3.9 or 3.9-IV0
     --password-encoder-secret: string # Reference to the controllers' password.encoder.secret, env:NAME or file:PATH; without it, passwords stay encrypted
+    --properties: string      # server.properties of brokers and planned controllers, env or Compose files with their KAFKA_* variables, or patterns such as 'nodes/*/server.properties'
     --metadata-dir: path      # __cluster_metadata-0 directory of a controller, or a snapshot file
     --controllers: string     # Controllers as HOST:PORT, separated by commas; the metadata log is read from them unless --metadata-dir is given
-    --controller-config: path # File of client properties for the controller listener [default: --command-config]
+    --fs: path                # Log directories of a broker or controller on this machine
+    --zk-servers: string      # ZooKeeper servers to ask for their health, as HOST:PORT, separated by commas
+    --scan: string            # Scripts, runbooks, alert rules and dashboards to search for uses of ZooKeeper
+    --certificates: string    # PEM certificates of planned controllers
+    --kafka-release: string   # Kafka release that all nodes run, such as 3.9.2
+    --waivers: path           # TOML file with accepted findings; see `kr migrate check --help`
     --voters: string          # Controllers as ID@HOST:PORT, separated by commas [default: a proposal]
     --controller-dir: string  # Directory of the controllers' metadata log; {id} is replaced by the node id [default: next to the broker's]
     --files: string           # Directory that `kr migrate config --out` wrote
-    --logs: string            # Logs of the brokers: estimate times from the restarts in them; may be repeated; `*` matches any names
     --report: string          # Also write the runbook to a file: FILE.md as Markdown with all file changes, FILE.sh as a script, FILE.yml as a playbook for Ansible
+    --controller-config: path # Client properties for the controller listener, or the server.properties of a controller [default: --command-config]
+    --logs: string            # server.log file of a node, or a pattern; may be repeated
     --output(-o): string@"nu-complete kr migrate plan output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
@@ -5261,7 +5482,6 @@ module completions {
 
   # Print a one-page summary for decision makers: verdict, duration, risks and rollback
   export extern "kr migrate brief" [
-    --properties: string      # server.properties files of brokers and planned controllers, or patterns such as 'nodes/*/server.properties'
     --zookeeper: string       # Running ensemble, as in zookeeper.connect: HOST:PORT,HOST:PORT/CHROOT. kr never writes to it
     --zk-config: path         # Use zookeeper.connect and zookeeper.ssl.* of this broker's server.properties
     --zk-jaas: path           # Use the Client section of this broker's JAAS file
@@ -5275,13 +5495,20 @@ module completions {
     --chroot: string          # Chroot of the cluster in these files: the path after the hosts in zookeeper.connect
     --target-mv: string       # Release or metadata.version to format the controllers with, such as 3.9 or 3.9-IV0
     --password-encoder-secret: string # Reference to the controllers' password.encoder.secret, env:NAME or file:PATH; without it, passwords stay encrypted
+    --properties: string      # server.properties of brokers and planned controllers, env or Compose files with their KAFKA_* variables, or patterns such as 'nodes/*/server.properties'
     --metadata-dir: path      # __cluster_metadata-0 directory of a controller, or a snapshot file
     --controllers: string     # Controllers as HOST:PORT, separated by commas; the metadata log is read from them unless --metadata-dir is given
-    --controller-config: path # File of client properties for the controller listener [default: --command-config]
+    --controller-config: path # Client properties for the controller listener, or the server.properties of a controller [default: --command-config]
+    --fs: path                # Log directories of a broker or controller on this machine
+    --zk-servers: string      # ZooKeeper servers to ask for their health, as HOST:PORT, separated by commas
+    --scan: string            # Scripts, runbooks, alert rules and dashboards to search for uses of ZooKeeper
+    --certificates: string    # PEM certificates of planned controllers
+    --kafka-release: string   # Kafka release that all nodes run, such as 3.9.2
+    --waivers: path           # TOML file with accepted findings; see `kr migrate check --help`
     --voters: string          # Controllers as ID@HOST:PORT, separated by commas [default: a proposal]
     --controller-dir: string  # Directory of the controllers' metadata log; {id} is replaced by the node id [default: next to the broker's]
     --files: string           # Directory that `kr migrate config --out` wrote
-    --logs: string            # Logs of the brokers: estimate times from the restarts in them; may be repeated; `*` matches any names
+    --logs: string            # server.log file of a node, or a pattern; may be repeated
     --output(-o): string@"nu-complete kr migrate brief output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
@@ -5331,7 +5558,7 @@ module completions {
   # Print the steps back to ZooKeeper, and what would be lost
   export extern "kr migrate rollback plan" [
     --from: string@"nu-complete kr migrate rollback plan from" # Last phase that was started [default: detected from ZooKeeper]
-    --properties: string      # server.properties files of brokers and planned controllers, or patterns such as 'nodes/*/server.properties'
+    --properties: string      # server.properties of brokers and planned controllers, env or Compose files with their KAFKA_* variables, or patterns such as 'nodes/*/server.properties'
     --zookeeper: string       # Running ensemble, as in zookeeper.connect: HOST:PORT,HOST:PORT/CHROOT. kr never writes to it
     --zk-config: path         # Use zookeeper.connect and zookeeper.ssl.* of this broker's server.properties
     --zk-jaas: path           # Use the Client section of this broker's JAAS file
@@ -5347,12 +5574,12 @@ module completions {
     --password-encoder-secret: string # Reference to the controllers' password.encoder.secret, env:NAME or file:PATH; without it, passwords stay encrypted
     --metadata-dir: path      # __cluster_metadata-0 directory of a controller, or a snapshot file
     --controllers: string     # Controllers as HOST:PORT, separated by commas; the metadata log is read from them unless --metadata-dir is given
-    --controller-config: path # File of client properties for the controller listener [default: --command-config]
     --voters: string          # Controllers as ID@HOST:PORT, separated by commas [default: a proposal]
     --controller-dir: string  # Directory of the controllers' metadata log; {id} is replaced by the node id [default: next to the broker's]
     --files: string           # Directory that `kr migrate config --out` wrote
     --logs: string            # Logs of the brokers: estimate times from the restarts in them; may be repeated; `*` matches any names
     --report: string          # Also write the runbook to a file: FILE.md as Markdown with all file changes, FILE.sh as a script, FILE.yml as a playbook for Ansible
+    --controller-config: path # Client properties for the controller listener, or the server.properties of a controller [default: --command-config]
     --output(-o): string@"nu-complete kr migrate rollback plan output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
@@ -5429,10 +5656,10 @@ module completions {
     --zk-data: path           # Data directory of a ZooKeeper server or a copy of it, and its log directory if that is separate. Of several servers, the newest data is used and compared with the others
     --zk-dump: path           # JSON document of `kr migrate export`, or any {path: {data, stat, acl}}
     --chroot: string          # Chroot of the cluster in these files: the path after the hosts in zookeeper.connect
-    --properties: string      # server.properties files of brokers and planned controllers, or patterns such as 'nodes/*/server.properties'
+    --properties: string      # server.properties of brokers and planned controllers, env or Compose files with their KAFKA_* variables, or patterns such as 'nodes/*/server.properties'
     --metadata-dir: path      # __cluster_metadata-0 directory of a controller, or a snapshot file
     --controllers: string     # Controllers as HOST:PORT, separated by commas; the metadata log is read from them unless --metadata-dir is given
-    --controller-config: path # File of client properties for the controller listener [default: --command-config]
+    --controller-config: path # Client properties for the controller listener, or the server.properties of a controller [default: --command-config]
     --fs: path                # Log directories of a broker or controller on this machine
     --zk-servers: string      # ZooKeeper servers to ask for their health, as HOST:PORT, separated by commas
     --logs: string            # server.log and kafka-request.log files of nodes
@@ -5545,6 +5772,7 @@ module completions {
     --producer                # Add all ACLs of a producer: write, describe and create topics, use transactional ids
     --consumer                # Add all ACLs of a consumer: read and describe topics, read groups
     --idempotent              # With --producer: allow idempotent writes, which need an ACL of their own before Kafka 2.8
+    --file: string            # Add the ACLs in the JSON output of `kr acl list` or `kr dev acls`; - is standard input
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
     --context(-c): string     # Context to use, see `kr context list`
