@@ -16,7 +16,6 @@ use super::fake::FakeCluster;
 const LEADER_TIMEOUT: Duration = Duration::from_secs(120);
 /// Number of traffic reports to wait for; there is one per second.
 const REPORTS: u32 = 8;
-const METADATA: i16 = 3;
 
 #[tokio::test]
 async fn ten_thousand_topics_are_polled_within_the_budget() {
@@ -29,11 +28,12 @@ async fn ten_thousand_topics_are_polled_within_the_budget() {
     let (sender, mut receiver) = mpsc::channel(64);
     let (_wants, intents) = mpsc::unbounded_channel();
     tokio::spawn(poller::run(PollOptions::new(client), intents, sender));
-    let (mut partitions, mut reports, mut requests) = (0, 0, 0);
+    let (mut partitions, mut polls, mut reports, mut requests) = (0, 0, 0, 0);
     let watched = timeout(LEADER_TIMEOUT, async {
         while reports < REPORTS || partitions == 0 {
             match receiver.recv().await.expect("the poller is running") {
                 Msg::Observed(Observation::Topics(seen)) => {
+                    polls += 1;
                     partitions = seen.value.topics.iter().map(|topic| topic.len()).sum();
                 }
                 Msg::Traffic(traffic) => {
@@ -50,7 +50,6 @@ async fn ten_thousand_topics_are_polled_within_the_budget() {
     let most = Budget::default().requests * (reports + 2);
     assert!(requests <= most, "{requests} requests in {reports} s, at most {most} are allowed");
     // Each response with all topics exceeds the budget of several seconds, which must pass before the next poll. The
-    // client itself requests all topics twice when it starts.
-    let looks = cluster.count(METADATA);
-    assert!(looks <= 6, "{looks} polls of all topics in {reports} s");
+    // results are counted, because a slow response makes the poller ask a second broker.
+    assert!(polls <= 4, "{polls} polls of all topics in {reports} s");
 }
