@@ -24,9 +24,15 @@ class RecoverySuite(unittest.TestCase):
         self.command = [KR, "migrate", "recovery", "--kafka", kafka, "--port", free_ports(1)[0], "--rounds", 1]
 
     def nodes(self):
-        """The processes of Kafka and ZooKeeper whose files are in the directory of this test."""
-        found = subprocess.run(["pgrep", "-f", f"java.*{self.scratch}"], capture_output=True, text=True, check=False)
-        return found.stdout.split()
+        """The processes of Kafka and ZooKeeper that work in the directory of this test."""
+        pids = subprocess.run(["pgrep", "-x", "java"], capture_output=True, text=True, check=False).stdout.split()
+        return [pid for pid in pids if self.works_here(pid)]
+
+    def works_here(self, pid):
+        try:
+            return pathlib.Path(f"/proc/{pid}/cwd").readlink().is_relative_to(self.scratch)
+        except OSError:
+            return False
 
     def test_every_cluster_recovers_from_both_failures(self):
         done = run([*self.command, "-o", "json"], env=self.env, seconds=600)
