@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 
 use kr_client::options::jaas;
-use kr_migrate::source::properties::{has_placeholder, keys, listener_prefix};
+use kr_migrate::source::properties::{has_placeholder, keys, login_key};
 
 use super::node::{Layer, Node, USER};
 
@@ -95,10 +95,6 @@ fn reduced(login: &str) -> Option<(String, bool)> {
 fn mechanism_of(key: &str) -> Option<String> {
     let (_, rest) = keys::split_listener(key)?;
     Some(rest.strip_suffix(JAAS)?.strip_suffix('.')?.to_uppercase())
-}
-
-fn login_key(listener: &str, mechanism: &str) -> String {
-    format!("{}{}.{JAAS}", listener_prefix(listener), mechanism.to_lowercase())
 }
 
 /// Returns the names of the listeners of a node that use SASL.
