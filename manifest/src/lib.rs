@@ -1,0 +1,23 @@
+//! Cluster files: topics, ACLs, quotas and users as YAML, for `kr export`, `kr diff`, `kr apply` and `kr dev up --file`.
+//!
+//! A [`Manifest`] holds the content of files or of a cluster. [`read()`] parses files, [`write`] prints them, and
+//! [`plan`] computes the changes that make a cluster match. Nothing here sends a request or resolves a secret.
+
+pub mod config_value;
+mod model;
+mod origin;
+pub mod plan;
+mod read;
+mod scope;
+pub mod write;
+
+pub use model::{
+    GroupOffset, KIND, Manifest, Mechanism, Object, OffsetPosition, RecordFile, Section, Topic, User,
+    is_reserved_topic, password_variable,
+};
+pub use origin::{FileError, Origin, Source};
+pub use read::{Loaded, files_in, parse_assignment, read};
+pub use scope::{Scope, Selector};
+
+/// JSON schema of the format.
+pub const SCHEMA: &str = include_str!("schema.json");
