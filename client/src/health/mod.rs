@@ -6,6 +6,7 @@
 //! - [`quorum`]: healthy voters, and the number of further failures that the quorum tolerates
 //! - [`group`]: stuck rebalances, and groups that fall behind
 //! - [`transaction`]: transactions that hang
+//! - [`stop`]: partitions and the quorum after nodes have been stopped
 //! - [`survey`]: requests that find stuck rebalances and hanging transactions
 //! - [`readiness`]: requests that confirm a full ISR and a full quorum
 
@@ -14,6 +15,7 @@ mod group;
 mod partition;
 mod quorum;
 mod readiness;
+mod stop;
 mod survey;
 mod transaction;
 
@@ -21,5 +23,6 @@ pub use finding::{BrokerState, Candidates, Cause, Confidence, Finding, ReplicaFa
 pub use group::{LagSample, Pace, StuckRebalance, is_rebalancing};
 pub use partition::{AddedReplicas, MinIsr, Replication};
 pub use quorum::{FaultTolerance, ReplicaProgress, ReplicaState};
+pub use stop::StopEffect;
 pub use survey::Survey;
 pub use transaction::BlockingTransaction;
