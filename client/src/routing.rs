@@ -25,6 +25,7 @@ use crate::calls::{Call, EncodedBody};
 use crate::cluster_view::{Broker, Partition, Topic};
 use crate::connection::{Connection, SecurityError, decode};
 use crate::error::Error;
+use crate::options::security::Protocol;
 use crate::options::{Address, Options};
 use crate::pool::ConnectionUse;
 use crate::retry::{self, RetryDecision, StaleCache};
@@ -548,25 +549,31 @@ fn coordinator(response: &FindCoordinatorResponse, version: i16, what: &str) -> 
 /// connections are needed.
 const HEAD_START: Duration = Duration::from_millis(5);
 
-/// Connects to the bootstrap brokers, one shortly after the other, and uses the first one that responds.
+/// The same delay if a connection needs handshakes or a proxy. Each further attempt would be a login that is abandoned
+/// half-way, which brokers log as a failure.
+const SLOW_HEAD_START: Duration = Duration::from_millis(250);
+
+/// Connects to the bootstrap brokers and uses the first one that responds. The next one is tried as soon as one has
+/// failed or used up its head start.
 ///
 /// Without SASL, ApiVersions and Metadata are sent together, so that the client is ready after one round trip.
 pub(crate) async fn bootstrap(options: &Options) -> Result<(Arc<Connection>, MetadataResponse), Error> {
     // An error in the client's own stores or credentials affects all brokers.
     options.prepare_security()?;
-    let mut attempts = JoinSet::new();
-    for (address, index) in options.bootstrap.clone().into_iter().zip(0_u32..) {
-        let options = options.clone();
-        attempts.spawn(async move {
-            // Even a sleep of zero could take up to a millisecond.
-            if index > 0 {
-                tokio::time::sleep(HEAD_START * index).await;
-            }
-            introduce(&address, &options).await
-        });
-    }
+    let is_quick = options.security.protocol() == Protocol::Plaintext && options.tunnel.is_direct();
+    let head_start = if is_quick { HEAD_START } else { SLOW_HEAD_START.min(options.timeout / 8) };
+    let (mut untried, mut attempts) = (options.bootstrap.clone().into_iter(), JoinSet::new());
     let mut last = None;
-    while let Some(attempt) = attempts.join_next().await {
+    loop {
+        if let Some(address) = untried.next() {
+            let options = options.clone();
+            attempts.spawn(async move { introduce(&address, &options).await });
+        }
+        let attempt = tokio::select! {
+            attempt = attempts.join_next() => attempt,
+            () = tokio::time::sleep(head_start), if !untried.as_slice().is_empty() => continue,
+        };
+        let Some(attempt) = attempt else { break };
         match attempt {
             Ok(Ok(connected)) => return Ok(connected),
             Ok(Err(error)) => {

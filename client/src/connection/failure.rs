@@ -133,6 +133,15 @@ pub enum SecurityError {
         /// Kind of the failure.
         kind: TokenFailure,
     },
+    /// No AWS credentials are available.
+    #[error("{reason}")]
+    AwsCredentials {
+        /// Sources that were tried, and why they failed.
+        reason: String,
+    },
+    /// The region for an IAM signature is unknown.
+    #[error("its host name contains no AWS region, and none is configured")]
+    AwsRegion,
     /// A step took too long.
     #[error("{step} did not finish within {}", show_duration(*after))]
     TooSlow {
@@ -161,6 +170,10 @@ fn listed(names: &[String]) -> String {
 }
 
 impl SecurityError {
+    pub(super) fn aws_credentials(reason: String) -> Self {
+        Self::AwsCredentials { reason }
+    }
+
     /// Returns the failed step as a verb phrase that the address of the broker completes.
     pub fn step(&self) -> &'static str {
         match self {
@@ -169,8 +182,10 @@ impl SecurityError {
             | Self::WantsSasl
             | Self::Denied { .. }
             | Self::Broken { .. }
+            | Self::AwsRegion
             | Self::TooSlow { step: "SASL", .. } => "authenticate with",
             Self::Token { .. } => "get an OAuth token for",
+            Self::AwsCredentials { .. } => "get AWS credentials for",
             Self::WantsTls { .. } => "communicate with",
             _ => "set up TLS with",
         }
@@ -201,6 +216,8 @@ impl SecurityError {
                 | Self::WantsSasl
                 | Self::NoSasl
                 | Self::Denied { .. }
+                | Self::AwsCredentials { .. }
+                | Self::AwsRegion
                 | Self::Token { kind: TokenFailure::Rejected | TokenFailure::NoToken, .. }
         )
     }
@@ -239,6 +256,13 @@ impl SecurityError {
             Self::Denied { mechanism: "OAUTHBEARER", .. } => {
                 "check that the broker accepts the issuer, the audience and the scope of the token"
             }
+            Self::Denied { mechanism: "AWS_MSK_IAM", .. } => {
+                "check that the IAM policy allows kafka-cluster:Connect, that the credentials have not expired, and the clock of this machine"
+            }
+            Self::AwsCredentials { .. } => {
+                "set AWS_PROFILE, or AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY; `aws sso login` renews a single sign-on"
+            }
+            Self::AwsRegion => "set AWS_REGION to the region of the cluster",
             Self::Denied { .. } => {
                 "check user and password (sasl.username, sasl.jaas.config), and that the user exists for this mechanism"
             }

@@ -11,6 +11,7 @@
 //!     └──body── reader task <─┘<──────bytes──── broker
 //! ```
 
+mod dial;
 mod failure;
 mod opening;
 mod prepared;
@@ -49,6 +50,7 @@ use crate::options::{Address, Deadline, Options};
 use crate::safety::{self, Guard, Operation};
 use crate::tap::{Exchange, Tap};
 use crate::versions::NodeVersions;
+use dial::NotConnected;
 use opening::{API_VERSIONS, AuthenticationResult, Stream, decode_versions, versions_request};
 use throttle::Throttle;
 use tls::Tls;
@@ -113,6 +115,8 @@ struct ConnectionState {
 enum Failure {
     /// The connection was lost, with a description.
     Reason(String),
+    /// The proxy command could not connect, with a description.
+    NotConnected(String),
     /// The data is not a valid response, and a retry would not help.
     InvalidResponse(String),
     /// TLS or SASL failed.
@@ -161,7 +165,7 @@ enum Waiter {
 impl Connection {
     /// Connects and, with SASL, authenticates. Without SASL, nothing is sent yet.
     pub async fn open(address: &Address, options: &Options) -> Result<Self, Error> {
-        let stream = opening::connect(address, options).await?;
+        let stream = opening::connect(address, options).await?.stream;
         let mut stream = opening::secure(stream, address, options).await?;
         let authenticated = opening::authenticate(&mut stream, address, options).await?;
         Ok(Self::start(stream, authenticated, address, options))
@@ -189,7 +193,7 @@ impl Connection {
         let (for_writer, for_reader) = (Arc::clone(&shared), Arc::clone(&shared));
         let reader = match stream {
             Stream::Plain(stream) => {
-                let (read_half, write_half) = stream.into_split();
+                let (read_half, write_half) = tokio::io::split(stream);
                 tokio::spawn(write(write_half, outgoing, for_writer));
                 tokio::spawn(read(read_half, frames, for_reader, None))
             }
@@ -420,6 +424,9 @@ impl Connection {
         match self.shared.lock().failure.clone() {
             Some(Failure::Security(source)) => Error::Security { address, source },
             Some(Failure::Reason(reason)) => Error::Disconnected { address, reason },
+            Some(Failure::NotConnected(reason)) => {
+                Error::Connect { address, source: io::Error::other(reason) }
+            }
             Some(Failure::InvalidResponse(reason)) => Error::NotABroker { address, reason },
             Some(Failure::TooSlow { bytes, after }) => Error::TooSlow { address, bytes, after },
             None => Error::Disconnected { address, reason: "it was closed".to_owned() },
@@ -566,8 +573,9 @@ where
             // The broker closed the connection without a TLS close_notify.
             Err(error) if error.kind() == io::ErrorKind::UnexpectedEof => break CLOSED.to_owned().into(),
             Err(error) => {
-                break match (&tls, error.get_ref()) {
-                    (Some(tls), Some(_)) => Failure::Security(tls.explain(&error, false)),
+                break match (NotConnected::reason_in(&error), &tls, error.get_ref()) {
+                    (Some(reason), _, _) => Failure::NotConnected(reason),
+                    (None, Some(tls), Some(_)) => Failure::Security(tls.explain(&error, false)),
                     _ => error.to_string().into(),
                 };
             }

@@ -15,11 +15,11 @@ use kr_wire::frame::FrameReader;
 use kr_wire::header::{RequestHeader, decode_response_header};
 use kr_wire::message::{self, StrBytes};
 use kr_wire::messages::{ApiVersionsResponse, SaslAuthenticateResponse};
-use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
-use tokio::net::TcpStream;
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::time::{Instant, timeout};
 use tokio_rustls::client::TlsStream;
 
+use super::dial::{Dialled, Duplex, NotConnected, dial};
 use super::failure::SecurityError;
 use super::prepared::prepared;
 use super::sasl::{Authentication, ClientMessage, Mechanism, plain, scram::Scram};
@@ -42,12 +42,11 @@ const MAX_STEPS: usize = 8;
 const FRAME_MAX_BYTES: usize = 1024 * 1024;
 
 /// Byte stream of a connection.
-#[derive(Debug)]
 pub enum Stream {
-    /// Unencrypted TCP.
-    Plain(TcpStream),
-    /// TCP with TLS.
-    Tls(Box<TlsStream<TcpStream>>, Tls),
+    /// Without encryption.
+    Plain(Box<dyn Duplex>),
+    /// With TLS.
+    Tls(Box<TlsStream<Box<dyn Duplex>>>, Tls),
 }
 
 /// Result of the SASL authentication.
@@ -61,26 +60,29 @@ pub struct AuthenticationResult {
     pub frames: FrameReader,
 }
 
-/// Opens a TCP connection to the first address of the host that accepts it.
-pub async fn connect(address: &Address, options: &Options) -> Result<TcpStream, Error> {
-    let failed = |source: io::Error| Error::Connect { address: address.clone(), source };
-    let connecting = TcpStream::connect((address.host.as_str(), address.port));
-    let stream = match timeout(options.deadline.limit(options.connect_timeout), connecting).await {
-        Ok(connected) => connected.map_err(failed)?,
-        Err(_) => return Err(failed(io::ErrorKind::TimedOut.into())),
-    };
-    stream.set_nodelay(true).map_err(failed)?;
-    Ok(stream)
+/// Opens the byte stream, through the tunnel if there is one.
+pub async fn connect(address: &Address, options: &Options) -> Result<Dialled, Error> {
+    let dialled =
+        timeout(options.deadline.limit(options.connect_timeout), dial(address, &options.tunnel)).await;
+    let dialled = dialled.unwrap_or_else(|_| Err(io::ErrorKind::TimedOut.into()));
+    dialled.map_err(|source| Error::Connect { address: address.clone(), source })
 }
 
-/// Performs the TLS handshake if the options require TLS.
-pub async fn secure(stream: TcpStream, address: &Address, options: &Options) -> Result<Stream, Error> {
+/// Performs the TLS handshake if the options require TLS. The certificate must be valid for `address`, wherever the
+/// stream leads.
+pub async fn secure(stream: Box<dyn Duplex>, address: &Address, options: &Options) -> Result<Stream, Error> {
     let prepared = prepared(&options.security).map_err(crate::options::OptionsError::from)?;
     let Some(tls) = &prepared.tls else { return Ok(Stream::Plain(stream)) };
+    let failed = |source| Error::Security { address: address.clone(), source };
     let wait = options.deadline.limit(options.request_timeout);
-    match bounded("the TLS handshake", wait, tls.connect(stream, &address.host)).await {
-        Ok(stream) => Ok(Stream::Tls(Box::new(stream), tls.clone())),
-        Err(source) => Err(Error::Security { address: address.clone(), source }),
+    let handshake = tls.connect(stream, &address.host).map_err(failed)?;
+    match timeout(wait, handshake).await {
+        Ok(Ok(stream)) => Ok(Stream::Tls(Box::new(stream), tls.clone())),
+        Ok(Err(source)) if NotConnected::reason_in(&source).is_some() => {
+            Err(Error::Connect { address: address.clone(), source })
+        }
+        Ok(Err(error)) => Err(failed(tls.explain(&error, true))),
+        Err(_) => Err(failed(SecurityError::TooSlow { step: "the TLS handshake", after: wait })),
     }
 }
 
@@ -93,7 +95,7 @@ pub async fn authenticate(
     let prepared = prepared(&options.security).map_err(crate::options::OptionsError::from)?;
     let Some(mechanism) = &prepared.mechanism else { return Ok(None) };
     let failed = |source| Error::Security { address: address.clone(), source };
-    let exchange = begin(mechanism, options).await.map_err(failed)?;
+    let exchange = begin(mechanism, address, options).await.map_err(failed)?;
     let talk = Handshake {
         stream,
         frames: FrameReader::new(FRAME_MAX_BYTES.min(options.frame_max_bytes)),
@@ -110,30 +112,27 @@ pub async fn authenticate(
     }
 }
 
-async fn begin(mechanism: &Mechanism, options: &Options) -> Result<Authentication, SecurityError> {
+async fn begin(
+    mechanism: &Mechanism,
+    address: &Address,
+    options: &Options,
+) -> Result<Authentication, SecurityError> {
     Ok(match mechanism {
-        Mechanism::Plain(credentials) => Authentication::Plain(Some(plain(credentials))),
+        Mechanism::Plain(credentials) => Authentication::Single(Some(plain(credentials))),
         Mechanism::Scram(hash, credentials) => {
             Authentication::Scram(Box::new(Scram::new(*hash, credentials.clone(), Scram::fresh_nonce())))
         }
+        Mechanism::MskIam(iam) => iam.begin(&address.host).await?,
         Mechanism::OauthBearer(source) => {
             // All connections share one token. If it is being requested, the others wait for it.
             let mut known = options.security.token().lock().await;
             let token = match known.take().filter(super::Token::is_fresh) {
                 Some(token) => token,
-                None => source.token().await?,
+                None => source.token(&options.tunnel).await?,
             };
             Authentication::OauthBearer(source.begin(known.insert(token)))
         }
     })
-}
-
-async fn bounded<T>(
-    step: &'static str,
-    after: Duration,
-    doing: impl Future<Output = Result<T, SecurityError>>,
-) -> Result<T, SecurityError> {
-    timeout(after, doing).await.unwrap_or(Err(SecurityError::TooSlow { step, after }))
 }
 
 /// Sequential requests before the connection is passed to its tasks.
@@ -302,6 +301,9 @@ impl Handshake<'_> {
     }
 
     fn lost(&self, error: &io::Error) -> Error {
+        if let Some(reason) = NotConnected::reason_in(error) {
+            return Error::Connect { address: self.address.clone(), source: io::Error::other(reason) };
+        }
         if let Stream::Tls(_, tls) = &self.stream
             && error.get_ref().is_some()
             // The broker closed the connection without a TLS close_notify.
@@ -317,13 +319,8 @@ impl Handshake<'_> {
     }
 }
 
-/// Byte stream with or without encryption.
-trait ByteStream: AsyncRead + AsyncWrite + Send + Unpin {}
-
-impl<S: AsyncRead + AsyncWrite + Send + Unpin> ByteStream for S {}
-
 impl Stream {
-    fn bytes(&mut self) -> &mut dyn ByteStream {
+    fn bytes(&mut self) -> &mut dyn Duplex {
         match self {
             Self::Plain(stream) => stream,
             Self::Tls(stream, _) => stream,

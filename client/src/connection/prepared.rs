@@ -49,9 +49,6 @@ impl PrepareError {
             Self::Mechanism { named } if named == "GSSAPI" => Some(
                 "Java uses GSSAPI if sasl.mechanism is not set; if the broker has a listener with SCRAM or OAUTHBEARER, use that",
             ),
-            Self::Mechanism { named } if named == "AWS_MSK_IAM" => {
-                Some("MSK also supports SCRAM-SHA-512 and mutual TLS, on other ports")
-            }
             _ => None,
         }
     }

@@ -3,7 +3,7 @@
 //!
 //! The steps are the same as for every connection. Nothing is changed.
 
-use std::net::SocketAddr;
+use std::io;
 use std::time::Duration;
 
 use kafka_protocol::messages::MetadataRequest;
@@ -84,6 +84,10 @@ impl ProbeResult {
                 Some(value)
             }
             Err(error) => {
+                // The failure of a proxy command shows only when the next step reads from it.
+                let is_late = matches!(error, Error::Connect { .. })
+                    && self.steps.pop_if(|taken| taken.step == Step::Tcp).is_some();
+                let step = if is_late { Step::Tcp } else { step };
                 self.steps.push(StepResult { step, took, outcome: Err(error) });
                 None
             }
@@ -102,14 +106,11 @@ pub async fn probe(address: &Address, options: &Options) -> ProbeResult {
 async fn steps(probe: &mut ProbeResult, address: &Address, options: &Options) -> Option<()> {
     let began = Instant::now();
     let resolved = resolve(address, options).await;
-    probe.note(Step::Resolve, began, resolved, |found| listed(found))?;
+    probe.note(Step::Resolve, began, resolved, String::clone)?;
 
     let began = Instant::now();
     let connected = opening::connect(address, options).await;
-    let stream = probe.note(Step::Tcp, began, connected, |stream| match stream.peer_addr() {
-        Ok(peer) => format!("connected to {peer}"),
-        Err(_) => "connected".to_owned(),
-    })?;
+    let stream = probe.note(Step::Tcp, began, connected, |dialled| dialled.route.clone())?.stream;
 
     let began = Instant::now();
     let mut stream = if options.security.protocol().is_tls() {
@@ -153,18 +154,25 @@ async fn steps(probe: &mut ProbeResult, address: &Address, options: &Options) ->
     Some(())
 }
 
-async fn resolve(address: &Address, options: &Options) -> Result<Vec<SocketAddr>, Error> {
-    let failed = |source| Error::Connect { address: address.clone(), source };
-    let looking = tokio::net::lookup_host((address.host.as_str(), address.port));
-    match timeout(options.connect_timeout, looking).await {
-        Ok(found) => Ok(found.map_err(failed)?.collect()),
-        Err(_) => Err(failed(std::io::ErrorKind::TimedOut.into())),
+/// Describes how the host name becomes an IP address.
+async fn resolve(address: &Address, options: &Options) -> Result<String, Error> {
+    let target = options.tunnel.target(address);
+    let mapped = if target == *address { String::new() } else { format!("mapped to {target}: ") };
+    if let Some(proxy) = options.tunnel.proxy_for(&target) {
+        return Ok(format!("{mapped}left to {proxy}"));
     }
-}
-
-fn listed(addresses: &[SocketAddr]) -> String {
-    let addresses: Vec<String> = addresses.iter().map(|address| address.ip().to_string()).collect();
-    addresses.join(", ")
+    let found =
+        timeout(options.connect_timeout, tokio::net::lookup_host((target.host.as_str(), target.port)));
+    match found.await.unwrap_or_else(|_| Err(io::ErrorKind::TimedOut.into())) {
+        Ok(found) => {
+            let addresses: Vec<String> = found.map(|address| address.ip().to_string()).collect();
+            Ok(format!("{mapped}{}", addresses.join(", ")))
+        }
+        Err(error) => {
+            let source = io::Error::new(error.kind(), format!("{mapped}{error}"));
+            Err(Error::Connect { address: address.clone(), source })
+        }
+    }
 }
 
 fn describe_versions(versions: &NodeVersions) -> String {

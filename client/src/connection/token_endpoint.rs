@@ -13,14 +13,15 @@ use hyper_util::rt::TokioIo;
 use serde::Deserialize;
 use serde_json::Value;
 use tokio::io::{AsyncRead, AsyncWrite};
-use tokio::net::TcpStream;
 use tokio::time::timeout;
 
-use super::failure::TokenFailure;
+use super::dial::dial;
+use super::failure::{SecurityError, TokenFailure};
 use super::sasl::assertion::Assertion;
 use super::sasl::oauth::Token;
 use super::tls::Tls;
 use crate::options::secret::{HIDDEN, Secret};
+use crate::options::{Address, Tunnel};
 
 /// Pauses before the retries of a request, in milliseconds.
 const PAUSES_MS: [u64; 4] = [100, 200, 400, 800];
@@ -99,10 +100,10 @@ pub fn parse(url: &str) -> Result<Uri, &'static str> {
 }
 
 /// Requests a token.
-pub async fn request_token(endpoint: &Endpoint) -> Result<Token, TokenError> {
+pub async fn request_token(endpoint: &Endpoint, tunnel: &Tunnel) -> Result<Token, TokenError> {
     let attempts = async {
         for pause_ms in PAUSES_MS {
-            match send_request(endpoint).await {
+            match send_request(endpoint, tunnel).await {
                 Err(TokenError { kind: TokenFailure::Unavailable, reason }) => {
                     tracing::debug!(%reason, "retry the token request");
                     tokio::time::sleep(Duration::from_millis(pause_ms)).await;
@@ -110,24 +111,25 @@ pub async fn request_token(endpoint: &Endpoint) -> Result<Token, TokenError> {
                 outcome => return outcome,
             }
         }
-        send_request(endpoint).await
+        send_request(endpoint, tunnel).await
     };
     timeout(LIMIT, attempts).await.unwrap_or_else(|_| Err(unavailable(format!("no token within {LIMIT:?}"))))
 }
 
-async fn send_request(endpoint: &Endpoint) -> Result<Token, TokenError> {
+async fn send_request(endpoint: &Endpoint, tunnel: &Tunnel) -> Result<Token, TokenError> {
     let host = endpoint.url.host().unwrap_or_default().trim_start_matches('[').trim_end_matches(']');
     let port = endpoint.url.port_u16().unwrap_or(if endpoint.tls.is_some() { 443 } else { 80 });
     let request = request(endpoint).await?;
-    let stream = TcpStream::connect((host, port)).await;
-    let stream = stream.map_err(|error| unavailable(format!("cannot connect: {error}")))?;
+    let stream = dial(&Address { host: host.to_owned(), port }, tunnel).await;
+    let stream = stream.map_err(|error| unavailable(format!("cannot connect: {error}")))?.stream;
     let (status, body) = match &endpoint.tls {
         Some(tls) => {
-            let stream = tls.connect(stream, host).await.map_err(|error| TokenError {
+            let failed = |error: SecurityError| TokenError {
                 kind: if error.is_temporary() { TokenFailure::Unavailable } else { TokenFailure::Tls },
                 reason: error.describe_for("the token endpoint"),
-            })?;
-            exchange(request, stream).await?
+            };
+            let stream = tls.connect(stream, host).map_err(failed)?.await;
+            exchange(request, stream.map_err(|error| failed(tls.explain(&error, true)))?).await?
         }
         None => exchange(request, stream).await?,
     };

@@ -7,11 +7,11 @@ use std::time::Duration;
 
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::NodeId;
-use tokio::net::TcpStream;
 use tokio::time::timeout;
 
 use super::{AddedReplicas, Replication};
 use crate::cluster_view::{Partition, Topic};
+use crate::connection::raw::dial;
 use crate::error::Error;
 use crate::{Client, Route, Topics};
 
@@ -52,7 +52,7 @@ impl Client {
         let mut missing: BTreeSet<NodeId> = status.margin(None).lost.into_iter().collect();
         for node in &status.nodes {
             let Some((_, address)) = node.listeners.first() else { continue };
-            let connecting = TcpStream::connect((address.host.as_str(), address.port));
+            let connecting = dial(address, &self.options().tunnel);
             // Other errors concern the network, and do not show that the voter is down.
             let refused = |error: &io::Error| error.kind() == io::ErrorKind::ConnectionRefused;
             if matches!(timeout(NODE_WAIT, connecting).await, Ok(Err(error)) if refused(&error)) {

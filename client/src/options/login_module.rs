@@ -1,9 +1,9 @@
 //! Applies the options of the login module in `sasl.jaas.config`. [`super::jaas`] parses them.
 
-use super::Options;
 use super::jaas::{self, JaasEntry};
 use super::properties::{InvalidValue, filled, find, hidden};
 use super::security::SaslOptions;
+use super::{Options, aws};
 
 /// Options that PLAIN and SCRAM use.
 const PASSWORD_OPTIONS: [&str; 3] = ["username", "password", "tokenauth"];
@@ -26,7 +26,15 @@ pub(super) fn apply(options: &mut Options, line: &str) -> Result<(), InvalidValu
         }
         "OAuthBearerLoginModule" => {
             apply_oauth(sasl, &entry)?;
-            |name| OAUTH_OPTIONS.contains(&name) || name.starts_with("extension_") || is_tls_option(name)
+            sasl.aws.set_login(&entry);
+            |name| {
+                let is_listed = OAUTH_OPTIONS.contains(&name) || aws::LOGIN_OPTIONS.contains(&name);
+                is_listed || name.starts_with("extension_") || is_tls_option(name)
+            }
+        }
+        "IAMLoginModule" => {
+            sasl.aws.set_login(&entry);
+            |name| aws::LOGIN_OPTIONS.contains(&name)
         }
         other => {
             sasl.unsupported.push(format!("the login module {other}"));

@@ -1,13 +1,16 @@
 //! Options of a client, set directly or with the names of Kafka's client properties.
 //!
-//! [`properties`] contains the table of names, and [`security`] the options for TLS and SASL.
+//! [`properties`] contains the table of names, [`security`] the options for TLS and SASL, and [`tunnel`] those for
+//! proxies.
 
+pub mod aws;
 mod deadline;
 pub mod jaas;
 mod login_module;
 pub mod properties;
 pub mod secret;
 pub mod security;
+pub mod tunnel;
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -19,6 +22,7 @@ use crate::tap::Tap;
 pub use deadline::Deadline;
 pub use secret::Secret;
 pub use security::Security;
+pub use tunnel::Tunnel;
 
 /// Options of a client. Kafka's defaults apply unless there is a reason against them.
 #[derive(Clone, Debug)]
@@ -34,6 +38,8 @@ pub struct Options {
     pub rack: Option<String>,
     /// Security settings.
     pub security: Security,
+    /// Address map and proxy.
+    pub tunnel: Tunnel,
     /// `default.api.timeout.ms`: maximum time for a call with all its retries.
     pub timeout: Duration,
     /// Common deadline for all calls.
@@ -62,6 +68,7 @@ impl Default for Options {
             client_id: "kr".to_owned(),
             rack: None,
             security: Security::default(),
+            tunnel: Tunnel::default(),
             timeout: Duration::from_secs(30),
             deadline: Deadline::default(),
             request_timeout: Duration::from_secs(10),

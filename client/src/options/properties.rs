@@ -8,7 +8,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use super::security::{Material, MaterialLocation, Protocol};
-use super::{Options, OptionsError, Secret, login_module, secret};
+use super::{Options, OptionsError, Secret, aws, login_module, secret, tunnel};
 use crate::connection::Algorithm;
 
 /// Known client property.
@@ -133,6 +133,13 @@ const TABLE: &[Property] = &[
         Ok(())
     }),
 
+    row(tunnel::ADDRESS_MAP, &[], "ADVERTISED=REACHABLE addresses, separated by commas (only in kr)", |o, _, v| o.tunnel.set_map(v)),
+    row(tunnel::PROXY_URL, &[], "SOCKS5 proxy as socks5://HOST:PORT (only in kr)", |o, _, v| o.tunnel.set_url(v)),
+    row(tunnel::PROXY_COMMAND, &[], "command that connects its standard input and output to %h:%p (only in kr)", |o, _, v| o.tunnel.set_command(v)),
+    row("proxy.username", &[], "user of the SOCKS5 proxy (only in kr)", |o, _, v| { o.tunnel.username = filled(v); Ok(()) }),
+    row("proxy.password", &[], "password of the SOCKS5 proxy (only in kr)", |o, _, v| { o.tunnel.password = hidden(v); Ok(()) }).secret(),
+    row("proxy.bypass", &[], "hosts and .domains to reach without the proxy, separated by commas (only in kr)", |o, _, v| { o.tunnel.set_bypass(v); Ok(()) }),
+
     row("ssl.truststore.location", &["ssl.ca.location"], "file of certificate authorities: PEM, PKCS12 or JKS", |o, n, v| { o.security.tls_mut().trust = file(n, v); Ok(()) }).path(),
     row("ssl.truststore.certificates", &["ssl.ca.pem"], "certificate authorities as PEM", |o, n, v| { o.security.tls_mut().trust = pem(n, v); Ok(()) }),
     row("ssl.truststore.password", &[], "password of the trust store", |o, _, v| { o.security.tls_mut().trust_password = hidden(v); Ok(()) }).secret(),
@@ -167,7 +174,7 @@ const TABLE: &[Property] = &[
     row("ssl.crl.location", &[], "not supported: certificate revocation lists", |_, _, v| refuse_if_set(v, "certificate revocation lists are not supported")),
     row("ssl.engine.factory.class", &[], "not supported: TLS is built in", |_, _, v| refuse_if_set(v, "TLS is built in and cannot be replaced by a class")),
 
-    row("sasl.mechanism", &["sasl.mechanisms"], "PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 or OAUTHBEARER", |o, _, v| {
+    row("sasl.mechanism", &["sasl.mechanisms"], "PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER or AWS_MSK_IAM", |o, _, v| {
         o.security.sasl_mut().mechanism = filled(v).map(|name| name.to_ascii_uppercase());
         Ok(())
     }),
@@ -207,8 +214,8 @@ const TABLE: &[Property] = &[
     row("https.ca.location", &[], "file of certificate authorities for the token endpoint", |o, n, v| { o.security.sasl_mut().oauth.endpoint_tls.trust = file(n, v); Ok(()) }).path(),
     row("https.ca.pem", &[], "certificate authorities for the token endpoint as PEM", |o, n, v| { o.security.sasl_mut().oauth.endpoint_tls.trust = pem(n, v); Ok(()) }),
     row("sasl.oauthbearer.config", &[], "principal=NAME and extension_KEY=VALUE of an unsecured token (librdkafka)", |o, _, v| { unsecured_token(o, v); Ok(()) }),
-    row("sasl.login.callback.handler.class", &[], "only Kafka's own classes, which follow from the other properties", |o, n, v| { class(o, n, v); Ok(()) }),
-    row("sasl.client.callback.handler.class", &[], "only Kafka's own classes, which follow from the other properties", |o, n, v| { class(o, n, v); Ok(()) }),
+    row("sasl.login.callback.handler.class", &[], "only the classes of Kafka and of Amazon MSK", |o, n, v| { class(o, n, v); Ok(()) }),
+    row("sasl.client.callback.handler.class", &[], "only the classes of Kafka and of Amazon MSK", |o, n, v| { class(o, n, v); Ok(()) }),
     row("sasl.login.class", &[], "only Kafka's own classes, which follow from the other properties", |o, n, v| { class(o, n, v); Ok(()) }),
 
     nothing("enable.sasl.oauthbearer.unsecure.jwt", "no effect"),
@@ -348,10 +355,17 @@ fn refuse_if_set(value: &str, why: &'static str) -> Result<(), InvalidValue> {
     if value.trim().is_empty() { Ok(()) } else { Err(InvalidValue::Refused(why)) }
 }
 
-/// Records a Java class that is not part of Kafka.
+/// Handles the name of a Java class. Kafka's own classes follow from the other properties.
 fn class(options: &mut Options, property: &str, value: &str) {
-    if let Some(class) = filled(value).filter(|class| !class.starts_with("org.apache.kafka.")) {
-        options.security.sasl_mut().unsupported.push(format!("the class {class} of {property}"));
+    let (class, sasl) = (value.trim(), options.security.sasl_mut());
+    let of_msk = class.strip_prefix(aws::PACKAGE);
+    let signs_tokens = of_msk == Some(".IAMOAuthBearerLoginCallbackHandler");
+    if property == "sasl.login.callback.handler.class" {
+        sasl.aws.signs_tokens = signs_tokens;
+    }
+    let is_known = signs_tokens || of_msk == Some(".IAMClientCallbackHandler");
+    if !is_known && !class.is_empty() && !class.starts_with("org.apache.kafka.") {
+        sasl.unsupported.push(format!("the class {class} of {property}"));
     }
 }
 

@@ -7,6 +7,7 @@ use std::path::PathBuf;
 use std::sync::{Arc, OnceLock};
 
 use super::Secret;
+use super::aws::AwsOptions;
 use crate::connection::{Algorithm, PreparedSecurity, Token};
 
 kr_text::named_enum! {
@@ -134,6 +135,8 @@ pub struct SaslOptions {
     pub is_delegation_token: bool,
     /// Options for OAUTHBEARER.
     pub oauth: OauthOptions,
+    /// Options for IAM authentication with Amazon MSK.
+    pub aws: AwsOptions,
     /// Descriptions of the classes and JAAS options that are set but not supported.
     pub unsupported: Vec<String>,
 }

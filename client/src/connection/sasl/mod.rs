@@ -1,9 +1,10 @@
 //! SASL authentication: credentials and message exchange of each mechanism.
 //!
 //! A mechanism does no I/O: it receives the broker's message and returns the next one. [`super::opening`] sends and
-//! receives the frames. GSSAPI and mechanisms that need signatures of a cloud provider are not supported.
+//! receives the frames. GSSAPI is not supported.
 
 pub mod assertion;
+pub mod aws;
 pub mod oauth;
 pub mod scram;
 
@@ -13,12 +14,13 @@ use super::failure::SecurityError;
 use super::prepared::PrepareError;
 use crate::options::Secret;
 use crate::options::security::SaslOptions;
+use aws::MskIam;
 use kr_security::scram::Hash;
 use oauth::TokenSource;
 use scram::Scram;
 
 /// Supported mechanisms, for error messages.
-pub const BUILT_IN: &str = "PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 and OAUTHBEARER";
+pub const BUILT_IN: &str = "PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER or AWS_MSK_IAM";
 
 /// SASL mechanism with its credentials.
 #[derive(Clone, Debug)]
@@ -29,6 +31,8 @@ pub enum Mechanism {
     Scram(Hash, Credentials),
     /// RFC 7628.
     OauthBearer(Arc<TokenSource>),
+    /// IAM of Amazon MSK, as `AWS_MSK_IAM` or OAUTHBEARER.
+    MskIam(Arc<MskIam>),
 }
 
 /// User and password, or id and HMAC of a delegation token.
@@ -56,6 +60,10 @@ impl Mechanism {
             "PLAIN" => Ok(Self::Plain(credentials(options)?)),
             "SCRAM-SHA-256" => Ok(Self::Scram(Hash::Sha256, credentials(options)?)),
             "SCRAM-SHA-512" => Ok(Self::Scram(Hash::Sha512, credentials(options)?)),
+            "AWS_MSK_IAM" => Ok(Self::MskIam(Arc::new(MskIam::new(&options.aws, false)))),
+            "OAUTHBEARER" if options.aws.signs_tokens => {
+                Ok(Self::MskIam(Arc::new(MskIam::new(&options.aws, true))))
+            }
             "OAUTHBEARER" => Ok(Self::OauthBearer(Arc::new(TokenSource::of(&options.oauth)?))),
             _ => Err(PrepareError::Mechanism { named: named.clone() }),
         }
@@ -67,6 +75,7 @@ impl Mechanism {
             Self::Plain(_) => "PLAIN",
             Self::Scram(hash, _) => hash.mechanism(),
             Self::OauthBearer(_) => "OAUTHBEARER",
+            Self::MskIam(iam) => iam.name(),
         }
     }
 }
@@ -91,7 +100,7 @@ pub enum ClientMessage {
 /// State of a running authentication.
 pub enum Authentication {
     /// One message.
-    Plain(Option<Vec<u8>>),
+    Single(Option<Vec<u8>>),
     /// Three messages.
     Scram(Box<Scram>),
     /// One message, and a second one if the broker rejects the token.
@@ -102,7 +111,7 @@ impl Authentication {
     /// Returns the next message in response to that of the broker, which is empty at the start.
     pub async fn next(&mut self, received: &[u8]) -> Result<ClientMessage, SecurityError> {
         match self {
-            Self::Plain(message) => Ok(message.take().map_or(ClientMessage::Done, ClientMessage::Send)),
+            Self::Single(message) => Ok(message.take().map_or(ClientMessage::Done, ClientMessage::Send)),
             Self::Scram(scram) => scram.next(received).await,
             Self::OauthBearer(exchange) => exchange.next(received),
         }
@@ -124,7 +133,7 @@ mod tests {
 
     #[test]
     fn unsupported_and_missing_mechanisms_are_rejected() {
-        for named in ["GSSAPI", "AWS_MSK_IAM", "DIGEST-MD5"] {
+        for named in ["GSSAPI", "DIGEST-MD5"] {
             let error = Mechanism::of(&options(Some(named))).unwrap_err();
             assert_eq!(error.to_string(), format!("sasl.mechanism {named} is not supported; use {BUILT_IN}"));
         }

@@ -17,6 +17,7 @@ use crate::connection::failure::SecurityError;
 use crate::connection::prepared::PrepareError;
 use crate::connection::tls::Tls;
 use crate::connection::token_endpoint::{self, Endpoint, OauthClient, TokenError};
+use crate::options::Tunnel;
 use crate::options::secret::{Secret, redact};
 use crate::options::security::OauthOptions;
 
@@ -146,8 +147,8 @@ impl TokenSource {
     }
 
     /// Requests a token from the source.
-    pub async fn token(&self) -> Result<Token, SecurityError> {
-        let got = self.request_token().await;
+    pub async fn token(&self, tunnel: &Tunnel) -> Result<Token, SecurityError> {
+        let got = self.request_token(tunnel).await;
         got.map_err(|TokenError { kind, reason }| SecurityError::Token {
             source_of: self.describe(),
             reason,
@@ -155,9 +156,9 @@ impl TokenSource {
         })
     }
 
-    async fn request_token(&self) -> Result<Token, TokenError> {
+    async fn request_token(&self, tunnel: &Tunnel) -> Result<Token, TokenError> {
         Ok(match &self.from {
-            From::Endpoint(endpoint) => token_endpoint::request_token(endpoint).await?,
+            From::Endpoint(endpoint) => token_endpoint::request_token(endpoint, tunnel).await?,
             From::File(file) => Token::new(&read_token_file(file).await?, None)?,
             From::Command(command) => of_command(command).await?,
             From::Fixed(token) => Token::new(token.expose(), None)?,
@@ -177,12 +178,7 @@ impl TokenSource {
 
     /// Starts an authentication with a token.
     pub fn begin(&self, token: &Token) -> Exchange {
-        let mut message = format!("n,,\u{1}auth=Bearer {}\u{1}", token.value.expose());
-        for (key, value) in &self.extensions {
-            message.push_str(&format!("{key}={value}\u{1}"));
-        }
-        message.push('\u{1}');
-        Exchange { message: Some(message.into_bytes()), refusal: None }
+        Exchange::new(token.value.expose(), &self.extensions)
     }
 }
 
@@ -247,6 +243,16 @@ pub struct Exchange {
 }
 
 impl Exchange {
+    /// Starts an authentication with a token and SASL extensions.
+    pub fn new(token: &str, extensions: &[(String, String)]) -> Self {
+        let mut message = format!("n,,\u{1}auth=Bearer {token}\u{1}");
+        for (key, value) in extensions {
+            message.push_str(&format!("{key}={value}\u{1}"));
+        }
+        message.push('\u{1}');
+        Self { message: Some(message.into_bytes()), refusal: None }
+    }
+
     /// Returns the next message. If the broker rejects the token with a JSON message, this is a single byte, and the
     /// next call returns the error.
     pub fn next(&mut self, received: &[u8]) -> Result<ClientMessage, SecurityError> {
@@ -294,7 +300,7 @@ mod tests {
     #[tokio::test]
     async fn message_carries_token_and_extensions() {
         let source = source("abc.def.ghi\n", &[("lkc", "7"), ("pool", "x y")]).unwrap();
-        let token = source.token().await.unwrap();
+        let token = source.token(&Tunnel::default()).await.unwrap();
         let Ok(ClientMessage::Send(message)) = source.begin(&token).next(b"") else { panic!() };
         assert_eq!(message, b"n,,\x01auth=Bearer abc.def.ghi\x01lkc=7\x01pool=x y\x01\x01");
     }
@@ -337,14 +343,14 @@ mod tests {
             TokenSource::of(&OauthOptions { command, endpoint, ..OauthOptions::default() }).unwrap()
         };
         let value = |token: Token| token.value.expose().to_owned();
-        assert_eq!(value(of(Some("echo abc"), None).token().await.unwrap()), "abc");
+        assert_eq!(value(of(Some("echo abc"), None).token(&Tunnel::default()).await.unwrap()), "abc");
         let json = r#"echo '{"access_token":"x.y.z","expires_in":600}'"#;
-        assert_eq!(value(of(Some(json), None).token().await.unwrap()), "x.y.z");
-        let error = of(Some("exit 3"), None).token().await.unwrap_err().to_string();
+        assert_eq!(value(of(Some(json), None).token(&Tunnel::default()).await.unwrap()), "x.y.z");
+        let error = of(Some("exit 3"), None).token(&Tunnel::default()).await.unwrap_err().to_string();
         assert!(error.contains("exit status: 3"), "{error}");
         let file = tempfile::NamedTempFile::new().unwrap();
         std::fs::write(file.path(), "tok\n").unwrap();
         let endpoint = format!("file://{}", file.path().display());
-        assert_eq!(value(of(None, Some(endpoint)).token().await.unwrap()), "tok");
+        assert_eq!(value(of(None, Some(endpoint)).token(&Tunnel::default()).await.unwrap()), "tok");
     }
 }

@@ -20,11 +20,11 @@ use rustls::sign::{CertifiedKey, SingleCertAndKey};
 use rustls::{
     AlertDescription, ClientConfig, PeerIncompatible, SupportedCipherSuite, SupportedProtocolVersion,
 };
-use tokio::net::TcpStream;
-use tokio_rustls::TlsConnector;
 use tokio_rustls::client::TlsStream;
+use tokio_rustls::{Connect, TlsConnector};
 use x509_parser::prelude::{FromDer, X509Certificate};
 
+use super::dial::Duplex;
 use super::failure::SecurityError;
 use super::prepared::PrepareError;
 use crate::options::security::TlsOptions;
@@ -71,17 +71,16 @@ impl Tls {
         Ok(Self { config: Arc::new(config), identity: Some(words.into()), versions: enabled })
     }
 
-    /// Performs the TLS handshake on a connection.
-    pub async fn connect(
+    /// Starts the TLS handshake on a connection. [`Tls::explain`] explains the error of the returned future.
+    pub fn connect(
         &self,
-        stream: TcpStream,
+        stream: Box<dyn Duplex>,
         host: &str,
-    ) -> Result<TlsStream<TcpStream>, SecurityError> {
+    ) -> Result<Connect<Box<dyn Duplex>>, SecurityError> {
         let name = ServerName::try_from(host.to_owned()).map_err(|_| SecurityError::Tls {
             reason: format!("a certificate cannot contain the host name \"{host}\""),
         })?;
-        let connected = TlsConnector::from(Arc::clone(&self.config)).connect(name, stream).await;
-        connected.map_err(|error| self.explain(&error, true))
+        Ok(TlsConnector::from(Arc::clone(&self.config)).connect(name, stream))
     }
 
     /// Explains an error of a TLS stream, during the handshake or later. The original message of the library is logged.
@@ -153,7 +152,7 @@ pub struct TlsView {
 }
 
 /// Returns the facts about a TLS connection.
-pub fn view(stream: &TlsStream<TcpStream>) -> TlsView {
+pub fn view(stream: &TlsStream<Box<dyn Duplex>>) -> TlsView {
     let (_, session) = stream.get_ref();
     let version = session.protocol_version().and_then(|version| version.as_str().map(str::to_owned));
     let suite = session.negotiated_cipher_suite();

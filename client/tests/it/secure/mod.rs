@@ -5,6 +5,7 @@ mod old_certificates;
 mod proxy;
 mod sasl;
 mod tls;
+mod tunnel;
 mod version_1;
 
 use kr_client::{Client, Error, Options};

@@ -41,7 +41,7 @@ pub struct Proxy {
     pub address: SocketAddr,
     /// Connections that were accepted.
     pub connections: Arc<AtomicUsize>,
-    /// Received OAUTHBEARER messages.
+    /// Received messages of OAUTHBEARER and AWS_MSK_IAM.
     pub messages: Arc<Mutex<Vec<String>>>,
 }
 
@@ -197,6 +197,10 @@ impl Sasl {
             "PLAIN" => {
                 let wanted = format!("\0{USER}\0{PASSWORD}");
                 if text == wanted { Ok((Vec::new(), true)) } else { Err("Invalid username or password") }
+            }
+            "AWS_MSK_IAM" => {
+                self.seen.lock().unwrap().push(text);
+                Ok((br#"{"version":"2020_10_22","request-id":"1"}"#.to_vec(), true))
             }
             "OAUTHBEARER" if text == "\u{1}" => Err("{\"status\":\"invalid_token\"}"),
             "OAUTHBEARER" => {
