@@ -202,6 +202,18 @@ fn describe_code(what: &Attempt, code: ErrorCode, message: Option<&str>) -> Stri
 }
 
 impl Error {
+    /// Formats the error with its causes on one line.
+    pub fn with_causes(&self) -> String {
+        let mut text = self.to_string();
+        for cause in std::iter::successors(std::error::Error::source(self), |cause| cause.source()) {
+            let message = cause.to_string();
+            if !text.ends_with(&message) {
+                text = format!("{text}: {message}");
+            }
+        }
+        text
+    }
+
     /// Creates an error for an error code of a broker.
     pub fn broker(what: impl Into<Attempt>, code: ErrorCode, message: Option<&str>) -> Self {
         Self::Broker { what: Box::new(what.into()), code, message: message.map(str::to_owned) }

@@ -35,6 +35,8 @@ pub struct RecordTime {
     pub offset: Offset,
     /// Timestamp in milliseconds since 1970; `None` if the producer did not set one.
     pub timestamp_ms: Option<i64>,
+    /// Size of the batches that the fetch returned with the record.
+    pub fetched_bytes: usize,
 }
 
 /// Result of each partition: `None` if there is no record at or after its offset.
@@ -53,6 +55,17 @@ impl Client {
     /// Returns the timestamps of the first readable records at or after these offsets. The result contains every
     /// partition.
     pub async fn record_times(
+        &self,
+        partitions: &BTreeMap<TopicPartition, Offset>,
+        isolation: IsolationLevel,
+    ) -> RecordTimes {
+        let times = self.find_record_times(partitions, isolation).await;
+        self.note_denials("timestamps of records", times.values());
+        times
+    }
+
+    /// Like [`Self::record_times`], for callers whose result is complete without the timestamps.
+    pub(crate) async fn find_record_times(
         &self,
         partitions: &BTreeMap<TopicPartition, Offset>,
         isolation: IsolationLevel,
@@ -82,7 +95,6 @@ impl Client {
             let reason = format!("no record within {ROUNDS} fetches");
             times.insert(topic_partition, Err(Error::Records { what, reason }));
         }
-        self.note_denials("timestamps of records", times.values());
         times
     }
 
@@ -218,7 +230,8 @@ fn first_record(bytes: &[u8], from: Offset) -> Result<(Option<RecordTime>, Offse
             let record = record?;
             if record.offset >= from {
                 let timestamp_ms = (record.timestamp_ms >= 0).then_some(record.timestamp_ms);
-                return Ok((Some(RecordTime { offset: record.offset, timestamp_ms }), reached));
+                let time = RecordTime { offset: record.offset, timestamp_ms, fetched_bytes: bytes.len() };
+                return Ok((Some(time), reached));
             }
         }
     }
@@ -268,7 +281,10 @@ mod tests {
         else {
             panic!("no time");
         };
-        assert_eq!(time, RecordTime { offset: Offset(6), timestamp_ms: Some(900) });
+        assert_eq!(
+            time,
+            RecordTime { offset: Offset(6), timestamp_ms: Some(900), fetched_bytes: batch().len() }
+        );
     }
 
     #[test]

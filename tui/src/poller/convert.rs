@@ -21,16 +21,7 @@ const FIRST_WITH_EPOCHS: i16 = 9;
 
 /// Formats an error with its causes on one line.
 pub fn chain(error: &Error) -> Arc<str> {
-    let mut text = error.to_string();
-    let mut cause = std::error::Error::source(error);
-    while let Some(inner) = cause {
-        let inner_text = inner.to_string();
-        if !text.ends_with(&inner_text) {
-            text = format!("{text}: {inner_text}");
-        }
-        cause = inner.source();
-    }
-    text.into()
+    error.with_causes().into()
 }
 
 /// Returns the reason for missing data.

@@ -270,7 +270,7 @@ impl Times {
     async fn look_up(client: &Client, groups: &BTreeMap<String, Positions>) -> Self {
         let behind = groups.values().flatten().filter(|(_, position)| position.lag() > Some(0));
         let wanted: BTreeSet<(TopicPartition, Offset)> = behind
-            .filter_map(|(partition, position)| Some((partition.clone(), next_offset(position)?)))
+            .filter_map(|(partition, position)| Some((partition.clone(), position.next_offset()?)))
             .collect();
         let mut times = Self { now_ms: Timestamp::now().as_millisecond(), ..Self::default() };
         let newest: BTreeSet<&TopicPartition> = wanted.iter().map(|(partition, _)| partition).collect();
@@ -317,12 +317,6 @@ fn group_lag(group: String, positions: &Positions, times: &Times) -> GroupLag {
     }
 }
 
-/// Returns the offset of the next record to read. Deleted records are skipped, because their timestamps are unknown.
-fn next_offset(position: &Position) -> Option<Offset> {
-    let committed = position.offset()?;
-    Some(position.log.start.map_or(committed, |start| committed.max(start)))
-}
-
 /// Returns the row of a partition, or `None` without a committed offset.
 fn partition_lag(
     topic_partition: &TopicPartition,
@@ -331,7 +325,7 @@ fn partition_lag(
 ) -> Option<PartitionLag> {
     let committed = position.offset()?.0;
     let lag = position.lag();
-    let next = next_offset(position).and_then(|from| *times.next.get(&(topic_partition.clone(), from))?);
+    let next = position.next_offset().and_then(|from| *times.next.get(&(topic_partition.clone(), from))?);
     let newest = times.newest.get(topic_partition).copied().flatten();
     let asked = times.now_ms > 0;
     let nothing = (asked && lag == Some(0)).then_some(0);

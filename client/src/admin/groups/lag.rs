@@ -65,6 +65,12 @@ impl Position {
         self.committed.as_ref().map(|committed| committed.offset)
     }
 
+    /// Returns the offset of the next record to read: the committed one, or the log start if records were deleted.
+    pub fn next_offset(&self) -> Option<Offset> {
+        let committed = self.offset()?;
+        Some(self.log.start.map_or(committed, |start| committed.max(start)))
+    }
+
     /// Returns the number of records after the committed offset. Like `kafka-consumer-groups`, returns `None` without a
     /// committed offset.
     pub fn lag(&self) -> Option<i64> {

@@ -2,14 +2,12 @@
 
 use std::collections::BTreeMap;
 
-use kr_client::admin::{
-    ActiveProducer, CommittedOffset, GroupDescription, GroupMember, GroupType, LogRange, Position,
-    TopicPartition,
-};
 use kr_wire::ids::{Offset, PartitionId};
 
-use super::findings::{Severity, findings, verdict};
-use super::observation::{GroupEvidence, GroupObservation, needs_third_observation};
+use super::*;
+use crate::admin::{
+    ActiveProducer, CommittedOffset, GroupType, LogRange, Position, RecordTime, TopicPartition,
+};
 
 fn topic_partition(partition: i32) -> TopicPartition {
     TopicPartition::new("t", PartitionId(partition))
@@ -57,6 +55,7 @@ fn observation(at_ms: i64, committed: Option<i64>, start: i64, stable: i64, end:
             topology: None,
         },
         positions: BTreeMap::from([(topic_partition(0), Position { committed: committed.map(offset), log })]),
+        times: GroupTimes::default(),
     }
 }
 
@@ -67,12 +66,10 @@ fn case(first: GroupObservation, second: GroupObservation) -> GroupEvidence {
 
 /// Returns the state and the findings. Problems are marked with `!`.
 fn diagnosis(case: &GroupEvidence) -> (&'static str, Vec<String>) {
-    let found = findings(case);
-    let name = |finding: &super::Finding| match finding.severity {
-        Severity::Problem => format!("!{}", finding.id),
-        Severity::Note => finding.id.to_owned(),
-    };
-    (verdict(case, &found), found.iter().map(name).collect())
+    let found = case.findings();
+    let name =
+        |finding: &GroupFinding| format!("{}{}", if finding.is_problem { "!" } else { "" }, finding.id);
+    (case.verdict(&found).name(), found.iter().map(name).collect())
 }
 
 fn found(case: &GroupEvidence) -> Vec<String> {
@@ -136,8 +133,11 @@ fn watched(offsets: [(i64, i64); 3]) -> GroupEvidence {
 fn progressing_group_with_growing_lag_is_slow() {
     let case = watched([(4, 10), (16, 70), (28, 130)]);
     assert_eq!(diagnosis(&case), ("slow", vec!["!slow".to_owned()]));
-    let evidence = &findings(&case)[0].evidence;
-    assert_eq!(evidence, &["t-0: reads 2/s, producers write 10/s, lag 6 -> 102"]);
+    let evidence = &case.findings()[0].evidence;
+    assert_eq!(
+        evidence,
+        &["t-0: reads 2/s, producers write 10/s, lag 6 -> 102; read by client-a at /10.0.0.1"]
+    );
 }
 
 #[test]
@@ -150,7 +150,7 @@ fn lag_that_grows_between_two_commits_is_not_slow() {
 #[test]
 fn transaction_marker_at_the_end_is_not_an_unread_record() {
     let mut case = case(observation(0, Some(9), 0, 10, 10), observation(6_000, Some(9), 0, 10, 10));
-    case.only_markers.insert(topic_partition(0));
+    case.second.times.partitions.entry(topic_partition(0)).or_default().set_next(NextRecord::Missing);
     assert_eq!(diagnosis(&case), ("working", vec![]));
     case.first.group.members.clear();
     case.second.group.members.clear();
@@ -172,7 +172,7 @@ fn stuck_classic_rebalance_does_not_blame_the_waiting_members() {
         seen.group.state = "PreparingRebalance".to_owned();
     }
     assert_eq!(found(&case), ["!rebalancing"]);
-    let evidence = &findings(&case)[0].evidence[0];
+    let evidence = &case.findings()[0].evidence[0];
     assert!(evidence.starts_with("state PreparingRebalance for at least 6 s"), "{evidence}");
 }
 
@@ -200,7 +200,7 @@ fn open_transaction_blocks_with_its_producer_as_evidence() {
     };
     case.open.insert(topic_partition(0), vec![producer]);
     assert_eq!(diagnosis(&case), ("blocked", vec!["!blocked".to_owned()]));
-    let evidence = &findings(&case)[0].evidence;
+    let evidence = &case.findings()[0].evidence;
     assert_eq!(evidence, &["t-0: last stable offset 7, end 12: producer 42 epoch 3 from offset 7"]);
 }
 
@@ -246,14 +246,14 @@ fn blocked_rebalance_names_the_partitions_and_their_members() {
     first.group.members = vec![late, waiting];
     let second = GroupObservation { at_ms: 6_000, ..first.clone() };
     let case = case(first, second);
-    let found = findings(&case);
+    let found = case.findings();
     let reconciling = found.iter().find(|finding| finding.id == "reconciling").unwrap();
     assert_eq!(
         reconciling.evidence,
         [
-            "member a is at epoch 4, the group is at 5",
-            "member b waits for t-2, which a member has yet to give up",
-            "member b waits for t-1, which client-a still reads",
+            "client-a at /10.0.0.1 is at epoch 4, the group is at 5",
+            "client-b at /10.0.0.1 waits for t-2, which a member has yet to give up",
+            "client-b at /10.0.0.1 waits for t-1, which client-a at /10.0.0.1 still holds",
         ]
     );
 }
@@ -276,4 +276,167 @@ fn offline_and_uncommitted_partitions_are_reported() {
     assert_eq!(found(&case(lost.clone(), GroupObservation { at_ms: 6_000, ..lost })), ["!no-leader"]);
     let silent = case(observation(0, None, 0, 10, 10), observation(6_000, None, 0, 10, 10));
     assert_eq!(diagnosis(&silent), ("working", vec!["never-committed".to_owned()]));
+}
+
+/// Group that is polled every 5 seconds, while 10 records a second arrive in each partition.
+#[derive(Default)]
+struct Watched {
+    history: GroupHistory,
+    group_type: GroupType,
+    /// True if the timestamps of records can be read.
+    has_timestamps: bool,
+}
+
+impl Watched {
+    /// Adds an observation. `committed` has, for each partition, the second up to which its records are committed.
+    fn see(
+        &mut self,
+        second: i64,
+        state: &str,
+        members: Vec<GroupMember>,
+        committed: &[i64],
+    ) -> GroupEvidence {
+        let at_ms = second * 1_000;
+        let position = |(partition, committed): (i32, &i64)| {
+            let mut seen = observation(at_ms, Some(committed * 10), 0, second * 10, second * 10);
+            (topic_partition(partition), seen.positions.pop_first().unwrap().1)
+        };
+        let (state, group_type) = (state.to_owned(), self.group_type);
+        let group = GroupDescription { state, group_type, members, ..GroupDescription::default() };
+        let positions = (0..).zip(committed).map(position).collect();
+        let mut seen = GroupObservation::new(at_ms, group, positions, self.history.before(at_ms));
+        for (times, committed) in seen.times.partitions.values_mut().zip(committed) {
+            if self.has_timestamps && *committed < second {
+                let (offset, timestamp_ms) = (Offset(committed * 10), Some(committed * 1_000));
+                times.set_next(NextRecord::Found(RecordTime { offset, timestamp_ms, fetched_bytes: 0 }));
+            }
+        }
+        self.history.add(seen)
+    }
+}
+
+/// Returns the id of the first owner of a partition, and the time for which it has had it.
+fn owner(case: &GroupEvidence, partition: i32) -> String {
+    let owner = &case.second.times.partitions[&topic_partition(partition)].owners[0];
+    format!("{} {}", owner.member, owner.since.describe(case.second.at_ms))
+}
+
+#[test]
+fn time_of_an_owner_is_exact_only_if_the_assignment_was_observed() {
+    let mut group = Watched::default();
+    group.see(100, "Stable", vec![member("a", &[0, 1])], &[100, 100]);
+    let during = group.see(105, "PreparingRebalance", vec![member("a", &[]), member("b", &[])], &[104, 104]);
+    assert!(during.second.times.partitions[&topic_partition(1)].owners[0].is_former);
+    let both = || vec![member("a", &[0]), member("b", &[1])];
+    group.see(110, "Stable", both(), &[110, 110]);
+    let case = group.see(130, "Stable", both(), &[130, 130]);
+    assert_eq!([owner(&case, 0), owner(&case, 1)], ["a at least 30 s", "b 20 s"]);
+    // The partition may have had other owners while nobody watched.
+    assert_eq!(owner(&group.see(900, "Stable", both(), &[900, 900]), 1), "b at least 0 s");
+}
+
+#[test]
+fn watched_group_is_stuck_only_after_it_was_compared() {
+    let mut group = Watched::default();
+    let verdicts = [100, 105, 110, 115, 120]
+        .map(|second| diagnosis(&group.see(second, "Stable", vec![member("a", &[0])], &[90])).0);
+    assert_eq!(verdicts, ["measuring", "measuring", "measuring", "measuring", "stuck"]);
+    let finding = group.see(125, "Stable", vec![member("a", &[0])], &[90]).findings().remove(0);
+    assert_eq!(finding.members, ["a"]);
+    assert_eq!(
+        finding.evidence,
+        [
+            "t-0: stays at 900 with 350 unread records, the oldest at least 25 s old; read by client-a at /10.0.0.1"
+        ]
+    );
+}
+
+#[test]
+fn group_that_commits_every_30_seconds_is_healthy_once_that_is_known() {
+    for (group_type, known_from) in [(GroupType::Streams, 0), (GroupType::Classic, 60)] {
+        let mut group = Watched { group_type, ..Watched::default() };
+        for second in (0..400).step_by(5) {
+            let case = group.see(second, "Stable", vec![member("a", &[0])], &[second / 30 * 30]);
+            let has_problem = case.findings().iter().any(|finding| finding.is_problem);
+            assert!(second < known_from || !has_problem, "{group_type:?} at {second}: {:?}", found(&case));
+        }
+    }
+}
+
+#[test]
+fn classic_rebalance_suspects_the_member_that_stopped_committing_first() {
+    for has_timestamps in [true, false] {
+        let mut group = Watched { has_timestamps, ..Watched::default() };
+        for second in (100..=130).step_by(5) {
+            group.see(second, "Stable", vec![member("frozen", &[0]), member("well", &[1])], &[100, second]);
+        }
+        let waiting = || ["frozen", "new", "well"].map(|id| member(id, &[])).to_vec();
+        assert_eq!(group.see(135, "PreparingRebalance", waiting(), &[100, 133]).stuck_rebalance(), None);
+        let finding = group.see(145, "PreparingRebalance", waiting(), &[100, 133]).findings().remove(0);
+        assert_eq!(
+            (finding.what.as_str(), finding.members),
+            ("the rebalance is stuck", vec!["frozen".to_owned()])
+        );
+        assert_eq!(
+            finding.evidence[0],
+            "state PreparingRebalance for 10 s: it waits for members to rejoin, probably for client-frozen at /10.0.0.1"
+        );
+    }
+}
+
+#[test]
+fn classic_rebalance_does_not_suspect_a_member_that_only_has_a_backlog() {
+    let mut group = Watched { has_timestamps: true, ..Watched::default() };
+    for second in (100..=130).step_by(5) {
+        group.see(second, "Stable", vec![member("late", &[0]), member("well", &[1])], &[second - 90, second]);
+    }
+    let waiting = || vec![member("late", &[]), member("well", &[])];
+    group.see(135, "PreparingRebalance", waiting(), &[43, 133]);
+    let stuck = group.see(145, "PreparingRebalance", waiting(), &[43, 133]).stuck_rebalance();
+    assert_eq!(stuck.unwrap().waits_for, [""; 0]);
+}
+
+#[test]
+fn classic_rebalance_without_assignments_names_the_partitions_that_stopped_first() {
+    let mut group = Watched { has_timestamps: true, ..Watched::default() };
+    let waiting = || vec![member("a", &[]), member("b", &[])];
+    group.see(135, "PreparingRebalance", waiting(), &[100, 133]);
+    let finding = group.see(145, "PreparingRebalance", waiting(), &[100, 133]).findings().remove(0);
+    assert!(
+        finding.evidence[1].starts_with("the oldest unread records are in t-0, 33 s older"),
+        "{finding:?}"
+    );
+}
+
+#[test]
+fn rebalance_that_advances_names_its_state_once() {
+    let mut first = observation(0, Some(10), 0, 10, 10);
+    (first.group.state, first.group.epoch) = ("Reconciling".to_owned(), Some(5));
+    first.group.members[0].epoch = Some(4);
+    let mut group = GroupDescription { epoch: Some(6), ..first.group.clone() };
+    group.members[0].epoch = Some(5);
+    let second = GroupObservation::new(6_000, group, first.positions.clone(), Some(&first));
+    let evidence = case(first, second).findings().remove(0).evidence;
+    assert_eq!(evidence, ["state Reconciling", "the group epoch went from 5 to 6 within 6 s"]);
+}
+
+#[test]
+fn stuck_share_partition_names_all_its_members() {
+    let mut group = Watched { group_type: GroupType::Share, ..Watched::default() };
+    let [.., case] = [100, 110, 120]
+        .map(|second| group.see(second, "Stable", vec![member("a", &[0]), member("b", &[0])], &[90]));
+    assert_eq!(case.findings()[0].members, ["a", "b"]);
+}
+
+#[test]
+fn time_lag_is_estimated_without_reading_records_unless_the_backlog_is_old() {
+    let mut group = Watched::default();
+    let behind = [(100, 100), (105, 102), (110, 104), (115, 115)].map(|(second, committed)| {
+        let case = group.see(second, "Stable", vec![member("a", &[0, 1])], &[committed, committed - 90]);
+        let unread = case.second.times.partitions.values().map(|times| times.unread);
+        let texts =
+            unread.map(|unread| unread.map_or("-".to_owned(), |since| since.describe(second * 1_000 + 500)));
+        texts.collect::<Vec<_>>().join(", ")
+    });
+    assert_eq!(behind, ["-, at least 0 s", "3 s, at least 5 s", "6 s, at least 5 s", "-, at least 5 s"]);
 }

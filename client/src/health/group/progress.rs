@@ -1,14 +1,13 @@
 //! Findings about the progress of a group in its partitions: blocked, stuck or slow. Pure.
 
-use kr_client::admin::{GroupType, TopicPartition};
-use kr_client::health::{LagSample, Pace};
 use kr_text::count::counted;
 
-use super::findings::{Finding, note, problem};
-use super::observation::{GroupEvidence, GroupObservation};
+use super::findings::{GroupFinding, names, note, problem};
+use super::{GroupEvidence, GroupObservation, LagSample, Pace};
+use crate::admin::{GroupMember, GroupType, TopicPartition};
 
 /// Returns true if the group has read everything up to an open transaction.
-fn is_blocked(observation: &GroupObservation, partition: &TopicPartition) -> bool {
+pub(super) fn is_blocked(observation: &GroupObservation, partition: &TopicPartition) -> bool {
     let (log, committed) = (observation.log(partition), observation.committed(partition));
     let (Some(stable), Some(end), Some(committed)) = (log.stable_end, log.end, committed) else {
         return false;
@@ -17,7 +16,7 @@ fn is_blocked(observation: &GroupObservation, partition: &TopicPartition) -> boo
 }
 
 /// Finds partitions in which the group waits for an open transaction.
-pub fn blocked(case: &GroupEvidence) -> Option<Finding> {
+pub(super) fn blocked(case: &GroupEvidence) -> Option<GroupFinding> {
     let partitions: Vec<&TopicPartition> = case
         .second
         .positions
@@ -59,38 +58,48 @@ fn had_unread_records(case: &GroupEvidence, partition: &TopicPartition) -> bool 
 }
 
 /// Finds assigned partitions with unread records whose committed offset stays the same.
-pub fn stuck_members(case: &GroupEvidence) -> Option<Finding> {
+pub(super) fn stuck_members(case: &GroupEvidence) -> Option<GroupFinding> {
     // In a rebalance of a classic group, healthy members stop as well.
     let is_paused =
         |seen: &GroupObservation| seen.group.group_type == GroupType::Classic && !seen.is_settled();
     if case.seconds() == 0 || case.observations().any(is_paused) {
         return None;
     }
-    let mut evidence = Vec::new();
-    for (partition, member) in case.second.owners() {
+    let (mut evidence, mut stalled) = (Vec::new(), Vec::new());
+    for (partition, owners) in case.second.assigned() {
         let is_explained = is_blocked(&case.second, partition)
-            || case.only_markers.contains(partition)
+            || case.has_only_markers(partition)
             || case.second.log(partition).end.is_none();
         if is_explained || case.has_moved(partition) || !had_unread_records(case, partition) {
             continue;
         }
+        let member = names(&owners);
+        let unread = case.second.times.partitions.get(partition).and_then(|times| times.unread);
+        let age = unread.map(|unread| format!(", the oldest {} old", unread.describe(case.second.at_ms)));
+        stalled.extend(owners);
         evidence.push(match (case.second.committed(partition), case.second.lag(partition)) {
             (Some(offset), Some(lag)) => {
-                format!("{partition}: stays at {offset}, lag {lag}, read by {member}")
+                let records = counted(lag, "unread record");
+                format!(
+                    "{partition}: stays at {offset} with {records}{}; read by {member}",
+                    age.unwrap_or_default()
+                )
             }
             _ => format!("{partition}: new records, but no committed offset, read by {member}"),
         });
     }
     problem(
         "stuck",
-        format!("{}: no progress in {} s", counted(evidence.len(), "partition"), case.seconds()),
+        format!("{}: no progress for at least {} s", counted(evidence.len(), "partition"), case.seconds()),
         evidence,
         "the member does not commit: it is stuck, fails on the same record again and again, or commits rarely",
     )
+    .map(|finding| finding.blaming(stalled))
 }
 
-/// Describes the partitions that the group reads at this pace while their lag grows.
-fn growing(case: &GroupEvidence, pace: Pace) -> Vec<String> {
+/// Describes the partitions that the group reads at this pace while their lag grows. Also returns their owners.
+fn growing(case: &GroupEvidence, pace: Pace) -> (Vec<String>, Vec<&GroupMember>) {
+    let (assigned, mut slow) = (case.second.assigned(), Vec::new());
     let seconds = Some(case.seconds()).filter(|seconds| *seconds > 0);
     let describe = |partition: &TopicPartition| {
         let samples: Vec<LagSample> = case.observations().filter_map(|seen| seen.sample(partition)).collect();
@@ -102,32 +111,38 @@ fn growing(case: &GroupEvidence, pace: Pace) -> Vec<String> {
             return None;
         }
         let (read, written) = (read / seconds?, written / seconds?);
+        let owners = assigned.get(partition);
+        slow.extend(owners.into_iter().flatten().copied());
         Some(format!(
-            "{partition}: reads {read}/s, producers write {written}/s, lag {} -> {}",
-            before.lag, after.lag
+            "{partition}: reads {read}/s, producers write {written}/s, lag {} -> {}{}",
+            before.lag,
+            after.lag,
+            owners.map(|owners| format!("; read by {}", names(owners))).unwrap_or_default()
         ))
     };
-    case.second.positions.keys().filter_map(describe).collect()
+    let evidence = case.second.positions.keys().filter_map(describe).collect();
+    (evidence, slow)
 }
 
 /// Finds partitions that the group reads more slowly than producers write.
-pub fn slow_partitions(case: &GroupEvidence) -> Option<Finding> {
-    let evidence = growing(case, Pace::FallsBehind);
+pub(super) fn slow_partitions(case: &GroupEvidence) -> Option<GroupFinding> {
+    let (evidence, slow) = growing(case, Pace::FallsBehind);
     problem(
         "slow",
         format!("{}: growing lag", counted(evidence.len(), "partition")),
         evidence,
         "add members, up to the number of partitions, or process each record faster",
     )
+    .map(|finding| finding.blaming(slow))
 }
 
 /// Finds partitions with a backlog whose growth the times of the commits may explain.
-pub fn behind(case: &GroupEvidence) -> Option<Finding> {
-    let evidence = growing(case, Pace::Behind);
+pub(super) fn behind(case: &GroupEvidence) -> Option<GroupFinding> {
+    let (evidence, _) = growing(case, Pace::Behind);
     note(
         "behind",
         format!("{}: a backlog that may be growing", counted(evidence.len(), "partition")),
         evidence,
-        "the lag also varies between two commits; measure for longer with --between 30s",
+        "the lag also varies between two commits; watch it for longer, as `kr group explain --between 30s` does",
     )
 }

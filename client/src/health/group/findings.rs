@@ -19,113 +19,156 @@
 //! | never-committed | a partition has records, but no committed offset |
 //! | idle-members | there are more members than partitions |
 
-use std::collections::{BTreeMap, BTreeSet};
+use kr_text::count::counted;
+use serde::{Deserialize, Serialize};
 
-use kr_client::admin::{GroupMember, TopicPartition};
-use kr_client::health::{StuckRebalance, is_rebalancing};
-
-use super::observation::{GroupEvidence, GroupObservation};
+use super::GroupEvidence;
 use super::progress::{behind, blocked, slow_partitions, stuck_members};
-use crate::commands::prelude::*;
+use super::rebalance::{members_changed, rebalancing, reconciling};
+use crate::admin::GroupMember;
 
 /// Maximum number of partitions in the evidence of a finding.
 const EVIDENCE_MAX: usize = 10;
 
-/// Severity of a finding.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, JsonSchema)]
-#[serde(rename_all = "lowercase")]
-pub enum Severity {
-    /// The group is not consuming as it should.
-    Problem,
-    /// Worth knowing.
-    Note,
+/// Findings for which a single observation is too little, because healthy groups show the same for a moment.
+const NEED_COMPARISON: [&str; 4] = ["no-members", "not-ready", "reconciling", "blocked"];
+
+kr_text::named_enum! {
+    /// State of a group according to its most important problem. Recordings of the screen store the position of the
+    /// value, so new ones belong at the end.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+    pub enum GroupVerdict {
+        /// It has unread records, but no members and no commits.
+        Dead = "dead",
+        /// It is rebalancing, or has just rebalanced.
+        Rebalancing = "rebalancing",
+        /// It waits for an open transaction.
+        Blocked = "blocked",
+        /// It makes no progress in a partition.
+        Stuck = "stuck",
+        /// It reads more slowly than producers write.
+        Slow = "slow",
+        /// No problem was found, but partitions may be hidden or could not be read.
+        Unknown = "unknown",
+        /// It has no members, and no known unread records.
+        Empty = "empty",
+        /// It has no lag.
+        CaughtUp = "caught up",
+        /// It has lag, and no problem was found.
+        Working = "working",
+        /// It has not been observed long enough.
+        Measuring = "measuring",
+    }
+
+    /// Returns the name in output.
+    pub fn name;
 }
 
-/// Something found.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
-pub struct Finding {
+/// Problem of a group, or a fact that is worth knowing.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct GroupFinding {
     /// Stable identifier of the finding.
     pub id: &'static str,
-    pub severity: Severity,
+    /// True if the group is not consuming as it should.
+    pub is_problem: bool,
     /// Title.
     pub what: String,
     /// Supporting values.
     pub evidence: Vec<String>,
     /// Suggested fix.
-    pub advice: Option<&'static str>,
+    pub advice: &'static str,
+    /// Ids of the members that cause it.
+    pub members: Vec<String>,
 }
 
-/// Derives all findings, problems first.
-pub fn findings(case: &GroupEvidence) -> Vec<Finding> {
-    let mut found: Vec<Finding> = [
-        no_members(case),
-        not_ready(case),
-        rebalancing(case),
-        members_changed(case),
-        reconciling(case),
-        no_leader(case),
-        unreadable(case),
-        hidden_topics(case),
-        out_of_range(case),
-        unassigned(case),
-        blocked(case),
-        stuck_members(case),
-        slow_partitions(case),
-        behind(case),
-        never_committed(case),
-        idle_members(case),
-    ]
-    .into_iter()
-    .flatten()
-    .collect();
-    found.sort_by_key(|finding| finding.severity);
-    found
+impl GroupFinding {
+    /// Sets the members that cause the finding.
+    pub(super) fn blaming<'a>(self, members: impl IntoIterator<Item = &'a GroupMember>) -> Self {
+        let mut members: Vec<String> = members.into_iter().map(|member| member.id.clone()).collect();
+        members.sort_unstable();
+        members.dedup();
+        Self { members, ..self }
+    }
 }
 
-/// Returns a single word for the state of the group, according to its most important problem.
-pub fn verdict(case: &GroupEvidence, findings: &[Finding]) -> &'static str {
-    let has = |id: &str| findings.iter().any(|f| f.id == id && f.severity == Severity::Problem);
-    match () {
-        () if has("no-members") => "dead",
-        () if has("rebalancing") || has("members-changed") || has("reconciling") => "rebalancing",
-        () if has("blocked") => "blocked",
-        () if has("stuck") || has("no-leader") || has("out-of-range") || has("unassigned") => "stuck",
-        () if has("not-ready") => "stuck",
-        () if has("slow") => "slow",
-        () if !case.unreadable.is_empty() || case.hidden.is_some() => "unknown",
-        () if case.second.group.members.is_empty() && !commits(case) => "empty",
-        () if case.second.total().exact() == Some(0) => "caught up",
-        () => "working",
+impl GroupEvidence {
+    /// Derives all findings, problems first.
+    pub fn findings(&self) -> Vec<GroupFinding> {
+        let rules: [fn(&Self) -> Option<GroupFinding>; 16] = [
+            no_members,
+            not_ready,
+            rebalancing,
+            members_changed,
+            reconciling,
+            no_leader,
+            unreadable,
+            hidden_topics,
+            out_of_range,
+            unassigned,
+            blocked,
+            stuck_members,
+            slow_partitions,
+            behind,
+            never_committed,
+            idle_members,
+        ];
+        let mut found: Vec<GroupFinding> = rules.into_iter().filter_map(|rule| rule(self)).collect();
+        found.retain(|finding| !(self.is_provisional && NEED_COMPARISON.contains(&finding.id)));
+        found.sort_by_key(|finding| !finding.is_problem);
+        found
+    }
+
+    /// Returns the verdict that follows from the findings.
+    pub fn verdict(&self, findings: &[GroupFinding]) -> GroupVerdict {
+        let has =
+            |ids: &[&str]| findings.iter().any(|finding| finding.is_problem && ids.contains(&finding.id));
+        let is_caught_up = self.second.total().exact() == Some(0);
+        match () {
+            () if has(&["no-members"]) => GroupVerdict::Dead,
+            () if has(&["rebalancing", "members-changed", "reconciling"]) => GroupVerdict::Rebalancing,
+            () if has(&["blocked"]) => GroupVerdict::Blocked,
+            () if has(&["stuck", "no-leader", "out-of-range", "unassigned", "not-ready"]) => {
+                GroupVerdict::Stuck
+            }
+            () if has(&["slow"]) => GroupVerdict::Slow,
+            () if self.is_provisional && !is_caught_up => GroupVerdict::Measuring,
+            () if !self.unreadable.is_empty() || self.hidden.is_some() => GroupVerdict::Unknown,
+            () if self.second.group.members.is_empty() && !commits(self) => GroupVerdict::Empty,
+            () if is_caught_up => GroupVerdict::CaughtUp,
+            () => GroupVerdict::Working,
+        }
     }
 }
 
 /// Returns a problem, or `None` without evidence for it. Long evidence is shortened.
-pub fn problem(
+pub(super) fn problem(
     id: &'static str,
     what: impl Into<String>,
     evidence: Vec<String>,
     advice: &'static str,
-) -> Option<Finding> {
-    (!evidence.is_empty()).then(|| Finding {
+) -> Option<GroupFinding> {
+    (!evidence.is_empty()).then(|| GroupFinding {
         id,
-        severity: Severity::Problem,
+        is_problem: true,
         what: what.into(),
         evidence: truncate_evidence(evidence),
-        advice: Some(advice),
+        advice,
+        members: Vec::new(),
     })
 }
 
 /// Like [`problem`], for a finding that is only worth knowing.
-pub fn note(
+pub(super) fn note(
     id: &'static str,
     what: impl Into<String>,
     evidence: Vec<String>,
     advice: &'static str,
-) -> Option<Finding> {
-    Some(Finding { severity: Severity::Note, ..problem(id, what, evidence, advice)? })
+) -> Option<GroupFinding> {
+    Some(GroupFinding { is_problem: false, ..problem(id, what, evidence, advice)? })
 }
 
-fn truncate_evidence(mut evidence: Vec<String>) -> Vec<String> {
+/// Shortens a list, and counts the rest in its last entry.
+pub(super) fn truncate_evidence(mut evidence: Vec<String>) -> Vec<String> {
     let more = evidence.len().saturating_sub(EVIDENCE_MAX);
     evidence.truncate(EVIDENCE_MAX);
     if more > 0 {
@@ -134,12 +177,17 @@ fn truncate_evidence(mut evidence: Vec<String>) -> Vec<String> {
     evidence
 }
 
+/// Joins the names of members.
+pub(super) fn names(members: &[&GroupMember]) -> String {
+    truncate_evidence(members.iter().map(|member| member.describe()).collect()).join(", ")
+}
+
 /// Returns true if a committed offset changed between the observations.
 fn commits(case: &GroupEvidence) -> bool {
     case.second.positions.keys().any(|partition| case.has_moved(partition))
 }
 
-fn no_members(case: &GroupEvidence) -> Option<Finding> {
+fn no_members(case: &GroupEvidence) -> Option<GroupFinding> {
     let observation = &case.second;
     if !observation.group.members.is_empty() {
         return None;
@@ -151,8 +199,7 @@ fn no_members(case: &GroupEvidence) -> Option<Finding> {
         let advice = "its consumers assign partitions themselves, or its offsets were reset";
         return note("no-members", "no members, but its committed offsets change", evidence, advice);
     }
-    let has_records =
-        |partition| observation.lag(partition) > Some(0) && !case.only_markers.contains(partition);
+    let has_records = |partition| observation.lag(partition) > Some(0) && !case.has_only_markers(partition);
     lag.at_least()?;
     match (observation.positions.keys().any(has_records), lag.exact().is_some() && case.hidden.is_none()) {
         (false, true) => note("no-members", "no members", evidence, "no unread records: nothing to do"),
@@ -163,7 +210,7 @@ fn no_members(case: &GroupEvidence) -> Option<Finding> {
     }
 }
 
-fn not_ready(case: &GroupEvidence) -> Option<Finding> {
+fn not_ready(case: &GroupEvidence) -> Option<GroupFinding> {
     let is_waiting = case.observations().all(|observation| observation.group.state == "NotReady");
     problem(
         "not-ready",
@@ -173,88 +220,7 @@ fn not_ready(case: &GroupEvidence) -> Option<Finding> {
     )
 }
 
-fn rebalancing(case: &GroupEvidence) -> Option<Finding> {
-    let (first, second) = (&case.first.group, &case.second.group);
-    let mut evidence = Vec::new();
-    let seconds = (case.second.at_ms - case.first.at_ms) / 1000;
-    if let Some(stuck) = StuckRebalance::between(first, second) {
-        evidence.push(format!("state {} for at least {seconds} s: {}", stuck.state, stuck.describe()));
-    } else if is_rebalancing(&second.state) {
-        evidence.push(format!("state {} at first, {} after {seconds} s", first.state, second.state));
-    }
-    if let (Some(before), Some(after)) = (first.epoch, second.epoch)
-        && before != after
-    {
-        evidence.push(format!("group epoch {before} at first, {after} after {seconds} s"));
-    }
-    problem(
-        "rebalancing",
-        if is_rebalancing(&second.state) { "rebalance in progress" } else { "the group has just rebalanced" },
-        evidence,
-        "look for members that restart or exceed max.poll.interval.ms; static membership reduces rebalances",
-    )
-}
-
-fn members_changed(case: &GroupEvidence) -> Option<Finding> {
-    let (first, second) = (case.first.member_ids(), case.second.member_ids());
-    let mut evidence: Vec<String> = first.difference(&second).map(|id| format!("left: {id}")).collect();
-    evidence.extend(second.difference(&first).map(|id| format!("joined: {id}")));
-    problem(
-        "members-changed",
-        "members joined or left",
-        evidence,
-        "if this repeats, check the logs of these clients for restarts, lost sessions or slow polls",
-    )
-}
-
-fn reconciling(case: &GroupEvidence) -> Option<Finding> {
-    let behind = |observation: &GroupObservation| -> BTreeMap<String, i32> {
-        let Some(epoch) = observation.group.epoch else { return BTreeMap::new() };
-        let late =
-            observation.group.members.iter().filter(|member| member.epoch.is_some_and(|own| own < epoch));
-        late.map(|member| (member.id.clone(), member.epoch.unwrap_or_default())).collect()
-    };
-    // Members of a share group do not have to give up partitions.
-    let (first, second) = (behind(&case.first), behind(&case.second));
-    let epoch = case.second.group.epoch?;
-    let late = second.iter().filter(|(id, own)| first.get(*id) == Some(own));
-    let mut evidence: Vec<String> =
-        late.map(|(id, own)| format!("member {id} is at epoch {own}, the group is at {epoch}")).collect();
-    if evidence.is_empty() {
-        return None;
-    }
-    evidence.extend(case.second.group.members.iter().flat_map(|member| waits_for(member, &case.second)));
-    problem(
-        "reconciling",
-        "members have not adopted their new assignment",
-        evidence,
-        "a member that does not poll keeps its partitions until the rebalance timeout",
-    )
-}
-
-/// Returns the partitions in a member's target assignment that it has not received yet, with the client that still
-/// reads them.
-fn waits_for(member: &GroupMember, observation: &GroupObservation) -> Vec<String> {
-    let (Some(target), Some(assignment)) = (&member.target, &member.assignment) else { return Vec::new() };
-    let assigned: BTreeSet<&TopicPartition> = assignment.iter().collect();
-    let owners = observation.owners();
-    let mut missing: BTreeMap<Option<&str>, Vec<&TopicPartition>> = BTreeMap::new();
-    for partition in target.iter().filter(|partition| !assigned.contains(partition)) {
-        missing.entry(owners.get(partition).copied()).or_default().push(partition);
-    }
-    let line = |(owner, partitions): (Option<&str>, Vec<&TopicPartition>)| {
-        let partitions =
-            truncate_evidence(partitions.into_iter().map(TopicPartition::to_string).collect()).join(", ");
-        match owner {
-            Some(owner) => format!("member {} waits for {partitions}, which {owner} still reads", member.id),
-            // Coordinators do not report which member still has to give up a partition.
-            None => format!("member {} waits for {partitions}, which a member has yet to give up", member.id),
-        }
-    };
-    missing.into_iter().map(line).collect()
-}
-
-fn no_leader(case: &GroupEvidence) -> Option<Finding> {
+fn no_leader(case: &GroupEvidence) -> Option<GroupFinding> {
     let observation = &case.second;
     let lost = observation.positions.iter().filter(|(_, position)| position.log.end.is_none());
     let lost = lost.filter(|(partition, _)| !case.unreadable.contains_key(partition));
@@ -268,7 +234,7 @@ fn no_leader(case: &GroupEvidence) -> Option<Finding> {
     )
 }
 
-fn unreadable(case: &GroupEvidence) -> Option<Finding> {
+fn unreadable(case: &GroupEvidence) -> Option<GroupFinding> {
     note(
         "unreadable",
         format!("the lag in {} is unknown", counted(case.unreadable.len(), "partition")),
@@ -277,7 +243,7 @@ fn unreadable(case: &GroupEvidence) -> Option<Finding> {
     )
 }
 
-fn hidden_topics(case: &GroupEvidence) -> Option<Finding> {
+fn hidden_topics(case: &GroupEvidence) -> Option<GroupFinding> {
     note(
         "hidden-topics",
         "the group may read topics that this user cannot see",
@@ -286,7 +252,7 @@ fn hidden_topics(case: &GroupEvidence) -> Option<Finding> {
     )
 }
 
-fn out_of_range(case: &GroupEvidence) -> Option<Finding> {
+fn out_of_range(case: &GroupEvidence) -> Option<GroupFinding> {
     let observation = &case.second;
     let mut evidence = Vec::new();
     for partition in observation.positions.keys() {
@@ -314,7 +280,7 @@ fn offsets_are(number: usize) -> String {
     if number == 1 { "1 committed offset is".to_owned() } else { format!("{number} committed offsets are") }
 }
 
-fn unassigned(case: &GroupEvidence) -> Option<Finding> {
+fn unassigned(case: &GroupEvidence) -> Option<GroupFinding> {
     let observation = &case.second;
     if observation.group.members.is_empty() || !observation.is_settled() || !case.first.is_settled() {
         return None;
@@ -323,7 +289,7 @@ fn unassigned(case: &GroupEvidence) -> Option<Finding> {
     if observation.group.members.iter().any(|member| member.assignment.is_none()) {
         return None;
     }
-    let owners = observation.owners();
+    let owners = observation.assigned();
     let all = case.subscribed.values().flatten();
     let evidence: Vec<String> = all
         .filter(|partition| !owners.contains_key(partition))
@@ -337,13 +303,14 @@ fn unassigned(case: &GroupEvidence) -> Option<Finding> {
     )
 }
 
-fn never_committed(case: &GroupEvidence) -> Option<Finding> {
+fn never_committed(case: &GroupEvidence) -> Option<GroupFinding> {
     let observation = &case.second;
-    let owners = observation.owners();
+    let owners = observation.assigned();
     let silent = observation.positions.iter().filter(|(_, position)| position.committed.is_none());
     let with_records = silent.filter_map(|(partition, position)| {
         let records = position.log.end? - position.log.start?;
-        let member = owners.get(partition).map(|member| format!(", read by {member}")).unwrap_or_default();
+        let member =
+            owners.get(partition).map(|owners| format!(", read by {}", names(owners))).unwrap_or_default();
         (records > 0)
             .then(|| format!("{partition}: no committed offset, {}{member}", counted(records, "record")))
     });
@@ -356,12 +323,11 @@ fn never_committed(case: &GroupEvidence) -> Option<Finding> {
     )
 }
 
-fn idle_members(case: &GroupEvidence) -> Option<Finding> {
+fn idle_members(case: &GroupEvidence) -> Option<GroupFinding> {
     let observation = &case.second;
     let members = observation.group.members.iter();
     let idle = members.filter(|member| member.assignment.as_ref().is_some_and(Vec::is_empty));
-    let evidence: Vec<String> =
-        idle.map(|member| format!("{} at {} ({})", member.client_id, member.host, member.id)).collect();
+    let evidence: Vec<String> = idle.map(|member| format!("{} ({})", member.describe(), member.id)).collect();
     if !observation.is_settled() {
         return None;
     }

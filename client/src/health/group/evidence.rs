@@ -2,11 +2,15 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use kr_client::admin::{
-    ActiveProducer, GroupDescription, LogRange, Position, Positions, TopicPartition, TotalLag,
-};
-use kr_client::health::LagSample;
 use kr_wire::ids::Offset;
+
+use super::{GroupTimes, LagSample, NextRecord, is_rebalancing};
+use crate::admin::{
+    ActiveProducer, GroupDescription, GroupMember, LogRange, Position, Positions, TopicPartition, TotalLag,
+};
+
+/// Highest lag that is checked for consisting only of transaction markers.
+pub(super) const MARKERS_MAX: i64 = 100;
 
 /// Observation of a group.
 #[derive(Clone, Debug)]
@@ -17,9 +21,17 @@ pub struct GroupObservation {
     pub group: GroupDescription,
     /// Committed offsets and log bounds of all consumed partitions.
     pub positions: Positions,
+    /// Start times of the state, the assignments and the lag.
+    pub times: GroupTimes,
 }
 
 impl GroupObservation {
+    /// Creates an observation that continues the times of the previous one.
+    pub fn new(at_ms: i64, group: GroupDescription, positions: Positions, previous: Option<&Self>) -> Self {
+        let seen = Self { at_ms, group, positions, times: GroupTimes::default() };
+        Self { times: GroupTimes::of(&seen, previous), ..seen }
+    }
+
     /// Returns the lag in a partition.
     pub fn lag(&self, partition: &TopicPartition) -> Option<i64> {
         self.positions.get(partition).and_then(Position::lag)
@@ -45,13 +57,15 @@ impl GroupObservation {
         Some(LagSample { at_ms: self.at_ms, lag: self.lag(partition)?, end: self.log(partition).end?.0 })
     }
 
-    /// Returns the client id of the member that reads each assigned partition.
-    pub fn owners(&self) -> BTreeMap<&TopicPartition, &str> {
-        let members = self.group.members.iter();
-        let partitions = members.flat_map(|member| {
-            member.assignment.iter().flatten().map(move |partition| (partition, member.client_id.as_str()))
-        });
-        partitions.collect()
+    /// Returns the members that read each assigned partition. Only a share group has more than one.
+    pub fn assigned(&self) -> BTreeMap<&TopicPartition, Vec<&GroupMember>> {
+        let mut assigned: BTreeMap<_, Vec<_>> = BTreeMap::new();
+        for member in &self.group.members {
+            for partition in member.assignment.iter().flatten() {
+                assigned.entry(partition).or_default().push(member);
+            }
+        }
+        assigned
     }
 
     /// Returns the ids of the members.
@@ -84,12 +98,12 @@ pub struct GroupEvidence {
     pub subscribed: BTreeMap<String, Vec<TopicPartition>>,
     /// Producers with open transactions, by partition.
     pub open: BTreeMap<TopicPartition, Vec<ActiveProducer>>,
-    /// Partitions whose lag consists only of transaction markers and aborted records.
-    pub only_markers: BTreeSet<TopicPartition>,
     /// Partitions whose end is unknown although they may be healthy, with the reason.
     pub unreadable: BTreeMap<TopicPartition, String>,
     /// Reason why topics of the group may be hidden from this user.
     pub hidden: Option<String>,
+    /// True if the group has not been observed long enough for the findings that need a comparison.
+    pub is_provisional: bool,
 }
 
 impl GroupEvidence {
@@ -101,9 +115,9 @@ impl GroupEvidence {
             second,
             subscribed: BTreeMap::new(),
             open: BTreeMap::new(),
-            only_markers: BTreeSet::new(),
             unreadable: BTreeMap::new(),
             hidden: None,
+            is_provisional: false,
         }
     }
 
@@ -122,6 +136,15 @@ impl GroupEvidence {
         ((self.second.at_ms - self.oldest().at_ms) / 1000).max(0)
     }
 
+    /// Returns true if the lag of a partition consisted only of transaction markers in the first observation.
+    pub(super) fn has_only_markers(&self, partition: &TopicPartition) -> bool {
+        match self.second.times.partitions.get(partition).and_then(|times| times.next.as_ref()) {
+            Some(NextRecord::Missing) => true,
+            Some(NextRecord::Found(record)) => Some(record.offset) >= self.first.log(partition).end,
+            Some(NextRecord::Denied { .. }) | None => false,
+        }
+    }
+
     /// Returns true if the committed offset of a partition changed.
     pub fn has_moved(&self, partition: &TopicPartition) -> bool {
         self.observations()
@@ -130,18 +153,21 @@ impl GroupEvidence {
 }
 
 /// Returns true if the lag of a partition grew, or if a member received its first records but committed nothing. The
-/// next commit may be due in a moment: only a third observation shows whether the group is slow or stuck.
+/// next commit may be due in a moment: only a third observation shows whether the group is slow or stuck. The same holds
+/// for the next step of a rebalance.
 pub fn needs_third_observation(first: &GroupObservation, second: &GroupObservation) -> bool {
-    let owners = second.owners();
-    second.positions.keys().any(|partition| {
-        let is_read =
-            owners.contains_key(partition) || first.committed(partition) != second.committed(partition);
-        let has_grown = match (first.lag(partition), second.lag(partition)) {
-            (Some(before), Some(after)) => after > before,
-            _ => {
-                second.committed(partition).is_none() && first.log(partition).end < second.log(partition).end
-            }
-        };
-        is_read && has_grown
-    })
+    let owners = second.assigned();
+    is_rebalancing(&second.group.state)
+        || second.positions.keys().any(|partition| {
+            let is_read =
+                owners.contains_key(partition) || first.committed(partition) != second.committed(partition);
+            let has_grown = match (first.lag(partition), second.lag(partition)) {
+                (Some(before), Some(after)) => after > before,
+                _ => {
+                    second.committed(partition).is_none()
+                        && first.log(partition).end < second.log(partition).end
+                }
+            };
+            is_read && has_grown
+        })
 }

@@ -1,4 +1,21 @@
-//! Health of consumer groups: rebalances that make no progress, and lag that commits cannot explain.
+//! Health of groups of all types. `kr group explain` and the screen take the same steps:
+//!
+//! 1. [`observe`] requests members and positions, which become a [`GroupObservation`].
+//! 2. [`times`] derives from the previous observation since when each of its facts holds.
+//! 3. Two or three observations form the [`GroupEvidence`]. The screen selects them with a [`GroupHistory`].
+//! 4. [`findings`], [`rebalance`] and [`progress`] judge the evidence.
+//!
+//! This file has the two rules that other commands use alone: stuck rebalances, and lag that commits cannot explain.
+
+mod evidence;
+mod findings;
+mod history;
+mod observe;
+mod progress;
+mod rebalance;
+#[cfg(test)]
+mod scenarios;
+mod times;
 
 use std::time::Duration;
 
@@ -6,6 +23,12 @@ use kr_text::shell::operand;
 use serde::{Deserialize, Serialize};
 
 use crate::admin::{GroupDescription, GroupMember};
+
+pub use evidence::{GroupEvidence, GroupObservation, needs_third_observation};
+pub use findings::{GroupFinding, GroupVerdict};
+pub use history::GroupHistory;
+pub use observe::{GroupPositions, RecordLookup};
+pub use times::{GroupTimes, NextRecord, PartitionOwner, PartitionTimes, Since};
 
 /// Default of `auto.commit.interval.ms`. The lag of a healthy group varies by the records written in this time.
 const COMMIT_INTERVAL_MS: i64 = 5_000;
@@ -21,6 +44,18 @@ pub fn is_rebalancing(state: &str) -> bool {
     matches!(state, "PreparingRebalance" | "CompletingRebalance" | "Assigning" | "Reconciling")
 }
 
+impl GroupMember {
+    /// Returns the name by which an operator finds the member: `billing-1 at /10.0.0.1`.
+    pub fn describe(&self) -> String {
+        format!("{} at {}", self.instance_id.as_deref().unwrap_or(&self.client_id), self.host)
+    }
+
+    /// Returns true if the member has not reached the epoch of its group.
+    fn is_behind(&self, group: &GroupDescription) -> bool {
+        self.epoch.is_some() && self.epoch < group.epoch
+    }
+}
+
 /// Rebalance that makes no progress. Recordings of the screen store it, so its fields must not change.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct StuckRebalance {
@@ -28,7 +63,8 @@ pub struct StuckRebalance {
     pub group: String,
     /// State of the group.
     pub state: String,
-    /// Members that have not adopted their new assignment. Empty for classic groups, which do not report them.
+    /// Members that have not adopted their new assignment. Classic groups do not report them: there, these are
+    /// the suspects, if any.
     pub waits_for: Vec<String>,
 }
 
@@ -47,11 +83,8 @@ impl StuckRebalance {
         {
             return None;
         }
-        let is_late = |member: &&GroupMember| member.epoch.is_some() && member.epoch < now.epoch;
-        let name = |member: &GroupMember| {
-            format!("{} at {}", member.instance_id.as_deref().unwrap_or(&member.client_id), member.host)
-        };
-        let waits_for = now.members.iter().filter(is_late).map(name).collect();
+        let late = now.members.iter().filter(|member| member.is_behind(now));
+        let waits_for = late.map(GroupMember::describe).collect();
         Some(Self { group: now.id.clone(), state: now.state.clone(), waits_for })
     }
 
@@ -59,9 +92,10 @@ impl StuckRebalance {
     pub fn describe(&self) -> String {
         let named = self.waits_for[..self.waits_for.len().min(NAMED_MAX)].join(", ");
         match (self.state.as_str(), self.waits_for.len()) {
-            ("PreparingRebalance", _) => {
+            ("PreparingRebalance", 0) => {
                 "it waits for members to rejoin; Kafka does not report which ones".to_owned()
             }
+            ("PreparingRebalance", _) => format!("it waits for members to rejoin, probably for {named}"),
             ("CompletingRebalance", _) => "it waits for the assignment from the group's leader".to_owned(),
             (_, 0) => "it waits for a heartbeat of a member".to_owned(),
             (_, count) if count > NAMED_MAX => format!("it waits for {named} and {} more", count - NAMED_MAX),
