@@ -46,7 +46,8 @@ async fn certificate_must_be_valid_for_the_advertised_name_and_not_for_the_targe
             let options = options_for(&format!("kafka.invalid:{}", broker.address.port()), &properties);
             let found = probe(&options.bootstrap[0], &options).await;
             let failure = found.failure().map(|(_, error)| innermost_message(error));
-            let wrong = "TLS: the broker's certificate is valid for 127.0.0.1, not for \"kafka.invalid\"";
+            let wrong =
+                "TLS: the broker's certificate is valid for 127.0.0.1, broker, not for \"kafka.invalid\"";
             assert_eq!(failure.as_deref(), (!is_accepted).then_some(wrong), "{route:?}");
         }
     }
