@@ -8,11 +8,17 @@ use kafka_protocol::messages::{CreateAclsRequest, DeleteAclsRequest, DescribeAcl
 use kr_security::acl::{Acl, AclOperation, PatternType, Permission, ResourceType};
 use kr_wire::message::StrBytes;
 
-use super::{check_code, fail_if_temporary, missing_in_response, wire_text};
+use super::{
+    ConfigDetail, ConfigTarget, LEARNING_AUTHORIZER, check_code, fail_if_temporary, missing_in_response,
+    wire_text,
+};
 use crate::Client;
 use crate::error::Error;
 use crate::routing::Route;
 use crate::undo::AclEntry;
+
+/// Broker config that names the authorizer.
+const AUTHORIZER_CLASS: &str = "authorizer.class.name";
 
 /// Number for "any" in filters, the same for all four enumerations.
 const ANY: i8 = 1;
@@ -124,6 +130,21 @@ impl Client {
         acls.sort();
         acls.dedup();
         Ok(acls)
+    }
+
+    /// Returns the reason why a cluster that stores ACLs does not enforce them. Only `kr dev` does that: without an
+    /// authorizer, Apache Kafka refuses all requests about ACLs.
+    pub async fn why_acls_are_not_enforced(&self) -> Option<&'static str> {
+        let broker = self.view().brokers().next()?.id;
+        let detail = ConfigDetail { keys: Some(&[AUTHORIZER_CLASS]), ..ConfigDetail::default() };
+        let (_, configs) =
+            self.describe_all_configs(&[ConfigTarget::Broker(broker)], detail).await.ok()?.pop()?;
+        let class = configs.ok()?.into_iter().find(|config| config.name == AUTHORIZER_CLASS)?;
+        match class.value.as_deref()?.trim() {
+            "" => Some("it has no authorizer; start it with `kr dev up --secure scram`"),
+            LEARNING_AUTHORIZER => Some("it learns ACLs; start it again without --learn-acls"),
+            _ => None,
+        }
     }
 
     /// Creates ACLs. An ACL that already exists counts as created.

@@ -80,7 +80,9 @@ pub use replica_log::{ReplicaLogPart, ReplicaLogRequest};
 pub use tokens::{DelegationToken, Principal};
 pub use topic_partitions::EligibleReplicas;
 pub use topics::{CreatedTopic, NewPartitions, NewTopic, TopicResult};
-pub use transactions::{ListedTransactions, TransactionDescription, TransactionFilter, TransactionListing};
+pub use transactions::{
+    ListedTransactions, TransactionDescription, TransactionFilter, TransactionListing, is_open_transaction,
+};
 pub use users::{CredentialChange, ScramCredential, ScramMechanism, UserResults};
 pub(crate) use visibility::Visibility;
 pub use visibility::{Hidden, Listing};

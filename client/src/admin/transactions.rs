@@ -1,6 +1,6 @@
 //! Transactions: list, describe and abort (KIP-664; Kafka 3.0 and newer).
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use kafka_protocol::messages::write_txn_markers_request::{WritableTxnMarker, WritableTxnMarkerTopic};
 use kafka_protocol::messages::{
@@ -9,6 +9,7 @@ use kafka_protocol::messages::{
 };
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::{NodeId, PartitionId};
+use kr_wire::messages::describe_transactions_response::TransactionState;
 
 use super::groups::TopicPartition;
 use super::producers::ActiveProducer;
@@ -45,8 +46,13 @@ pub struct TransactionListing {
     pub coordinator: NodeId,
 }
 
+/// Returns true if a transaction in this state has begun and not ended.
+pub fn is_open_transaction(state: &str) -> bool {
+    !matches!(state, "Empty" | "CompleteCommit" | "CompleteAbort" | "Dead")
+}
+
 /// Description of a transactional id and its current transaction.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TransactionDescription {
     /// Id of the coordinator, if known.
     pub coordinator: Option<NodeId>,
@@ -147,19 +153,42 @@ impl Client {
         let state = state.ok_or_else(|| missing_in_response(what))?;
         let coordinator =
             self.view().brokers().find(|broker| broker.address == address).map(|broker| broker.id);
-        let partitions = state.topics.iter().flat_map(|topic| {
-            let partition = |index: &i32| TopicPartition::new(topic.topic.as_str(), PartitionId(*index));
-            topic.partitions.iter().map(partition).collect::<Vec<_>>()
+        Ok(description(&state, coordinator))
+    }
+
+    /// Describes listed transactional ids with one request per coordinator. Omits the ids that have expired or moved to
+    /// another coordinator since they were listed. Also returns the coordinators that did not answer.
+    pub async fn describe_listed_transactions(
+        &self,
+        listed: &[&TransactionListing],
+    ) -> (BTreeMap<String, TransactionDescription>, Vec<(NodeId, Error)>) {
+        let mut ids: BTreeMap<NodeId, Vec<TransactionalId>> = BTreeMap::new();
+        for listing in listed {
+            ids.entry(listing.coordinator).or_default().push(TransactionalId(wire_text(&listing.id)));
+        }
+        let asked = ids.into_iter().map(|(broker, ids)| {
+            let client = self.clone();
+            async move {
+                let what = format!("describe the transactions of broker {broker}");
+                let build = |_| DescribeTransactionsRequest::default().with_transactional_ids(ids.clone());
+                (broker, client.ask(Route::Broker(broker), &what, build).await)
+            }
         });
-        Ok(TransactionDescription {
-            coordinator,
-            state: state.transaction_state.as_str().to_owned(),
-            producer_id: state.producer_id.0,
-            producer_epoch: state.producer_epoch,
-            timeout_ms: state.transaction_timeout_ms,
-            started_ms: Some(state.transaction_start_time_ms).filter(|ms| *ms >= 0),
-            partitions: partitions.collect(),
-        })
+        let (mut described, mut failures) = (BTreeMap::new(), Vec::new());
+        for (broker, answer) in all_results(asked.collect()).await {
+            match answer {
+                Ok(answer) => {
+                    for state in
+                        answer.response.transaction_states.iter().filter(|state| state.error_code == 0)
+                    {
+                        let id = state.transactional_id.0.as_str().to_owned();
+                        described.insert(id, description(state, Some(broker)));
+                    }
+                }
+                Err(error) => failures.push((broker, error)),
+            }
+        }
+        (described, failures)
     }
 
     /// Aborts the open transaction of a transactional id and fences its producer, by initializing a new producer that
@@ -209,5 +238,20 @@ impl Client {
         )
         .await?;
         Ok(())
+    }
+}
+
+fn description(state: &TransactionState, coordinator: Option<NodeId>) -> TransactionDescription {
+    let partitions = state.topics.iter().flat_map(|topic| {
+        topic.partitions.iter().map(|index| TopicPartition::new(topic.topic.as_str(), PartitionId(*index)))
+    });
+    TransactionDescription {
+        coordinator,
+        state: state.transaction_state.as_str().to_owned(),
+        producer_id: state.producer_id.0,
+        producer_epoch: state.producer_epoch,
+        timeout_ms: state.transaction_timeout_ms,
+        started_ms: Some(state.transaction_start_time_ms).filter(|ms| *ms >= 0),
+        partitions: partitions.collect(),
     }
 }

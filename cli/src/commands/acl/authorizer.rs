@@ -1,6 +1,6 @@
 //! Broker configs that affect authorization in addition to the ACLs, as far as they are readable.
 
-use kr_client::admin::{ConfigEntry, ConfigTarget, LEARNING_AUTHORIZER, METADATA_VERSION, ResourceType};
+use kr_client::admin::{ConfigEntry, ConfigTarget, METADATA_VERSION, ResourceType};
 use kr_client::{Client, Route};
 
 use super::rules::principal;
@@ -15,18 +15,12 @@ pub async fn knows_subnets(client: &Client) -> Result<bool, kr_client::Error> {
     Ok(levels.is_some_and(|(_, highest)| highest >= SUBNETS_LEVEL))
 }
 
-/// Returns the reason why a cluster that stores ACLs does not enforce them. Only `kr dev` does that: without an
-/// authorizer, Apache Kafka refuses all requests about ACLs.
+/// Returns the reason why a cluster that stores ACLs does not enforce them.
 pub async fn why_not_enforced(client: &Client) -> Option<&'static str> {
-    let configs = broker_configs(client).await;
+    let reason = client.why_acls_are_not_enforced().await;
     // A user who may not read the configs is restricted by ACLs, so nothing is missing.
     client.take_hidden();
-    let class = configs?.into_iter().find(|config| config.name == "authorizer.class.name")?;
-    match class.value.as_deref()?.trim() {
-        "" => Some("it has no authorizer; start it with `kr dev up --secure scram`"),
-        LEARNING_AUTHORIZER => Some("it learns ACLs; start it again without --learn-acls"),
-        _ => None,
-    }
+    reason
 }
 
 /// Returns the configs of one broker, or `None` if they cannot be read.

@@ -1,7 +1,7 @@
 //! `kr txn terminate`: lets the coordinator abort the open transaction of a transactional id in all partitions. This
 //! also fences the producer, even if its process cannot be stopped.
 
-use kr_client::admin::{Listing, TransactionDescription};
+use kr_client::admin::{Listing, TransactionDescription, is_open_transaction};
 
 use crate::commands::prelude::*;
 
@@ -49,7 +49,7 @@ impl TerminateRow {
 
     /// Returns true if a transaction is open. Otherwise, only the producer is fenced.
     fn is_open(&self) -> bool {
-        !matches!(&*self.state, "Empty" | "CompleteCommit" | "CompleteAbort" | "Dead")
+        is_open_transaction(&self.state)
     }
 
     fn outcome(&self) -> &'static str {
