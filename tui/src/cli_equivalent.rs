@@ -100,7 +100,7 @@ fn filtered(command: &str, screen: Screen, scope: Option<&Scope>, filter: &str) 
         Some(Scope::Topic(name)) if screen == Screen::Partitions => with_operand(command, name, &options),
         _ => format!("{command}{options}"),
     };
-    if missing.is_empty() { list } else { format!("{list}  # not:{missing}") }
+    if missing.is_empty() { list } else { format!("{list}  # without the filter{missing}") }
 }
 
 /// Returns a command with a name and options. The name comes last if it looks like an option.

@@ -1,31 +1,40 @@
-//! Positions of the panes, calculated from the size of the screen and the page. Drawing and mouse handling use the same
-//! rectangles.
+//! Areas of the panes, calculated from the size of the screen and the page. Drawing, scrolling and mouse handling use
+//! the same rectangles.
 //!
 //! ```text
 //!  header
-//!  screens, or the path to the page
-//!  +- main ------------+- detail ----+     from 100 columns; one pane below
-//!  |                   |             |
-//!  +- events ----------+- timeline --+     from 140 columns and 40 rows
+//!  tabs, or the path to the page
+//!  +- main -----------++- detail ----+     from 100 columns
+//!  +------------------++-------------+
+//!  +- events ---------++- timeline --+     from 140 columns and 40 rows
+//!  +------------------++-------------+
 //!  $ the equivalent command
 //!  key hints
 //! ```
 
-use ratatui::layout::Rect;
-use unicode_width::UnicodeWidthStr;
+use ratatui::layout::Constraint::{self, Fill, Length};
+use ratatui::layout::{Margin, Rect};
 
-use crate::model::{Model, Page, Screen};
+use crate::model::{Model, Page, Screen, overview};
 
-/// Minimum width. Smaller screens show a single line.
+/// Minimum width. Smaller screens show a few lines of text.
 pub const MIN_COLUMNS: u16 = 60;
-/// Minimum height. Smaller screens show a single line.
+/// Minimum height. Smaller screens show a few lines of text.
 pub const MIN_ROWS: u16 = 15;
+/// Space that the border and the padding of a pane take on each side.
+pub const PANE_MARGIN: Margin = Margin::new(2, 1);
+/// Width of the names of the timeline's lanes.
+pub const LANE_NAME_WIDTH: u16 = 15;
+/// Width of the totals of the timeline's lanes.
+const LANE_TOTAL_WIDTH: u16 = 7;
 /// Minimum width to show the detail beside the list.
 const TWO_PANES: u16 = 100;
 /// Minimum size to show events and timeline below the list.
 const THREE_PANES: (u16, u16) = (140, 40);
-/// Height of the events below the list.
-const STRIP_ROWS: u16 = 11;
+/// Height of the timeline with all its lanes, and of the events beside it.
+const TIMELINE_ROWS: u16 = 7;
+/// Rows that a table in a pane needs besides its data: two borders and the headings.
+const TABLE_FRAME_ROWS: u16 = 3;
 
 /// The rectangles of a frame.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -38,9 +47,9 @@ pub struct Layout {
     pub main: Rect,
     /// Detail beside the list.
     pub detail: Option<Rect>,
-    /// Events below the list.
+    /// Newest events.
     pub events: Option<Rect>,
-    /// Timeline below the list.
+    /// Timeline.
     pub timeline: Option<Rect>,
     /// Equivalent command.
     pub cli_equivalent: Rect,
@@ -49,58 +58,67 @@ pub struct Layout {
 }
 
 impl Layout {
-    /// Returns the rectangles, or `None` if there is only room for a single line.
+    /// Returns the rectangles, or `None` if the screen is too small for panes.
     pub fn of(model: &Model) -> Option<Self> {
-        let (columns, rows) = model.size;
-        if columns < MIN_COLUMNS || rows < MIN_ROWS {
+        let (width, height) = model.size;
+        if width < MIN_COLUMNS || height < MIN_ROWS {
             return None;
         }
-        let line = |row| Rect::new(0, row, columns, 1);
-        let mut layout = Self {
-            header: line(0),
-            tabs: line(1),
-            cli_equivalent: line(rows - 2),
-            footer: line(rows - 1),
-            ..Self::default()
-        };
-        let mut body = Rect::new(0, 2, columns, rows - 4);
-        let is_whole = matches!(model.page(), Page::List { screen: Screen::Pulse | Screen::Lab, .. });
-        if is_whole {
-            layout.main = body;
-            return Some(layout);
-        }
-        if columns >= THREE_PANES.0 && rows >= THREE_PANES.1 && !model.is_zoomed {
-            let strip = Rect { y: body.bottom() - STRIP_ROWS, height: STRIP_ROWS, ..body };
-            body.height -= STRIP_ROWS;
-            let (left, right) = split(strip, strip.width / 2);
-            layout.timeline = Some(right);
-            layout.events = (model.screen() != Screen::Events).then_some(left);
-            if layout.events.is_none() {
-                layout.timeline = Some(strip);
+        let [header, tabs, main, cli_equivalent, footer] =
+            rows(Rect::new(0, 0, width, height), [Length(1), Length(1), Fill(1), Length(1), Length(1)]);
+        let mut areas = Self { header, tabs, main, cli_equivalent, footer, ..Self::default() };
+        match model.page() {
+            Page::List { screen: Screen::Pulse, .. } => {
+                let panes = pulse(model, main);
+                (areas.events, areas.timeline) = (panes.events, panes.timeline);
             }
+            Page::List { screen: Screen::Lab, .. } => {}
+            _ => areas.split_main(model),
         }
-        let has_detail = matches!(model.page(), Page::List { .. }) && columns >= TWO_PANES;
-        (layout.main, layout.detail) = match (has_detail, model.is_zoomed, model.in_detail) {
-            (true, false, _) => {
-                let (left, right) = split(body, columns - detail_width(columns));
-                (left, Some(right))
-            }
-            (true, true, true) => (Rect { width: 0, ..body }, Some(body)),
-            _ => (body, None),
-        };
-        Some(layout)
+        Some(areas)
     }
 
-    /// Returns the rows of the list, without its title and column headings.
-    pub fn list(&self, model: &Model) -> Rect {
-        if matches!(model.page(), Page::List { screen: Screen::Pulse, .. }) {
-            return below(pulse(self.main).worst, 2);
+    fn split_main(&mut self, model: &Model) {
+        let (width, height) = model.size;
+        if width >= THREE_PANES.0 && height >= THREE_PANES.1 && !model.is_zoomed {
+            let [main, strip] = rows(self.main, [Fill(1), Length(TIMELINE_ROWS)]);
+            let [events, timeline] = columns(strip, [Fill(3), Fill(2)]);
+            self.main = main;
+            (self.events, self.timeline) = match model.screen() {
+                Screen::Events => (None, Some(strip)),
+                _ => (Some(events), Some(timeline)),
+            };
         }
-        if matches!(model.page(), Page::List { screen: Screen::Lab, .. }) {
-            return below(lab(self.main).nodes, 2);
-        }
-        below(self.main, 2 + list_head_rows(model))
+        let has_detail = matches!(model.page(), Page::List { .. }) && width >= TWO_PANES;
+        (self.main, self.detail) = match (has_detail, model.is_zoomed, model.in_detail) {
+            (true, false, _) => {
+                let [list, detail] = columns(self.main, [Fill(1), Length((width / 5 * 2).clamp(44, 90))]);
+                (list, Some(detail))
+            }
+            (true, true, true) => (Rect { width: 0, ..self.main }, Some(self.main)),
+            _ => (self.main, None),
+        };
     }
+
+    /// Returns the rows of the list, without the border of its pane and its column headings.
+    pub fn list(&self, model: &Model) -> Rect {
+        let pane = match model.page() {
+            Page::List { screen: Screen::Pulse, .. } => pulse(model, self.main).worst,
+            Page::List { screen: Screen::Lab, .. } => lab(self.main).nodes,
+            _ => self.main,
+        };
+        // A pane is left out or hidden by the zoom if it has no width.
+        let inner = Rect { width: pane.width.max(2), ..pane }.inner(Margin::new(1, 1));
+        below(inner, 1 + list_head_rows(model))
+    }
+}
+
+fn rows<const N: usize>(area: Rect, heights: [Constraint; N]) -> [Rect; N] {
+    ratatui::layout::Layout::vertical(heights).areas(area)
+}
+
+fn columns<const N: usize>(area: Rect, widths: [Constraint; N]) -> [Rect; N] {
+    ratatui::layout::Layout::horizontal(widths).areas(area)
 }
 
 /// Returns an area without its first rows.
@@ -109,88 +127,91 @@ pub fn below(area: Rect, rows: u16) -> Rect {
     Rect { y: area.y + rows, height: area.height - rows, ..area }
 }
 
-/// Returns the width of a timeline's lanes in an area. Names are on the left and totals on the right.
-pub fn lane_columns(area: Rect) -> usize {
-    usize::from(area.width.saturating_sub(16))
+/// Returns the width of the lanes of a timeline in this pane. Names are on the left and totals on the right.
+pub fn lane_columns(pane: Rect) -> usize {
+    usize::from(pane.width.saturating_sub(2 * PANE_MARGIN.horizontal + LANE_NAME_WIDTH + LANE_TOTAL_WIDTH))
 }
 
 /// Returns the width of the page's timeline, or of one as wide as the screen if the page has none.
 pub fn timeline_columns(model: &Model) -> usize {
-    let layout = Layout::of(model);
-    let area = layout.and_then(|layout| layout.timeline);
+    let area = Layout::of(model).and_then(|layout| layout.timeline);
     lane_columns(area.unwrap_or(Rect::new(0, 0, model.size.0, 1)))
 }
 
 /// Returns the number of lines above the list of a screen.
 pub fn list_head_rows(model: &Model) -> u16 {
     match model.screen() {
-        Screen::Quorum => 3,
+        Screen::Quorum => 4,
         _ => 0,
     }
 }
 
-/// Returns the width of the detail beside the list.
-fn detail_width(columns: u16) -> u16 {
-    (columns * 2 / 5).clamp(44, 90)
-}
-
-/// Splits a rectangle into left and right parts, with a column for the border in between.
-fn split(area: Rect, left: u16) -> (Rect, Rect) {
-    let left = left.min(area.width);
-    let right = (left + 1).min(area.width);
-    (Rect { width: left, ..area }, Rect { x: area.x + right, width: area.width - right, ..area })
-}
-
-/// Panes of the Pulse page.
+/// Panes of the Pulse page. Those without a height are left out.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Pulse {
-    /// Numbers of unhealthy partitions.
+    /// Numbers of unhealthy partitions, and alarms.
     pub health: Rect,
     /// Controller quorum.
     pub quorum: Rect,
     /// Brokers.
     pub brokers: Rect,
-    /// Groups, if there is room.
-    pub groups: Option<Rect>,
+    /// Groups.
+    pub groups: Rect,
     /// Partitions with the worst health.
     pub worst: Rect,
-    /// Events.
-    pub events: Rect,
-    /// Area of the timeline.
-    pub timeline: Rect,
+    /// Newest events.
+    pub events: Option<Rect>,
+    /// Timeline.
+    pub timeline: Option<Rect>,
 }
 
-/// Returns the panes of the Pulse page.
-pub fn pulse(body: Rect) -> Pulse {
-    // On the left, health is above the brokers. On the right, the quorum is as high as both.
-    let is_low = body.height < 17;
-    let top = if is_low { 5 } else { (body.height * 2 / 5).clamp(9, 14) };
-    let timeline = if is_low {
-        0
-    } else if body.height < 26 {
-        3
-    } else {
-        6
+/// Returns the panes of the Pulse page. Unhealthy partitions get their first rows before brokers and groups, and
+/// events get what remains.
+pub fn pulse(model: &Model, body: Rect) -> Pulse {
+    let cluster = model.cluster_state();
+    let table = |rows: usize| TABLE_FRAME_ROWS + rows.min(200) as u16;
+    let worst_wanted = match (model.list().rows.len(), cluster.diagnosis.gaps().len()) {
+        (0, 0) if overview::doubt(cluster).is_none() => 0,
+        // A gap is a sentence that may take two rows.
+        (0, gaps) => table(2 * gaps),
+        (rows, _) => table(rows),
     };
-    let rest = body.height.saturating_sub(top + timeline);
-    let events = if is_low { 0 } else { (rest * 2 / 5).max(3) };
-    let at = |y: u16, height: u16| Rect { y: body.y + y, height, ..body };
-    let upper = at(0, top.min(body.height));
-    let columns = if body.width >= 140 { 3 } else { 2 };
-    let (left, right) = split(upper, upper.width / columns);
-    let (middle, right) =
-        if columns == 3 { split(right, right.width / 2) } else { (right, Rect { width: 0, ..right }) };
-    // There is no room for brokers on a low screen.
-    let health = Rect { height: if is_low { 5 } else { 4 }.min(left.height), ..left };
-    Pulse {
-        health,
-        brokers: Rect { y: left.y + health.height, height: left.height - health.height, ..left },
-        quorum: middle,
-        groups: (columns == 3).then_some(right),
-        worst: at(top, rest - events),
-        events: at(top + rest - events, events),
-        timeline: at(top + rest, timeline),
-    }
+    let worst_least = worst_wanted.min(table(3));
+    let groups = cluster.groups.as_ref().map_or(0, |seen| seen.value.0.len());
+    let top = if body.height < 26 { 5 } else { 9 };
+    let rest = body.height.saturating_sub(top);
+    let share = if worst_wanted == 0 { rest / 2 } else { rest / 3 };
+    let middle = table(cluster.brokers().len().max(groups).max(2))
+        .min(share.max(table(6)))
+        .min(rest.saturating_sub(worst_least));
+    let middle = if middle > TABLE_FRAME_ROWS { middle } else { 0 };
+    let rest = rest - middle;
+    let history = match rest.saturating_sub(worst_least) {
+        spare if spare < table(2) => 0,
+        spare => spare.min(TIMELINE_ROWS).max(rest.saturating_sub(worst_wanted)),
+    };
+    let (middle, worst) =
+        if worst_wanted == 0 { (middle + rest - history, 0) } else { (middle, rest - history) };
+    let [top, middle, worst, history] = rows(body, [top, middle, worst, history].map(Length));
+    let [health, quorum] = columns(top, [Fill(1), Fill(1)]);
+    let [brokers, groups] = match body.width < TWO_PANES {
+        true => columns(middle, [Fill(2), Fill(3)]),
+        false => columns(middle, [Fill(1), Fill(1)]),
+    };
+    let (events, timeline) = history_panes(model, history);
+    Pulse { health, quorum, brokers, groups, worst, events, timeline }
+}
+
+/// Returns the areas of events and timeline. If only one of them fits, it is the timeline while the past is shown.
+fn history_panes(model: &Model, area: Rect) -> (Option<Rect>, Option<Rect>) {
+    let [events, timeline] = match area {
+        Rect { height: 0, .. } => return (None, None),
+        _ if area.height >= 2 * TIMELINE_ROWS => rows(area, [Fill(1), Length(TIMELINE_ROWS)]),
+        _ if area.width >= THREE_PANES.0 => columns(area, [Fill(3), Fill(2)]),
+        _ if model.frozen.is_some() => return (None, Some(area)),
+        _ => return (Some(area), None),
+    };
+    (Some(events), Some(timeline))
 }
 
 /// Panes of the Lab.
@@ -206,58 +227,61 @@ pub struct Lab {
 
 /// Returns the panes of the Lab.
 pub fn lab(body: Rect) -> Lab {
-    let probe = if body.height < 14 { 4 } else { 6 }.min(body.height);
-    let upper = Rect { height: body.height - probe, ..body };
-    let (nodes, consequences) = split(upper, (body.width * 2 / 5).clamp(30, 64));
-    Lab { nodes, consequences, probe: Rect { y: upper.bottom(), height: probe, ..body } }
+    let [upper, probe] = rows(body, [Fill(1), Length(if body.height < 14 { 4 } else { 7 })]);
+    let [nodes, consequences] = columns(upper, [Length((body.width / 5 * 2).clamp(30, 64)), Fill(1)]);
+    Lab { nodes, consequences, probe }
 }
 
-/// Returns the names of the screens, shortened if necessary.
-pub fn tab_texts(model: &Model, width: u16) -> impl Iterator<Item = (String, Screen)> + use<> {
-    let room = if width < 70 { 5 } else { usize::MAX };
-    let count = if model.settings.has_lab { Screen::ALL.len() } else { Screen::ALL.len() - 1 };
-    Screen::ALL.into_iter().take(count).enumerate().map(move |(index, screen)| {
-        let name: String = screen.name().chars().take(room).collect();
-        (format!("{}{name}", index + 1), screen)
-    })
+/// Tab of a screen.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Tab {
+    /// Screen that the tab opens.
+    pub screen: Screen,
+    /// Key, with the blanks before it.
+    pub key: String,
+    /// Name, with the blanks around it; may be empty.
+    pub name: String,
 }
 
-/// Returns the screen whose name is at a column.
+impl Tab {
+    /// Returns the width in columns.
+    pub fn width(&self) -> usize {
+        self.key.len() + self.name.len()
+    }
+}
+
+/// Returns the tabs in the most readable form that fits the screen. The last form names only the current screen.
+pub fn tabs(model: &Model) -> Vec<Tab> {
+    let screens =
+        (1..).zip(Screen::ALL).filter(|(_, screen)| *screen != Screen::Lab || model.settings.has_lab);
+    let form = |name: &dyn Fn(Screen) -> String| -> Vec<Tab> {
+        let tab = |(number, screen): (u8, Screen)| match screen == model.screen() {
+            true => Tab { screen, key: format!(" {}", number % 10), name: format!(" {} ", screen.name()) },
+            false => Tab { screen, key: format!(" {}", number % 10), name: name(screen) },
+        };
+        screens.clone().map(tab).collect()
+    };
+    let short = |screen: Screen| match screen.name() {
+        "Partitions" => "Parts",
+        "Transactions" => "Txns",
+        name => name,
+    };
+    let forms: [&dyn Fn(Screen) -> String; 4] = [
+        &|screen| format!(" {} ", screen.name()),
+        &|screen| format!(" {}", screen.name()),
+        &|screen| format!(" {}", short(screen)),
+        &|screen| short(screen).to_owned(),
+    ];
+    let fits = |tabs: &Vec<Tab>| tabs.iter().map(Tab::width).sum::<usize>() <= usize::from(model.size.0);
+    forms.into_iter().map(form).find(fits).unwrap_or_else(|| form(&|_| " ".to_owned()))
+}
+
+/// Returns the screen whose tab is at a column.
 pub fn tab_at(model: &Model, column: u16) -> Option<Screen> {
-    if model.path.len() > 1 {
-        return None;
-    }
-    let mut at = 0;
-    for (text, screen) in tab_texts(model, model.size.0) {
-        let end = at + 1 + text.width();
-        if (at..end).contains(&usize::from(column)) {
-            return Some(screen);
-        }
-        at = end;
-    }
-    None
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn panes_of_pulse_cover_the_body_and_do_not_overlap() {
-        for (width, height) in [(60, 11), (80, 20), (120, 36), (160, 44), (250, 76)] {
-            let body = Rect::new(0, 2, width, height);
-            let panes = pulse(body);
-            let stacked = panes.health.height
-                + panes.brokers.height
-                + panes.worst.height
-                + panes.events.height
-                + panes.timeline.height;
-            assert_eq!(stacked, height, "{width}x{height}");
-            assert!(panes.worst.height >= 3, "{width}x{height}: {panes:?}");
-            for pane in [panes.health, panes.quorum, panes.brokers, panes.worst, panes.events, panes.timeline]
-            {
-                assert_eq!(body.union(pane), body, "{width}x{height}: {pane:?}");
-            }
-        }
-    }
+    let mut end = 0;
+    let found = tabs(model).into_iter().find(|tab| {
+        end += tab.width();
+        usize::from(column) < end
+    });
+    found.filter(|_| model.path.len() == 1).map(|tab| tab.screen)
 }

@@ -6,13 +6,13 @@
 
 pub mod act;
 pub mod app;
-pub mod canvas;
 pub mod change_dialog;
 pub mod cli_equivalent;
 mod clock;
 pub mod command_runner;
 pub mod commands;
 pub mod displayed;
+mod escape;
 pub mod event;
 pub mod event_detector;
 pub mod export;

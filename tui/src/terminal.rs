@@ -1,4 +1,4 @@
-//! Setup and restoration of the terminal.
+//! Setup and restoration of the terminal, and the threads that read from it and draw to it.
 //!
 //! [`leave`] undoes everything that [`enter`] does: alternate screen, raw mode, mouse, paste mode, cursor and title. It
 //! is called at the end, on errors, by the panic hook, before the program is suspended and when a signal ends it.
@@ -19,15 +19,19 @@ use crossterm::event::{
 };
 use crossterm::style::{Print, ResetColor, force_color_output};
 use crossterm::terminal::{
-    EndSynchronizedUpdate, EnterAlternateScreen, LeaveAlternateScreen, SetTitle, disable_raw_mode,
-    enable_raw_mode,
+    BeginSynchronizedUpdate, Clear, ClearType, EndSynchronizedUpdate, EnterAlternateScreen,
+    LeaveAlternateScreen, SetTitle, disable_raw_mode, enable_raw_mode,
 };
 use crossterm::{execute, queue};
+use ratatui::backend::CrosstermBackend;
+use ratatui::buffer::Buffer;
+use ratatui::layout::Rect;
+use ratatui::{Terminal, TerminalOptions, Viewport};
 
-use crate::canvas::Canvas;
 use crate::model::Model;
 use crate::msg::{Key, Mouse, MouseAction, Msg};
 use crate::stored_as::is_known_key;
+use crate::view;
 
 /// Reports button presses and wheel movements, without a limit on the column number. The terminal handles mouse moves.
 const MOUSE_ON: &str = "\x1b[?1000h\x1b[?1006h";
@@ -124,7 +128,7 @@ impl Renderer {
     /// Starts the thread. [`enter`] must have been called.
     pub fn start(title: String, with_mouse: bool, gap: Duration) -> io::Result<Self> {
         let (orders, inbox) = mpsc::channel();
-        let screen = Screen { canvas: canvas(), title, with_mouse, is_ours: true };
+        let screen = Screen { writer: None, title, with_mouse, is_ours: true };
         thread::Builder::new().name("kr-tui-draw".to_owned()).spawn(move || render(screen, &inbox, gap))?;
         Ok(Self { orders })
     }
@@ -144,17 +148,53 @@ impl Renderer {
     }
 }
 
-type TerminalOutput = BufWriter<Stdout>;
+/// Ratatui terminal of a fixed size. Unlike [`Terminal::draw`], it writes nothing for a frame that equals the last one,
+/// and it sends each frame as a synchronized update.
+#[derive(Debug)]
+pub struct FrameWriter<W: Write> {
+    terminal: Terminal<CrosstermBackend<W>>,
+    size: (u16, u16),
+    /// Last frame; absent while the content of the terminal is unknown.
+    shown: Option<Buffer>,
+}
+
+impl<W: Write> FrameWriter<W> {
+    /// Creates a writer for this number of columns and rows. The first frame clears the screen.
+    pub fn new(out: W, size: (u16, u16)) -> io::Result<Self> {
+        let viewport = Viewport::Fixed(Rect::new(0, 0, size.0, size.1));
+        let terminal = Terminal::with_options(CrosstermBackend::new(out), TerminalOptions { viewport })?;
+        Ok(Self { terminal, size, shown: None })
+    }
+
+    /// Draws a frame. Returns an error if writing to the terminal fails.
+    pub fn draw(&mut self, model: &Model) -> io::Result<()> {
+        view::draw(&mut self.terminal.get_frame(), model);
+        let next = self.terminal.current_buffer_mut();
+        let is_first = self.shown.is_none();
+        match &mut self.shown {
+            Some(shown) if shown.content == next.content => {
+                next.reset();
+                return Ok(());
+            }
+            Some(shown) => shown.content.clone_from(&next.content),
+            None => self.shown = Some(next.clone()),
+        }
+        queue!(self.terminal.backend_mut(), BeginSynchronizedUpdate)?;
+        if is_first {
+            queue!(self.terminal.backend_mut(), Clear(ClearType::All))?;
+        }
+        self.terminal.flush()?;
+        self.terminal.swap_buffers();
+        execute!(self.terminal.backend_mut(), EndSynchronizedUpdate)
+    }
+}
 
 struct Screen {
-    canvas: Canvas<TerminalOutput>,
+    /// Absent until the first frame, and after another program has used the terminal.
+    writer: Option<FrameWriter<BufWriter<Stdout>>>,
     title: String,
     with_mouse: bool,
     is_ours: bool,
-}
-
-fn canvas() -> Canvas<TerminalOutput> {
-    Canvas::new(BufWriter::with_capacity(64 * 1024, io::stdout()))
 }
 
 fn render(mut screen: Screen, inbox: &mpsc::Receiver<RendererMessage>, gap: Duration) {
@@ -183,7 +223,11 @@ impl Screen {
         }
         // The size may have changed since the model was last updated.
         let size = crossterm::terminal::size().unwrap_or(model.size);
-        self.canvas.draw(model, size)
+        let writer = match self.writer.take().filter(|writer| writer.size == size) {
+            Some(writer) => writer,
+            None => FrameWriter::new(BufWriter::with_capacity(64 * 1024, io::stdout()), size)?,
+        };
+        self.writer.insert(writer).draw(model)
     }
 
     fn handle(&mut self, order: RendererMessage) {
@@ -193,7 +237,7 @@ impl Screen {
             RendererMessage::Copy(text) => {
                 let text: String = text.chars().take(COPY_MAX).collect();
                 let sequence = format!("\x1b]52;c;{}\x07", STANDARD.encode(text));
-                let _ = execute!(self.canvas, Print(sequence));
+                let _ = execute!(io::stdout(), Print(sequence));
             }
             RendererMessage::Leave(done) => {
                 self.is_ours = false;
@@ -203,7 +247,7 @@ impl Screen {
             RendererMessage::Enter => {
                 leave();
                 // The content of the terminal is unknown now.
-                self.canvas = canvas();
+                self.writer = None;
                 let _ = enter(&self.title, self.with_mouse);
                 self.is_ours = true;
             }

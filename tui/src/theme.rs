@@ -3,7 +3,14 @@
 //! Colours never carry information alone: states are words with marks. The mono theme uses only bold, dim, underlined
 //! and reversed text, so that nothing is lost without colours, with `NO_COLOR` or with a screen reader.
 
+mod symbols;
+
 use ratatui::style::{Color, Modifier, Style};
+use ratatui::text::{Line, Span};
+
+use crate::escape::escaped;
+
+pub use symbols::Symbols;
 
 kr_text::named_enum! {
     /// Colour palettes, in the order in which they are switched.
@@ -49,27 +56,57 @@ pub enum Glyphs {
     Unicode,
 }
 
-/// Element of the screen that is not data.
+kr_text::named_enum! {
+    /// Element of the screen that is not data.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+    pub enum Part {
+        /// Name of the program, and of the current screen among the tabs.
+        Tab = "tab",
+        /// Title of a pane.
+        Title = "title",
+        /// Border of a pane.
+        Rule = "rule",
+        /// Border of the pane that has the focus.
+        Focus = "focus",
+        /// Column headings, and the name of the cluster.
+        Head = "head",
+        /// Selected row.
+        Cursor = "cursor",
+        /// Selected row while another pane has the focus.
+        CursorAway = "cursor away",
+        /// Key in the key hints.
+        Key = "key",
+        /// Badge for a problem that requires action.
+        Alarm = "alarm",
+        /// Badge for a warning.
+        Warning = "warning",
+        /// Line at the top while an earlier moment is shown.
+        Past = "past",
+    }
+
+    /// Returns the name.
+    pub fn name;
+}
+
+/// Meaning of a piece of text, which determines its style.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Part {
-    /// Line at the top.
-    Header,
-    /// Name of the current screen in the line of screens.
-    Tab,
-    /// Title of a pane.
-    Title,
-    /// Border between panes.
-    Rule,
-    /// Column headings.
-    Head,
-    /// Selected row.
-    Cursor,
-    /// Selected row while another pane has the focus.
-    CursorAway,
-    /// Key in the key hints.
-    Key,
-    /// Important warning.
-    Alarm,
+pub enum Role {
+    /// Data.
+    Tone(Tone),
+    /// Text that is not data.
+    Part(Part),
+}
+
+impl From<Tone> for Role {
+    fn from(tone: Tone) -> Self {
+        Self::Tone(tone)
+    }
+}
+
+impl From<Part> for Role {
+    fn from(part: Part) -> Self {
+        Self::Part(part)
+    }
 }
 
 /// Palette and character set.
@@ -92,8 +129,8 @@ struct Colours {
     leader: Color,
     dim: Option<Color>,
     title: Color,
-    /// Text and background of the header and the selected row.
-    bar: (Color, Color),
+    /// Background and text of the selected row, as numbers of the 256 colours.
+    cursor: (u8, u8),
 }
 
 impl Theme {
@@ -122,41 +159,71 @@ impl Theme {
 
     /// Returns the style of an element.
     pub fn part(&self, part: Part) -> Style {
-        let style = Style::new();
+        let (plain, bold) = (Style::new(), Style::new().bold());
         let Some(colours) = self.colours() else {
             return match part {
-                Part::Header | Part::Cursor => style.add_modifier(Modifier::REVERSED),
-                Part::Tab | Part::Title | Part::Key | Part::Alarm => style.add_modifier(Modifier::BOLD),
-                Part::Head | Part::CursorAway => style.add_modifier(Modifier::UNDERLINED),
-                Part::Rule => style,
+                Part::Cursor => plain.reversed().not_dim(),
+                Part::Tab | Part::Alarm | Part::Warning | Part::Past => bold.reversed(),
+                Part::Title | Part::Key | Part::Focus => bold,
+                Part::Head | Part::CursorAway => plain.underlined(),
+                Part::Rule => plain,
             };
         };
-        let (back, text) = colours.bar;
+        // The first 16 colours differ between terminals. Reversing one keeps the contrast that it has as text.
+        let filled = |(back, text): (u8, u8), otherwise: Color| match self.has_256 {
+            true => plain.bg(Color::Indexed(back)).fg(Color::Indexed(text)),
+            false => plain.fg(otherwise).reversed(),
+        };
+        let is_light = self.palette == Palette::Light;
         match part {
-            Part::Header | Part::Cursor => style.bg(back).fg(text),
-            Part::Tab => style.fg(colours.title).add_modifier(Modifier::BOLD | Modifier::UNDERLINED),
-            Part::Title => style.fg(colours.title).add_modifier(Modifier::BOLD),
-            Part::Rule => colours.dim.map_or(style, |dim| style.fg(dim)),
-            Part::Head => colours.dim.map_or(style, |dim| style.fg(dim)).add_modifier(Modifier::UNDERLINED),
-            Part::CursorAway => style.add_modifier(Modifier::UNDERLINED),
-            Part::Key => style.fg(colours.title).add_modifier(Modifier::BOLD),
-            Part::Alarm => style.fg(colours.bad).add_modifier(Modifier::BOLD | Modifier::REVERSED),
+            Part::Tab => filled(colours.cursor, colours.title).bold(),
+            Part::Cursor => filled(colours.cursor, colours.title),
+            Part::CursorAway if !self.has_256 => plain.underlined(),
+            Part::CursorAway => filled(if is_light { (254, 16) } else { (237, 231) }, colours.title),
+            Part::Title | Part::Key => bold.fg(colours.title),
+            Part::Focus => plain.fg(colours.title),
+            Part::Rule => match colours.dim {
+                Some(_) if self.has_256 => plain.fg(Color::Indexed(if is_light { 245 } else { 242 })),
+                dim => dim.map_or(plain, |dim| plain.fg(dim)),
+            },
+            Part::Head => bold,
+            Part::Alarm if self.palette == Palette::Deuteranopia => filled((208, 16), colours.bad).bold(),
+            Part::Alarm => filled((160, 231), colours.bad).bold(),
+            Part::Warning => filled((221, 16), colours.warn).bold(),
+            Part::Past => filled((183, 16), Color::Magenta).bold(),
         }
     }
 
-    /// Returns the mark at the end of text that was cut off.
-    pub fn cut(&self) -> &'static str {
-        if self.glyphs == Glyphs::Ascii { "~" } else { "…" }
+    /// Returns escaped text with the style of a tone or a part. All text from a cluster must pass through here.
+    pub fn span(&self, text: impl Into<String>, role: impl Into<Role>) -> Span<'static> {
+        let style = match role.into() {
+            Role::Tone(tone) => self.tone(tone),
+            Role::Part(part) => self.part(part),
+        };
+        Span::styled(escaped(text.into().into()), style)
     }
 
-    /// Returns the character of horizontal lines.
-    pub fn rule(&self) -> &'static str {
-        if self.glyphs == Glyphs::Ascii { "-" } else { "─" }
+    /// Returns escaped text without a style.
+    pub fn plain(&self, text: impl Into<String>) -> Span<'static> {
+        self.span(text, Tone::Plain)
     }
 
-    /// Returns the character of vertical lines.
-    pub fn wall(&self) -> &'static str {
-        if self.glyphs == Glyphs::Ascii { "|" } else { "│" }
+    /// Returns escaped text of less importance.
+    pub fn dim(&self, text: impl Into<String>) -> Span<'static> {
+        self.span(text, Tone::Dim)
+    }
+
+    /// Returns a line of escaped text in one style.
+    pub fn line(&self, text: impl Into<String>, role: impl Into<Role>) -> Line<'static> {
+        self.span(text, role).into()
+    }
+
+    /// Returns the characters for lines and marks.
+    pub fn symbols(&self) -> &'static Symbols {
+        match self.glyphs {
+            Glyphs::Ascii => &symbols::ASCII,
+            Glyphs::Unicode => &symbols::UNICODE,
+        }
     }
 
     fn colours(&self) -> Option<Colours> {
@@ -169,9 +236,9 @@ impl Theme {
                 warn: Color::Yellow,
                 bad: Color::LightRed,
                 leader: Color::LightCyan,
-                dim: Some(rich(245, Color::DarkGray)),
+                dim: Some(rich(246, Color::DarkGray)),
                 title: Color::LightBlue,
-                bar: (rich(24, Color::Blue), Color::White),
+                cursor: (24, 231),
             },
             Palette::Light => Colours {
                 good: rich(22, Color::Green),
@@ -181,7 +248,7 @@ impl Theme {
                 leader: rich(25, Color::Blue),
                 dim: Some(rich(240, Color::DarkGray)),
                 title: rich(18, Color::Blue),
-                bar: (rich(153, Color::Cyan), Color::Black),
+                cursor: (153, 16),
             },
             Palette::HighContrast => Colours {
                 good: rich(46, Color::LightGreen),
@@ -191,7 +258,7 @@ impl Theme {
                 leader: rich(51, Color::LightCyan),
                 dim: None,
                 title: rich(231, Color::White),
-                bar: (rich(231, Color::White), Color::Black),
+                cursor: (231, 16),
             },
             Palette::Deuteranopia => Colours {
                 good: rich(75, Color::LightBlue),
@@ -199,19 +266,19 @@ impl Theme {
                 warn: rich(222, Color::Yellow),
                 bad: rich(208, Color::LightYellow),
                 leader: rich(117, Color::LightCyan),
-                dim: Some(rich(245, Color::DarkGray)),
+                dim: Some(rich(246, Color::DarkGray)),
                 title: rich(75, Color::LightBlue),
-                bar: (rich(25, Color::Blue), Color::White),
+                cursor: (25, 231),
             },
             Palette::Tritanopia => Colours {
                 good: rich(51, Color::LightCyan),
                 note: rich(87, Color::Cyan),
                 warn: rich(217, Color::LightMagenta),
-                bad: rich(196, Color::LightRed),
+                bad: rich(203, Color::LightRed),
                 leader: rich(87, Color::LightCyan),
-                dim: Some(rich(245, Color::DarkGray)),
+                dim: Some(rich(246, Color::DarkGray)),
                 title: rich(51, Color::LightCyan),
-                bar: (rich(30, Color::Cyan), Color::White),
+                cursor: (23, 231),
             },
         })
     }
@@ -250,7 +317,7 @@ mod tests {
             let style = theme.tone(tone);
             assert_eq!((style.fg, style.bg), (None, None), "{tone:?}");
         }
-        for part in [Part::Header, Part::Tab, Part::Cursor, Part::Head, Part::Alarm, Part::Key, Part::Rule] {
+        for part in Part::ALL {
             let style = theme.part(part);
             assert_eq!((style.fg, style.bg), (None, None), "{part:?}");
         }

@@ -612,7 +612,7 @@ fn displayed_content(model: &Model) -> DisplayedContent {
     focus.topics.dedup();
     focus.partitions.sort();
     focus.partitions.dedup();
-    let has_groups = screen == Screen::Pulse && layout::pulse(layout.main).groups.is_some();
+    let has_groups = *model.page() == Page::whole(Screen::Pulse);
     focus.group_list = screen == Screen::Groups || has_groups;
     if has_groups {
         let known = cluster.groups.iter().flat_map(|seen| &seen.value.0);

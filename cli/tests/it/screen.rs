@@ -26,8 +26,6 @@ use kr_tui::snapshot::Time;
 use kr_tui::theme::{Glyphs, Palette, Theme};
 use kr_tui::{command_runner, update, view};
 use kr_wire::ids::{LeaderEpoch, NodeId, PartitionId};
-use ratatui::buffer::Buffer;
-use ratatui::layout::Rect;
 use tokio::sync::mpsc;
 
 const TIMEOUT: Duration = Duration::from_secs(60);
@@ -115,13 +113,7 @@ impl Screen {
     }
 
     fn text(&self) -> String {
-        let (columns, rows) = self.model.size;
-        let mut buffer = Buffer::empty(Rect::new(0, 0, columns, rows));
-        view::draw(&self.model, &mut buffer);
-        let rows = buffer.content.chunks(usize::from(columns));
-        let lines =
-            rows.map(|row| row.iter().map(|cell| cell.symbol()).collect::<String>().trim_end().to_owned());
-        lines.collect::<Vec<_>>().join("\n")
+        kr_tui::export::text(&view::render(&self.model))
     }
 
     fn cluster_state(&self) -> &ClusterState {

@@ -7,7 +7,6 @@ use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
 use kr_client::Options;
 use kr_tui::app::GAP;
-use kr_tui::canvas::Canvas;
 use kr_tui::commands::parse_key;
 use kr_tui::model::cluster_state::ClusterState;
 use kr_tui::model::{Model, Settings};
@@ -15,6 +14,7 @@ use kr_tui::msg::{Cmd, Msg, PollerCommand};
 use kr_tui::poller::{self, PollOptions};
 use kr_tui::recording::{Recorder, ScreenState};
 use kr_tui::snapshot::Time;
+use kr_tui::terminal::FrameWriter;
 use kr_tui::theme::{Glyphs, Palette, Theme};
 use kr_tui::update::{fold, update_lists};
 use tokio::sync::mpsc;
@@ -40,7 +40,7 @@ struct Bench {
     intents: mpsc::UnboundedSender<PollerCommand>,
     model: Model,
     recorder: Recorder,
-    canvas: Canvas<Sink>,
+    writer: FrameWriter<Sink>,
     /// Times of the key presses that are not handled yet.
     pressed: Arc<Mutex<VecDeque<Instant>>>,
 }
@@ -72,8 +72,8 @@ impl Bench {
             ScreenState { settings: Settings::default(), size: SIZE, cluster_state: (*model.live).clone() };
         let recorder = Recorder::record(screen_state, None, sender.clone()).expect("there are threads");
         model.size = SIZE;
-        let (canvas, pressed) = (Canvas::new(sink()), Arc::default());
-        Self { messages, sender, intents, model, recorder, canvas, pressed }
+        let (writer, pressed) = (FrameWriter::new(sink(), SIZE).expect("nothing can fail"), Arc::default());
+        Self { messages, sender, intents, model, recorder, writer, pressed }
     }
 
     fn run(&mut self, span: Duration, until_known: bool) -> Seen {
@@ -94,7 +94,7 @@ impl Bench {
                 next = self.messages.try_recv().ok();
             }
             send(&self.intents, update_lists(&mut self.model));
-            self.canvas.draw(&self.model, SIZE).expect("nothing can fail");
+            self.writer.draw(&self.model).expect("nothing can fail");
             let mut pressed = self.pressed.lock().expect("nobody panics");
             let keys = keys.min(pressed.len());
             seen.keys.extend(pressed.drain(..keys).map(|at| at.elapsed()));

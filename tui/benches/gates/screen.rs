@@ -4,7 +4,6 @@ use std::hint::black_box;
 use std::io::sink;
 use std::time::{Duration, Instant};
 
-use kr_tui::canvas::Canvas;
 use kr_tui::commands::parse_key;
 use kr_tui::event_detector::EventDetector;
 use kr_tui::model::Model;
@@ -12,6 +11,7 @@ use kr_tui::msg::Msg;
 use kr_tui::poller::convert;
 use kr_tui::recording::{RecordingBuffer, ScreenState};
 use kr_tui::snapshot::{Observation, ObservedValue, Source, Time};
+use kr_tui::terminal::FrameWriter;
 use kr_tui::update::{set_filter, update};
 
 use crate::large::{self, NOW};
@@ -59,7 +59,7 @@ pub fn measure() {
     ] {
         let mut model = large::model(SIZE.0, SIZE.1);
         press(&mut model, keys);
-        let mut canvas = Canvas::new(sink());
+        let mut writer = FrameWriter::new(sink(), SIZE).expect("nothing can fail");
         let frames = times(500, |index| {
             // The clock and the cursor move, so that there is something to write.
             model.live = {
@@ -67,9 +67,9 @@ pub fn measure() {
                 cluster.now = Time(NOW.0 + index as i64 * 1000);
                 cluster.into()
             };
-            canvas.draw(&model, SIZE).expect("nothing can fail");
+            writer.draw(&model).expect("nothing can fail");
         });
-        print_times(&format!("frame of {name}, 160x48"), frames, "0.5, 5");
+        print_times(&format!("frame of {name}, 160x48"), frames, "2");
     }
     let mut model = large::model(SIZE.0, SIZE.1);
     press(&mut model, "5");

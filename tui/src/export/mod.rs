@@ -10,7 +10,6 @@ pub mod svg;
 mod table;
 
 use ratatui::buffer::Buffer;
-use ratatui::layout::Rect;
 use unicode_width::UnicodeWidthStr;
 
 use crate::model::{Model, Page};
@@ -46,9 +45,7 @@ fn frame(model: &Model) -> Buffer {
     let mut model = model.clone();
     model.overlay = None;
     model.notice = None;
-    let mut buffer = Buffer::empty(Rect::new(0, 0, model.size.0, model.size.1));
-    view::draw(&model, &mut buffer);
-    buffer
+    view::render(&model)
 }
 
 /// Returns the text of a frame without trailing blanks.

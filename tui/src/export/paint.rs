@@ -4,10 +4,28 @@ use ratatui::buffer::{Buffer, Cell};
 use ratatui::style::{Color, Modifier};
 use unicode_width::UnicodeWidthStr;
 
-use crate::canvas::color_number;
-
 /// Colour as red, green and blue.
 pub type Rgb = [u8; 3];
+
+/// First 16 colours in the order of their numbers.
+const NAMED: [Color; 16] = [
+    Color::Black,
+    Color::Red,
+    Color::Green,
+    Color::Yellow,
+    Color::Blue,
+    Color::Magenta,
+    Color::Cyan,
+    Color::Gray,
+    Color::DarkGray,
+    Color::LightRed,
+    Color::LightGreen,
+    Color::LightYellow,
+    Color::LightBlue,
+    Color::LightMagenta,
+    Color::LightCyan,
+    Color::White,
+];
 
 /// First 16 colours on a dark background.
 const DARK: [Rgb; 16] = [
@@ -19,7 +37,7 @@ const DARK: [Rgb; 16] = [
     [0xc6, 0x78, 0xdd],
     [0x56, 0xb6, 0xc2],
     [0xc9, 0xd1, 0xd9],
-    [0x6e, 0x76, 0x81],
+    [0x8b, 0x94, 0x9e],
     [0xff, 0x7b, 0x72],
     [0x98, 0xe0, 0x9e],
     [0xf2, 0xd2, 0x7a],
@@ -57,8 +75,6 @@ pub fn page(is_light: bool) -> (Rgb, Rgb) {
 fn rgb(color: Color, is_light: bool) -> Option<Rgb> {
     let plain = |index: usize| Some(if is_light { LIGHT[index] } else { DARK[index] });
     match color {
-        // Text on a coloured background remains white.
-        Color::White => Some(DARK[15]),
         Color::Rgb(red, green, blue) => Some([red, green, blue]),
         Color::Indexed(index @ 0..16) => plain(usize::from(index)),
         // Colour cube with 6 steps per component, then 24 greys, as in xterm.
@@ -68,7 +84,7 @@ fn rgb(color: Color, is_light: bool) -> Option<Rgb> {
             Some([step(cube / 36), step(cube / 6 % 6), step(cube % 6)])
         }
         Color::Indexed(index) => Some([8 + 10 * (index - 232); 3]),
-        _ => plain(usize::from(color_number(color)?)),
+        named => plain(NAMED.iter().position(|color| *color == named)?),
     }
 }
 
@@ -157,4 +173,49 @@ pub fn hex([red, green, blue]: Rgb) -> String {
 /// Escapes text for XML and HTML.
 pub fn escaped(text: &str) -> String {
     text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;").replace('"', "&quot;")
+}
+
+#[cfg(test)]
+mod tests {
+    use ratatui::style::Style;
+
+    use super::*;
+    use crate::theme::{Glyphs, Palette, Part, Theme, Tone};
+
+    /// Returns the contrast ratio of a style as WCAG 2 defines it.
+    fn contrast(style: Style, is_light: bool) -> f64 {
+        let luminance = |colour: Rgb| {
+            let [red, green, blue] = colour.map(|value| match f64::from(value) / 255.0 {
+                value if value <= 0.04045 => value / 12.92,
+                value => ((value + 0.055) / 1.055).powf(2.4),
+            });
+            0.2126 * red + 0.7152 * green + 0.0722 * blue + 0.05
+        };
+        let run = StyledRun::of(Cell::new("x").set_style(style), 0, is_light);
+        let ratio = luminance(run.foreground) / luminance(run.background.unwrap_or(page(is_light).0));
+        ratio.max(1.0 / ratio)
+    }
+
+    #[test]
+    fn every_theme_has_the_contrast_of_wcag_level_aa() {
+        let tones = [Tone::Plain, Tone::Dim, Tone::Good, Tone::Note, Tone::Warn, Tone::Bad, Tone::Leader];
+        for (palette, has_256) in Palette::ALL.into_iter().flat_map(|one| [(one, true), (one, false)]) {
+            let theme = Theme { palette, glyphs: Glyphs::Unicode, has_256 };
+            let check = |name: &str, style: Style, least: f64| {
+                let found = contrast(style, palette == Palette::Light);
+                assert!(found >= least, "{theme:?}: {name} has a contrast of {found:.1}");
+            };
+            for tone in tones {
+                check(&format!("{tone:?}"), theme.tone(tone), 4.5);
+                check("selected row", theme.tone(tone).patch(theme.part(Part::Cursor)), 4.5);
+            }
+            for part in Part::ALL {
+                // Lines need less contrast than text.
+                check(part.name(), theme.part(part), if part == Part::Rule { 3.0 } else { 4.5 });
+            }
+            for badge in [Part::Alarm, Part::Warning] {
+                check(badge.name(), theme.part(Part::Past).patch(theme.part(badge)), 4.5);
+            }
+        }
+    }
 }

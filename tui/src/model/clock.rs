@@ -48,12 +48,13 @@ impl Zone {
         kr_text::time::show_time(time.0, &self.0)
     }
 
-    /// Formats an exact time as `12:04:20.004`, and one within the 2.1 s before as `12:04:20 -2.1s`.
+    /// Formats an exact time as `12:04:20.004`, and one between two polls as `12:04:18-12:04:20`.
     pub fn when(&self, when: EventTime) -> String {
         match when {
             EventTime::At(time) => self.format(time, "%H:%M:%S%.3f"),
-            EventTime::Between(from, to) if from.0 <= 0 => format!("{} before", self.clock(to)),
-            EventTime::Between(from, to) => format!("{} -{}", self.clock(to), span(to.since(from))),
+            EventTime::Between(from, to) if from.0 <= 0 => format!("before {}", self.clock(to)),
+            EventTime::Between(from, to) if from.0 / 1_000 == to.0 / 1_000 => self.clock(to),
+            EventTime::Between(from, to) => format!("{}-{}", self.clock(from), self.clock(to)),
         }
     }
 
@@ -152,11 +153,13 @@ mod tests {
     }
 
     #[test]
-    fn interval_shows_its_length() {
+    fn interval_shows_both_of_its_ends() {
         let zone = Zone::default();
         let (from, to) = (Time(1_000), Time(3_100));
         assert_eq!(zone.when(EventTime::At(to)), "00:00:03.100");
-        assert_eq!(zone.when(EventTime::Between(from, to)), "00:00:03 -2.1s");
+        assert_eq!(zone.when(EventTime::Between(from, to)), "00:00:01-00:00:03");
+        assert_eq!(zone.when(EventTime::Between(Time(3_000), to)), "00:00:03");
+        assert_eq!(zone.when(EventTime::Between(Time(0), to)), "before 00:00:03");
         assert_eq!(zone.exact(to, from), "00:00:03.100");
         assert_eq!(zone.exact(to, Time(86_400_000)), "1970-01-01 00:00:03.100");
     }

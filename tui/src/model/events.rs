@@ -35,12 +35,12 @@ pub static EVENTS: Table = Table {
 };
 
 const COLUMNS: &[Column] = &[
-    Column::text("time", "TIME", 14, |cluster_state, row| match event_of(cluster_state, row) {
+    Column::text("time", "TIME", 12, |cluster_state, row| match event_of(cluster_state, row) {
         Some(event) => Field::Text(cluster_state.zone.when(event.when).into()),
         None => Field::Missing("-"),
     })
     .ordered(number)
-    .about("time; `12:04:20 -2.1s` means at some time in the 2.1 s before"),
+    .about("time of the change, or the two polls between which it happened"),
     Column::text("kind", "KIND", 8, |cluster_state, row| match event_of(cluster_state, row) {
         Some(event) => Field::Ranked(event.change.kind() as u8, event.change.kind().word()),
         None => Field::Missing("-"),
@@ -135,10 +135,6 @@ fn common_properties(cluster_state: &ClusterState, kind: EventKind, number: u64)
         return format!("similar events{EXPANDS}");
     };
     let nodes = event_group.nodes.as_deref().filter(|nodes| !nodes.is_empty());
-    let brokers = |nodes: &[NodeId]| match nodes {
-        [one] => format!("broker {one}"),
-        many => format!("brokers {}", ids(many)),
-    };
     let what = match (kind, nodes) {
         (EventKind::IsrShrink, Some(nodes)) => format!("{} left these ISRs", brokers(nodes)),
         (EventKind::IsrShrink, None) => "ISRs shrank".to_owned(),
@@ -174,10 +170,7 @@ pub fn subject(change: &Change) -> String {
         | Change::Shutdown(broker)
         | Change::Registered(broker)
         | Change::Unregistered(broker) => format!("broker {}", broker.broker),
-        Change::Controller { from, to, .. } => {
-            format!("{} > {}", text_or(*from, "none"), text_or(*to, "none"))
-        }
-        Change::Voters { .. } => "quorum".to_owned(),
+        Change::Controller { .. } | Change::Voters { .. } => "quorum".to_owned(),
         Change::TopicCreated { topic, .. }
         | Change::TopicDeleted { topic }
         | Change::PartitionsAdded { topic, .. } => topic.to_string(),
@@ -200,39 +193,44 @@ pub fn describe_event(change: &Change) -> String {
             };
             let leader = match to {
                 Some(leader) if from == to => format!("{leader} stays leader"),
-                _ => format!("{} > {}", text_or(*from, "none"), text_or(*to, "none")),
+                _ => format!("leader {} -> {}", text_or(*from, "none"), text_or(*to, "none")),
             };
-            format!("{leader}  {}{trouble}", epochs(*from_epoch, *to_epoch))
+            format!("{leader}, {}{trouble}", epochs(*from_epoch, *to_epoch))
         }
         Change::IsrShrink(isr) => isr_line(isr, "left", &missing(&isr.from, &isr.to)),
         Change::IsrExpand(isr) => isr_line(isr, "joined", &missing(&isr.to, &isr.from)),
-        Change::Replicas { from, to, .. } => format!("{} > {}", ids(from), ids(to)),
+        Change::Replicas { from, to, .. } => format!("replicas {} -> {}", ids(from), ids(to)),
         Change::Fence(broker) => incarnation("fenced: out of service", broker),
         Change::Unfence(broker) => incarnation("unfenced: back in service", broker),
         Change::Shutdown(broker) => incarnation("controlled shutdown started", broker),
         Change::Registered(broker) => incarnation("registered", broker),
         Change::Unregistered(_) => "unregistered".to_owned(),
-        Change::Controller { from_epoch, to_epoch, without, .. } => {
+        Change::Controller { from, to, from_epoch, to_epoch, without, .. } => {
             // Elections without a winner also increase the epoch, so a gap does not mean missed changes.
-            let text = format!("epoch {} > {}", text_or(*from_epoch, "?"), text_or(*to_epoch, "?"));
+            let (from, to) = (text_or(*from, "none"), text_or(*to, "none"));
+            let text = format!(
+                "controller {from} -> {to}, epoch {} -> {}",
+                text_or(*from_epoch, "?"),
+                text_or(*to_epoch, "?")
+            );
             without
                 .map_or(text.clone(), |span| format!("{text}, no controller for up to {}", clock::span(span)))
         }
-        Change::Voters { from, to } => format!("voters {} > {}", ids(from), ids(to)),
+        Change::Voters { from, to } => format!("voters {} -> {}", ids(from), ids(to)),
         Change::TopicCreated { partitions, .. } => {
             format!("created with {}", clock::counted(i64::from(*partitions), "partition"))
         }
         Change::TopicDeleted { .. } => "deleted".to_owned(),
-        Change::PartitionsAdded { from, to, .. } => format!("partitions {from} > {to}"),
+        Change::PartitionsAdded { from, to, .. } => format!("partitions {from} -> {to}"),
         Change::Config { key, value, .. } => match value {
             Some(value) => format!("{key} = {value}"),
             None => format!("{key} reset to its default"),
         },
         Change::Feature { from, to, .. } => {
-            format!("level {} > {}", text_or(*from, "none"), text_or(*to, "none"))
+            format!("level {} -> {}", text_or(*from, "none"), text_or(*to, "none"))
         }
         Change::Group { from, to, .. } => {
-            format!("{} > {}", from.as_deref().unwrap_or("new"), to.as_deref().unwrap_or("gone"))
+            format!("{} -> {}", from.as_deref().unwrap_or("new"), to.as_deref().unwrap_or("gone"))
         }
         Change::Blind { reason } => format!("no data: {reason}"),
         Change::Fault { verb, node } => {
@@ -242,21 +240,25 @@ pub fn describe_event(change: &Change) -> String {
 }
 
 fn isr_line(isr: &IsrChange, verb: &str, moved: &[NodeId]) -> String {
-    format!("{} > {}  ({} {verb})", ids(&isr.from), ids(&isr.to), ids(moved))
+    format!("{} {verb} the ISR, now {}", brokers(moved), ids(&isr.to))
+}
+
+fn brokers(nodes: &[NodeId]) -> String {
+    format!("broker{} {}", if nodes.len() == 1 { "" } else { "s" }, ids(nodes))
 }
 
 fn incarnation(text: &str, broker: &BrokerChange) -> String {
     broker.epoch.map_or(text.to_owned(), |epoch| format!("{text}  (broker epoch {epoch})"))
 }
 
-/// Formats epochs as `epoch 12 > 13`, with the number of elections if there were several between two polls.
+/// Formats epochs as `epoch 12 -> 13`, with the number of elections if there were several between two polls.
 fn epochs(from: Option<LeaderEpoch>, to: Option<LeaderEpoch>) -> String {
     match (from, to) {
         (Some(from), Some(to)) if to.0 - from.0 > 1 => {
-            format!("epoch {from} > {to}, {} elections between two polls", to.0 - from.0)
+            format!("epoch {from} -> {to}, {} elections between two polls", to.0 - from.0)
         }
-        (Some(from), Some(to)) => format!("epoch {from} > {to}"),
-        (None, Some(to)) => format!("epoch ? > {to}"),
+        (Some(from), Some(to)) => format!("epoch {from} -> {to}"),
+        (None, Some(to)) => format!("epoch ? -> {to}"),
         _ => "epoch ?".to_owned(),
     }
 }
@@ -327,7 +329,16 @@ mod tests {
         assert_eq!(said(vec![leader(0, None), leader(1, None)]), format!("2 offline !!!{EXPANDS}"));
         let kept = vec![leader(0, Some(2)), leader(1, Some(1)), leader(2, Some(1))];
         assert_eq!(said(kept), format!("1 leader moved from broker 1, 2 leaders stayed{EXPANDS}"));
-        assert_eq!(describe_event(&leader(0, Some(1)).change), "1 stays leader  epoch ?");
-        assert_eq!(describe_event(&leader(0, None).change), "1 > none  epoch ?  OFFLINE !!!");
+        assert_eq!(describe_event(&leader(0, Some(1)).change), "1 stays leader, epoch ?");
+        assert_eq!(describe_event(&leader(0, None).change), "leader 1 -> none, epoch ?  OFFLINE !!!");
+    }
+
+    #[test]
+    fn isr_change_names_the_broker_and_the_new_isr() {
+        let [five, one, three] = [5, 1, 3].map(NodeId);
+        let topic_partition = TopicPartition::new("orders", PartitionId(0));
+        let change =
+            IsrChange { topic_partition, from: vec![five, one, three], to: vec![one, three], epoch: None };
+        assert_eq!(describe_event(&Change::IsrShrink(change)), "broker 5 left the ISR, now 1,3");
     }
 }

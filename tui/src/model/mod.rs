@@ -15,6 +15,7 @@ pub mod lab;
 pub mod lab_table;
 pub mod list;
 pub mod measure;
+pub mod overview;
 pub mod partition_columns;
 pub mod partitions;
 pub mod playback;

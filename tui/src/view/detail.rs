@@ -3,22 +3,36 @@
 use kr_client::admin::TopicPartition;
 use kr_text::count::counted;
 use kr_wire::ids::NodeId;
+use ratatui::Frame;
+use ratatui::layout::Rect;
+use ratatui::text::Line;
 
 use crate::event::EventKind;
-use crate::model::cluster_state::ClusterState;
+use crate::layout::PANE_MARGIN;
 use crate::model::health::Health;
 use crate::model::scope::Scope;
 use crate::model::table::Entity;
+use crate::model::words::{ids, text_or};
 use crate::model::{Model, Page, brokers, clock, event_groups, events, partitions};
 use crate::snapshot::{Known, Partition, Reachability};
 use crate::theme::{Part, Tone};
 use crate::why;
 
-use super::painter::{Line, TIE};
+use super::text::{TIE, section, shorten_middle, wrap};
+use super::widgets::{DataTable, Heading, Pane, paragraph};
+
+/// Draws the details of an object, as a page or beside a list.
+pub fn draw(frame: &mut Frame<'_>, model: &Model, entity: &Entity, area: Rect) {
+    let theme = model.theme;
+    let (title, lines) = of(model, entity, area.inner(PANE_MARGIN).width);
+    let title = shorten_middle(&title, area.width.saturating_sub(6), theme.symbols().cut);
+    let has_focus = model.in_detail || matches!(model.page(), Page::Detail(_));
+    let inner = Pane::new(theme, title).focused(has_focus && model.overlay.is_none()).draw(frame, area);
+    paragraph(frame, theme, inner, lines, model.detail_top);
+}
 
 /// Returns the title and the lines of an object, wrapped to the width.
-pub fn of(model: &Model, entity: &Entity, width: u16) -> (String, Vec<Line>) {
-    let cluster = model.cluster_state();
+fn of(model: &Model, entity: &Entity, width: u16) -> (String, Vec<Line<'static>>) {
     match entity {
         Entity::Partition(topic_partition) => {
             (topic_partition.to_string(), partition(model, topic_partition, width))
@@ -26,49 +40,41 @@ pub fn of(model: &Model, entity: &Entity, width: u16) -> (String, Vec<Line>) {
         Entity::Broker(id) => (format!("broker {id}"), broker(model, *id, width)),
         Entity::Voter(id) => (format!("node {id}"), voter(model, *id, width)),
         Entity::Topic(name) => (name.to_string(), topic(model, name, width)),
-        Entity::Group(id) => (id.to_string(), super::group::lines(cluster, id, width)),
+        Entity::Group(id) => {
+            (id.to_string(), super::group::lines(model.theme, model.cluster_state(), id, width))
+        }
         Entity::Records(topic_partition) => super::records::of(model, topic_partition, width),
         Entity::Event(number) => ("event".to_owned(), event(model, *number, width)),
     }
 }
 
-/// Returns the heading of a section.
-pub fn section(model: &Model, title: impl AsRef<str>, width: u16) -> Line {
-    let rule = model.theme.rule();
-    let title = title.as_ref();
-    let rest = usize::from(width).saturating_sub(title.len() + 4);
-    Line::default()
-        .part(rule.repeat(2), Part::Rule)
-        .part(format!(" {title} "), Part::Title)
-        .part(rule.repeat(rest), Part::Rule)
-}
-
 /// Adds a line, wrapped to the width.
-pub fn add(lines: &mut Vec<Line>, line: Line, width: u16, indent: usize) {
-    lines.extend(line.wrapped(width, indent));
+pub fn add(lines: &mut Vec<Line<'static>>, line: Line<'static>, width: u16, indent: usize) {
+    lines.extend(wrap(line, width, indent));
 }
 
-fn partition(model: &Model, topic_partition: &TopicPartition, width: u16) -> Vec<Line> {
-    let cluster = model.cluster_state();
+fn partition(model: &Model, topic_partition: &TopicPartition, width: u16) -> Vec<Line<'static>> {
+    let (theme, cluster) = (model.theme, model.cluster_state());
     let mut lines = Vec::new();
     let Some(partition) = cluster.partition(topic_partition) else {
-        return vec![Line::dim(" does not exist, or has not been loaded yet")];
+        return vec![theme.line("does not exist, or has not been loaded yet", Tone::Dim)];
     };
-    add(&mut lines, facts(cluster, topic_partition, &partition), width, 1);
+    add(&mut lines, facts(model, topic_partition, &partition), width, 0);
     if let Some(text) = why::next_failure(cluster, topic_partition) {
-        add(&mut lines, Line::dim(format!(" {text}")), width, 3);
+        add(&mut lines, theme.line(text, Tone::Dim), width, 2);
     }
-    lines.push(section(model, "Replicas, each with its own log end", width));
-    lines.extend(super::replicas::lines(cluster, topic_partition, &partition, width));
+    lines.push(section(theme, "Replicas, each with its own log end", width));
+    lines.extend(super::replicas::lines(model, topic_partition, &partition, width));
     findings(model, topic_partition, width, &mut lines);
-    lines.push(section(model, "Leader epochs", width));
-    lines.extend(super::replicas::epochs(cluster, topic_partition));
-    lines.push(section(model, "Events of this partition", width));
+    lines.push(section(theme, "Leader epochs", width));
+    lines.extend(super::replicas::epochs(model, topic_partition, width));
+    lines.push(section(theme, "Events of this partition", width));
     add_newest_events(model, &Scope::Partition(topic_partition.clone()), width, &mut lines);
     lines
 }
 
-fn facts(cluster: &ClusterState, topic_partition: &TopicPartition, partition: &Partition<'_>) -> Line {
+fn facts(model: &Model, topic_partition: &TopicPartition, partition: &Partition<'_>) -> Line<'static> {
+    let (theme, cluster) = (model.theme, model.cluster_state());
     let health = cluster.health(topic_partition).unwrap_or(Health::Well);
     let leader = partition.leader.map_or("none".to_owned(), |id| id.to_string());
     let preferred = match (partition.leader, partition.replicas.first()) {
@@ -78,41 +84,40 @@ fn facts(cluster: &ClusterState, topic_partition: &TopicPartition, partition: &P
     };
     let epoch = partition.epoch.map_or("?".to_owned(), |epoch| epoch.to_string());
     let min = cluster.min_isr(topic_partition).map_or("?".to_owned(), |min| min.to_string());
-    let mut line = Line::plain(" ")
-        .and(health.word(), partitions::tone(health))
-        .and(format!("  leader{TIE}"), Tone::Dim)
-        .and(leader, Tone::Leader)
-        .and(preferred, Tone::Plain)
-        .and(format!("  epoch{TIE}"), Tone::Dim)
-        .and(epoch, Tone::Plain)
-        .and(format!("  ISR{TIE}"), Tone::Dim)
-        .and(crate::model::words::ids(partition.isr), partitions::tone(health))
-        .and(format!("{TIE}of{TIE}"), Tone::Dim)
-        .and(crate::model::words::ids(partition.replicas), Tone::Plain)
-        .and(format!("  min.isr{TIE}"), Tone::Dim)
-        .and(min, Tone::Plain);
+    let mut line = theme.span(health.word(), partitions::tone(health))
+        + theme.dim(format!("  leader{TIE}"))
+        + theme.span(leader, Tone::Leader)
+        + theme.plain(preferred)
+        + theme.dim(format!("  epoch{TIE}"))
+        + theme.plain(epoch)
+        + theme.dim(format!("  ISR{TIE}"))
+        + theme.span(ids(partition.isr), partitions::tone(health))
+        + theme.dim(format!("{TIE}of{TIE}"))
+        + theme.plain(ids(partition.replicas))
+        + theme.dim(format!("  min.isr{TIE}"))
+        + theme.plain(min);
     if let Some(elr) = cluster.elr.get(topic_partition) {
         let told = |nodes: &Known<Vec<NodeId>>| match nodes {
-            Ok(nodes) => crate::model::words::ids(nodes),
+            Ok(nodes) => ids(nodes),
             Err(gap) => format!("? ({gap})"),
         };
-        line = line.and(format!("  ELR{TIE}"), Tone::Dim).and(told(&elr.value.eligible), Tone::Plain);
+        line = line + theme.dim(format!("  ELR{TIE}")) + theme.plain(told(&elr.value.eligible));
     }
     if let Some(track) = cluster.ends.get(topic_partition) {
         let mark = match &track.latest.value.high_watermark {
             Ok(mark) => clock::count(mark.0),
             Err(gap) => format!("? ({gap})"),
         };
-        line = line.and(format!("  HW{TIE}"), Tone::Dim).and(mark, Tone::Plain);
+        line = line + theme.dim(format!("  HW{TIE}")) + theme.plain(mark);
     }
     line
 }
 
-fn findings(model: &Model, topic_partition: &TopicPartition, width: u16, lines: &mut Vec<Line>) {
-    let cluster = model.cluster_state();
+fn findings(model: &Model, topic_partition: &TopicPartition, width: u16, lines: &mut Vec<Line<'static>>) {
+    let (theme, cluster) = (model.theme, model.cluster_state());
     let all = why::explain(cluster, topic_partition);
     if all.is_empty() && cluster.partition(topic_partition).is_some() {
-        lines.push(section(model, "Why?", width));
+        lines.push(section(theme, "Why?", width));
         let isr = cluster.partition(topic_partition).map_or(&[][..], |partition| partition.isr);
         let silent = isr.iter().find(|id| cluster.is_silent(**id));
         let doubt = match (silent, &cluster.diagnosis.transactions.gap) {
@@ -123,100 +128,98 @@ fn findings(model: &Model, topic_partition: &TopicPartition, width: u16, lines: 
             (None, gap) => gap.as_ref().map(|gap| format!("hanging transactions are unknown: {gap}")),
         };
         let text = match doubt {
-            Some(doubt) => format!(" it has a leader and all replicas are in the ISR, but {doubt}"),
-            None => " no problems: it has a leader and all replicas are in sync".to_owned(),
+            Some(doubt) => format!("it has a leader and all replicas are in the ISR, but {doubt}"),
+            None => "no problems: it has a leader and all replicas are in sync".to_owned(),
         };
-        add(lines, Line::plain(text), width, 1);
+        add(lines, theme.line(text, Tone::Plain), width, 0);
     }
     for finding in all {
         let title = format!("Why? ({})", finding.confidence.name());
-        lines.push(section(model, title, width));
+        lines.push(section(theme, title, width));
         for (index, evidence) in finding.evidence.iter().enumerate() {
             let when = evidence.when.map_or(String::new(), |when| format!("{} ", cluster.zone.when(when)));
-            let line = Line::default()
-                .and(format!(" {} ", index + 1), Tone::Dim)
-                .and(when, Tone::Dim)
-                .and(evidence.text.clone(), Tone::Plain);
-            add(lines, line, width, 3);
+            let line = theme.span(format!("{} ", index + 1), Tone::Dim)
+                + theme.dim(when)
+                + theme.plain(evidence.text.clone());
+            add(lines, line, width, 2);
         }
-        let so = Line::default().part(" so   ", Part::Key).and(finding.conclusion, Tone::Note);
-        add(lines, so, width, 6);
-        let next = Line::default().part(" next ", Part::Key).and(finding.next.join(" | "), Tone::Plain);
-        add(lines, next, width, 6);
+        let so = theme.span("so   ", Part::Key) + theme.span(finding.conclusion, Tone::Note);
+        add(lines, so, width, 5);
+        let next = theme.span("next ", Part::Key) + theme.plain(finding.next.join(" | "));
+        add(lines, next, width, 5);
     }
 }
 
 /// Adds the newest events of a scope.
-fn add_newest_events(model: &Model, scope: &Scope, width: u16, lines: &mut Vec<Line>) {
-    let cluster = model.cluster_state();
+fn add_newest_events(model: &Model, scope: &Scope, width: u16, lines: &mut Vec<Line<'static>>) {
+    let (theme, cluster) = (model.theme, model.cluster_state());
     let before = lines.len();
     for event in cluster.events_about(scope).take(8) {
-        lines.extend(event_line(cluster, event, matches!(scope, Scope::Broker(_))).wrapped(width, 3));
+        add(lines, event_line(model, event, matches!(scope, Scope::Broker(_))), width, 2);
     }
     if lines.len() == before {
-        lines.push(Line::dim(" none since kr started"));
+        lines.push(theme.line("none since kr started", Tone::Dim));
     }
 }
 
-fn event_line(cluster: &ClusterState, event: &crate::event::Event, with_subject: bool) -> Line {
+fn event_line(model: &Model, event: &crate::event::Event, with_subject: bool) -> Line<'static> {
+    let (theme, cluster) = (model.theme, model.cluster_state());
     let kind = event.change.kind();
-    let subject = if with_subject { format!("{} ", events::subject(&event.change)) } else { String::new() };
-    Line::default()
-        .and(format!(" {:<14} ", cluster.zone.when(event.when)), Tone::Dim)
-        .and(format!("{:<8} ", kind.word()), events::tone(kind))
-        .and(format!("{subject}{}", events::describe_event(&event.change)), Tone::Plain)
+    let subject = if with_subject { format!("{}: ", events::subject(&event.change)) } else { String::new() };
+    theme.span(format!("{} ", cluster.zone.when(event.when)), Tone::Dim)
+        + theme.span(format!("{} ", kind.word()), events::tone(kind))
+        + theme.plain(format!("{subject}{}", events::describe_event(&event.change)))
 }
 
-fn broker(model: &Model, id: NodeId, width: u16) -> Vec<Line> {
-    let cluster = model.cluster_state();
+fn broker(model: &Model, id: NodeId, width: u16) -> Vec<Line<'static>> {
+    let (theme, cluster) = (model.theme, model.cluster_state());
     let mut lines = Vec::new();
     let Some(broker) = cluster.broker(id) else {
-        lines.push(Line::dim(" not registered, or not loaded yet"));
-        lines.push(section(model, "Events", width));
+        lines.push(theme.line("not registered, or not loaded yet", Tone::Dim));
+        lines.push(section(theme, "Events", width));
         add_newest_events(model, &Scope::Broker(id), width, &mut lines);
         return lines;
     };
     let (state, tone) = brokers::state(cluster, broker);
     let rack = broker.rack.as_deref().unwrap_or("none");
-    let mut head = Line::plain(" ")
-        .and(state.text().unwrap_or_default(), tone)
-        .and(format!("  {}  rack {rack}", broker.address), Tone::Plain);
+    let mut head = theme.span(state.text().unwrap_or_default(), tone)
+        + theme.plain(format!("  {}  rack {rack}", broker.address));
     if cluster.controller() == Some(id) {
-        head = head.and("  active controller", Tone::Leader);
+        head += theme.span("  active controller", Tone::Leader);
     }
     if let Some(epoch) = broker.epoch {
-        head = head.and(format!("  broker epoch {epoch}"), Tone::Dim);
+        head += theme.dim(format!("  broker epoch {epoch}"));
     }
-    add(&mut lines, head, width, 1);
+    add(&mut lines, head, width, 0);
     let load = cluster.loads.get(&id).copied().unwrap_or_default();
     let text = format!(
-        " leads {} (preferred leader of {}), {}, {} of them not in the ISR",
+        "leads {} (preferred leader of {}), {}, {} of them not in the ISR",
         clock::count(load.leads),
         clock::count(load.preferred),
         clock::counted(load.replicas, "replica"),
         clock::count(load.lagging)
     );
-    add(&mut lines, Line::plain(text), width, 1);
+    add(&mut lines, theme.line(text, Tone::Plain), width, 0);
     if let Some(pulse) = cluster.pulses.get(&id) {
         let applied = match &pulse.value.applied {
             Ok(offset) => format!("{offset}"),
             Err(gap) => format!("? ({gap})"),
         };
         let text = match &pulse.value.round_trip {
-            Ok(took) => format!(" metadata applied up to {applied}, round trip {}", clock::span(*took)),
-            Err(gap) => format!(" does not answer: {gap}"),
+            Ok(took) => format!("metadata applied up to {applied}, round trip {}", clock::span(*took)),
+            Err(gap) => format!("does not answer: {gap}"),
         };
-        add(&mut lines, Line::plain(text), width, 1);
+        add(&mut lines, theme.line(text, Tone::Plain), width, 0);
     }
     if let Some(seen) = cluster.reach.get(&id) {
-        let text = format!(" connection from here: {}", describe_reachability(&seen.value));
-        add(&mut lines, Line::plain(text), width, 1);
+        let text = format!("connection from here: {}", describe_reachability(&seen.value));
+        add(&mut lines, theme.line(text, Tone::Plain), width, 0);
     }
     let title = if broker.is_fenced { "Effect of its failure" } else { "If it fails now" };
-    lines.push(section(model, title, width));
-    blast(cluster, id, broker.is_fenced, width, &mut lines);
+    lines.push(section(theme, title, width));
+    blast(model, id, broker.is_fenced, width, &mut lines);
     disks(model, id, width, &mut lines);
-    lines.push(section(model, "Events of this broker", width));
+    lines.push(section(theme, "Events of this broker", width));
     add_newest_events(model, &Scope::Broker(id), width, &mut lines);
     lines
 }
@@ -231,16 +234,17 @@ fn describe_reachability(reach: &Reachability) -> String {
     }
 }
 
-fn blast(cluster: &ClusterState, id: NodeId, is_fenced: bool, width: u16, lines: &mut Vec<Line>) {
+fn blast(model: &Model, id: NodeId, is_fenced: bool, width: u16, lines: &mut Vec<Line<'static>>) {
+    let (theme, cluster) = (model.theme, model.cluster_state());
     if is_fenced {
         let load = cluster.loads.get(&id).copied().unwrap_or_default();
         let text = format!(
-            " missing from {} ISRs; in the whole cluster {} partitions below min ISR, {} offline",
+            "missing from {} ISRs; in the whole cluster {} partitions below min ISR, {} offline",
             clock::count(load.lagging),
             cluster.counts.under_min,
             cluster.counts.offline
         );
-        add(lines, Line::plain(text), width, 1);
+        add(lines, theme.line(text, Tone::Plain), width, 0);
         return;
     }
     let blast = why::blast(cluster, id);
@@ -251,22 +255,23 @@ fn blast(cluster: &ClusterState, id: NodeId, is_fenced: bool, width: u16, lines:
     } else {
         Tone::Good
     };
-    let line = Line::plain(format!(" another leader for {}, ", clock::counted(blast.leaders, "partition")))
-        .and(format!("{} fall below min ISR, {} go offline", blast.under_min, blast.offline), tone);
-    add(lines, line, width, 1);
+    let line = theme.plain(format!("another leader for {}, ", clock::counted(blast.leaders, "partition")))
+        + theme.span(format!("{} fall below min ISR, {} go offline", blast.under_min, blast.offline), tone);
+    add(lines, line, width, 0);
     if blast.unknown > 0 {
         let text = format!(
-            " min.insync.replicas of {} is unknown so far",
+            "min.insync.replicas of {} is unknown so far",
             clock::counted(blast.unknown, "partition")
         );
-        add(lines, Line::dim(text), width, 1);
+        add(lines, theme.line(text, Tone::Dim), width, 0);
     }
-    add(lines, Line::dim(" (with the present ISRs, without unclean elections)"), width, 1);
+    add(lines, theme.line("(with the present ISRs, without unclean elections)", Tone::Dim), width, 0);
 }
 
-fn disks(model: &Model, id: NodeId, width: u16, lines: &mut Vec<Line>) {
+fn disks(model: &Model, id: NodeId, width: u16, lines: &mut Vec<Line<'static>>) {
+    let theme = model.theme;
     let Some(disks) = model.cluster_state().disks.get(&id) else { return };
-    lines.push(section(model, "Log directories", width));
+    lines.push(section(theme, "Log directories", width));
     match &disks.value.directories {
         Ok(directories) => {
             for directory in directories {
@@ -277,106 +282,105 @@ fn disks(model: &Model, id: NodeId, width: u16, lines: &mut Vec<Line>) {
                 let error = directory.error.as_deref().map_or(String::new(), |error| format!("  {error} !!"));
                 let tone = if directory.error.is_some() { Tone::Bad } else { Tone::Plain };
                 let text = format!(
-                    " {}  {} in {}{free}{error}",
+                    "{}  {} in {}{free}{error}",
                     directory.path,
                     clock::bytes(bytes),
                     counted(directory.replicas.len(), "replica")
                 );
-                add(lines, Line::default().and(text, tone), width, 3);
+                add(lines, theme.line(text, tone), width, 2);
             }
         }
-        Err(gap) => add(lines, Line::dim(format!(" unknown: {gap}")), width, 1),
+        Err(gap) => add(lines, theme.line(format!("unknown: {gap}"), Tone::Dim), width, 0),
     }
 }
 
-fn voter(model: &Model, id: NodeId, width: u16) -> Vec<Line> {
-    let cluster = model.cluster_state();
+fn voter(model: &Model, id: NodeId, width: u16) -> Vec<Line<'static>> {
+    let (theme, cluster) = (model.theme, model.cluster_state());
     let mut lines = Vec::new();
-    add(&mut lines, super::quorum::margin(cluster), width, 1);
-    lines.push(section(model, "Active controllers", width));
-    lines.push(Line::default().part(format!(" {:>6}  {:>6}  since", "epoch", "leader"), Part::Head));
-    for term in &cluster.terms {
-        let epoch = term.epoch.map_or("?".to_owned(), |epoch| epoch.to_string());
-        let leader = term.leader.map_or("none".to_owned(), |id| id.to_string());
-        lines.push(
-            Line::plain(format!(" {epoch:>6}  "))
-                .and(format!("{leader:>6}"), Tone::Leader)
-                .and(format!("  {}", cluster.zone.when(term.since)), Tone::Plain),
-        );
-    }
+    add(&mut lines, super::quorum::margin(model), width, 0);
+    lines.push(section(theme, "Active controllers", width));
+    let headings = vec![Heading::right("EPOCH"), Heading::right("LEADER"), Heading::left("SINCE")];
+    let rows = cluster.terms.iter().map(|term| {
+        vec![
+            theme.plain(text_or(term.epoch, "?")),
+            theme.span(text_or(term.leader, "none"), Tone::Leader),
+            theme.plain(cluster.zone.when(term.since)),
+        ]
+    });
+    lines.extend(DataTable::new(theme, headings, rows.collect()).into_lines(width));
     if cluster.broker(id).is_some() {
-        lines.push(section(model, format!("Broker {id}"), width));
+        lines.push(section(theme, format!("Broker {id}"), width));
         lines.extend(broker(model, id, width));
     } else {
-        lines.push(section(model, format!("Events of node {id}"), width));
+        lines.push(section(theme, format!("Events of node {id}"), width));
         add_newest_events(model, &Scope::Broker(id), width, &mut lines);
     }
     lines
 }
 
-fn topic(model: &Model, name: &str, width: u16) -> Vec<Line> {
-    let cluster = model.cluster_state();
+fn topic(model: &Model, name: &str, width: u16) -> Vec<Line<'static>> {
+    let (theme, cluster) = (model.theme, model.cluster_state());
     let mut lines = Vec::new();
     let Some(topic) = cluster.topic(name) else {
-        return vec![Line::dim(" does not exist, or is not loaded yet")];
+        return vec![theme.line("does not exist, or is not loaded yet", Tone::Dim)];
     };
     let id = topic.columns.id.map_or("?".to_owned(), |id| id.to_string());
-    let text = format!(" {}, id {id}", clock::counted(topic.columns.len() as i64, "partition"));
-    add(&mut lines, Line::plain(text), width, 1);
-    lines.push(section(model, "Partitions", width));
-    // The state is more important than the replicas.
-    let has_replicas = width >= 56;
-    let replicas = if has_replicas { format!("{:<10} ", "replicas") } else { String::new() };
-    let head = format!(" {:>4}  {:>5}  {:>5}  {:<10} {replicas}state", "part", "lead", "epoch", "ISR");
-    lines.push(Line::default().part(head, Part::Head));
+    let text = format!("{}, id {id}", clock::counted(topic.columns.len() as i64, "partition"));
+    add(&mut lines, theme.line(text, Tone::Plain), width, 0);
+    lines.push(section(theme, "Partitions", width));
+    let headings = vec![
+        Heading::right("PART"),
+        Heading::right("LEADER"),
+        Heading::right("EPOCH").rank(1),
+        Heading::left("ISR"),
+        Heading::left("REPLICAS").rank(2),
+        Heading::left("STATE"),
+    ];
     let summary = cluster.topic_summary(name);
-    for (number, partition) in topic.columns.partitions().take(200) {
+    let rows = topic.columns.partitions().take(200).map(|(number, partition)| {
         let health = summary.as_ref().map_or(Health::Well, |summary| summary.health(number));
-        let leader = partition.leader.map_or("none".to_owned(), |id| id.to_string());
-        let epoch = partition.epoch.map_or("?".to_owned(), |epoch| epoch.to_string());
-        let replicas = match has_replicas {
-            true => format!("{:<10} ", crate::model::words::ids(partition.replicas)),
-            false => String::new(),
-        };
-        lines.push(
-            Line::plain(format!(" {number:>4}  "))
-                .and(format!("{leader:>5}"), Tone::Leader)
-                .and(format!("  {epoch:>5}  "), Tone::Plain)
-                .and(format!("{:<10} ", crate::model::words::ids(partition.isr)), partitions::tone(health))
-                .and(replicas, Tone::Plain)
-                .and(health.word(), partitions::tone(health)),
-        );
-    }
+        vec![
+            theme.plain(number.to_string()),
+            theme.span(text_or(partition.leader, "none"), Tone::Leader),
+            theme.plain(text_or(partition.epoch, "?")),
+            theme.span(ids(partition.isr), partitions::tone(health)),
+            theme.plain(ids(partition.replicas)),
+            theme.span(health.word(), partitions::tone(health)),
+        ]
+    });
+    lines.extend(DataTable::new(theme, headings, rows.collect()).into_lines(width));
     if let Some(config) = cluster.configs.get(name) {
-        lines.push(section(model, "Configs set on this topic", width));
+        lines.push(section(theme, "Configs set on this topic", width));
         for (key, value) in &config.value.overrides {
             let value = value.as_deref().unwrap_or("(hidden)");
-            add(&mut lines, Line::plain(format!(" {key} = {value}")), width, 3);
+            add(&mut lines, theme.line(format!("{key} = {value}"), Tone::Plain), width, 2);
         }
         match &config.value.min_isr {
             _ if !config.value.overrides.is_empty() => {}
-            Ok(_) => lines.push(Line::dim(" none")),
-            Err(gap) => add(&mut lines, Line::dim(format!(" unknown: {gap}")), width, 1),
+            Ok(_) => lines.push(theme.line("none", Tone::Dim)),
+            Err(gap) => add(&mut lines, theme.line(format!("unknown: {gap}"), Tone::Dim), width, 0),
         }
     }
-    lines.push(section(model, "Events of this topic", width));
+    lines.push(section(theme, "Events of this topic", width));
     add_newest_events(model, &Scope::Topic(topic.columns.name.clone()), width, &mut lines);
     lines
 }
 
-fn event(model: &Model, number: u64, width: u16) -> Vec<Line> {
-    let cluster = model.cluster_state();
-    let Some(event) = cluster.event(number) else { return vec![Line::dim(" no longer kept: too old")] };
+fn event(model: &Model, number: u64, width: u16) -> Vec<Line<'static>> {
+    let (theme, cluster) = (model.theme, model.cluster_state());
+    let Some(event) = cluster.event(number) else {
+        return vec![theme.line("no longer kept: too old", Tone::Dim)];
+    };
     let mut lines = Vec::new();
-    add(&mut lines, event_line(cluster, event, true), width, 3);
+    add(&mut lines, event_line(model, event, true), width, 2);
     let offset = event.offset.map_or(String::new(), |offset| format!(", offset {offset}"));
-    add(&mut lines, Line::dim(format!(" source: {}{offset}", event.source.name())), width, 1);
+    add(&mut lines, theme.line(format!("source: {}{offset}", event.source.name()), Tone::Dim), width, 0);
     let ways = match Page::of_change(&event.change) {
-        Some(_) => " enter opens the resource, t shows the cluster at that moment",
-        None => " t shows the cluster at that moment",
+        Some(_) => "enter opens the resource, t shows the cluster at that moment",
+        None => "t shows the cluster at that moment",
     };
     if matches!(model.page(), Page::Detail(_)) {
-        add(&mut lines, Line::dim(ways), width, 1);
+        add(&mut lines, theme.line(ways, Tone::Dim), width, 0);
     }
     let count = |kind: EventKind| -> i64 {
         event_groups::of_batch(&cluster.event_groups, number)
@@ -386,26 +390,26 @@ fn event(model: &Model, number: u64, width: u16) -> Vec<Line> {
     };
     let all: i64 = EventKind::ALL.into_iter().map(count).sum();
     if all > 1 {
-        lines.push(section(model, "Changed together with it", width));
+        lines.push(section(theme, "Changed together with it", width));
         let offline: u32 = event_groups::of_batch(&cluster.event_groups, number)
             .map(|event_group| event_group.offline)
             .sum();
         let text = format!(
-            " {} changes: {} leader changes, {} ISR-, {} ISR+, {} offline",
+            "{} changes: {} leader changes, {} ISR shrinks, {} ISR expands, {} offline",
             clock::count(all),
             clock::count(count(EventKind::Leader)),
             clock::count(count(EventKind::IsrShrink)),
             clock::count(count(EventKind::IsrExpand)),
             clock::count(offline.into())
         );
-        add(&mut lines, Line::plain(text), width, 1);
+        add(&mut lines, theme.line(text, Tone::Plain), width, 0);
         let first = event_groups::of_batch(&cluster.event_groups, number)
             .next()
             .map_or(number, |event_group| event_group.batch);
         let others = (first.max(cluster.first_event())..cluster.events_seen).filter(|other| *other != number);
         let others = others.map_while(|number| cluster.event(number));
         for other in others.take_while(|other| other.batch == event.batch).take(12) {
-            add(&mut lines, event_line(cluster, other, true), width, 3);
+            add(&mut lines, event_line(model, other, true), width, 2);
         }
     }
     if let Some(partition) = event.change.topic_partition() {

@@ -1,169 +1,137 @@
 //! Page of the Lab: nodes on the left, effects of the last fault on the right, and the probe below.
-//!
-//! ```text
-//!  nodes with the cursor   | +0.0s  LAB    kill node 2
-//!  (keys: the last line)   | +0.1s  FENCE  broker 2 fenced: leads nothing, is in no ISR
-//!  ------------------------+-------------------------------------------------
-//!  lost 0  duplicated 0  out of order 0   and the pauses
-//! ```
 
-use ratatui::layout::Rect;
+use ratatui::Frame;
+use ratatui::layout::{Constraint, Layout, Rect};
+use ratatui::text::Line;
 
 use crate::layout;
 use crate::model::lab_table::{FaultEffect, consequences};
-use crate::model::{Model, Screen, clock};
+use crate::model::{Model, clock};
 use crate::probe::report::Report;
-use crate::theme::{Glyphs, Part, Tone};
+use crate::theme::{Theme, Tone};
 
 use super::list;
-use super::painter::{Line, Painter};
+use super::text::wrap;
+use super::widgets::{Pane, paragraph, sparkline};
 
 /// Draws the page.
-pub fn draw(painter: &mut Painter<'_>, model: &Model, area: Rect) {
+pub fn draw(frame: &mut Frame<'_>, model: &Model, area: Rect) {
     let panes = layout::lab(area);
-    nodes(painter, model, panes.nodes);
-    draw_effects(painter, model, panes.consequences);
-    painter.wall(panes.consequences);
-    probe(painter, model, panes.probe);
+    nodes(frame, model, panes.nodes);
+    draw_effects(frame, model, panes.consequences);
+    probe(frame, model, panes.probe);
 }
 
-fn nodes(painter: &mut Painter<'_>, model: &Model, area: Rect) {
-    painter.title(area, "Nodes");
-    let body = layout::below(area, 1);
-    let lab = &model.cluster_state().lab;
-    match (&lab.gap, lab.as_of) {
-        (Some(gap), _) => {
-            let lines = Line::default().and(format!(" {gap}"), Tone::Warn).wrapped(body.width, 1);
-            painter.lines(body, &lines, 0);
-        }
-        (None, None) => {
-            let text = if model.frozen.is_some() { " not recorded for this moment" } else { " loading" };
-            painter.text(body, 0, text, painter.theme.tone(Tone::Dim));
-        }
-        (None, Some(_)) => list::draw(painter, model, model.list(), Screen::Lab.table(), body),
-    }
+fn nodes(frame: &mut Frame<'_>, model: &Model, area: Rect) {
+    let (theme, lab) = (model.theme, &model.cluster_state().lab);
+    let pane = Pane::new(theme, "Nodes");
+    let text = match (&lab.gap, lab.as_of) {
+        (None, Some(_)) => return list::draw(frame, model, pane, area),
+        (Some(gap), _) => theme.span(gap.to_string(), Tone::Warn),
+        (None, None) if model.frozen.is_some() => theme.dim("not recorded for this moment"),
+        (None, None) => theme.dim("loading"),
+    };
+    let inner = pane.draw(frame, area);
+    paragraph(frame, theme, inner, wrap(text, inner.width, 0), 0);
 }
 
 /// Draws the effects of the last fault. If there are too many, draws the first one and the newest.
-fn draw_effects(painter: &mut Painter<'_>, model: &Model, area: Rect) {
-    let cluster = model.cluster_state();
+fn draw_effects(frame: &mut Frame<'_>, model: &Model, area: Rect) {
+    let (theme, cluster) = (model.theme, model.cluster_state());
     let Some(fault) = cluster.lab.last_fault() else {
-        painter.title(area, "Effects");
-        let lines: &[&str] = match model.frozen {
-            Some(_) => &[" no faults up to this moment"],
-            None => &[
-                " No faults yet. Select a node and press",
-                " a key from the bottom line to inject one.",
-                " Its effects are listed here.",
-            ],
+        let inner = Pane::new(theme, "Effects").draw(frame, area);
+        let text = match model.frozen {
+            Some(_) => "no faults up to this moment",
+            None => {
+                "No faults yet. Select a node and press a key from the bottom line to inject one. \
+                 Its effects are listed here."
+            }
         };
-        for (row, line) in lines.iter().enumerate() {
-            painter.text(area, row as u16 + 1, line, painter.theme.tone(Tone::Dim));
-        }
-        return;
+        return paragraph(frame, theme, inner, wrap(theme.dim(text), inner.width, 0), 0);
     };
-    painter.title(area, &format!("After: {} at {}", fault.words(), cluster.zone.clock(fault.at)));
-    let body = layout::below(area, 1);
-    let all = consequences(cluster);
-    let lines: Vec<Line> = all.iter().flat_map(|found| line(found).wrapped(body.width, 17)).collect();
-    let room = usize::from(body.height);
-    if lines.len() <= room {
-        painter.lines(body, &lines, 0);
-        return;
+    let title = format!("After: {} at {}", fault.words(), cluster.zone.clock(fault.at));
+    let inner = Pane::new(theme, title).draw(frame, area);
+    let line = |effect: &FaultEffect| {
+        let line = theme.dim(format!("+{:<6} ", clock::span(effect.after)))
+            + theme.span(format!("{:<8}", effect.kind), effect.tone)
+            + theme.plain(&effect.text);
+        wrap(line, inner.width, if inner.width < 50 { 2 } else { 16 })
+    };
+    let mut lines: Vec<Line<'static>> = consequences(cluster).iter().flat_map(line).collect();
+    let room = usize::from(inner.height).max(2);
+    if lines.len() > room {
+        let hidden = lines.len() - room + 1;
+        lines.drain(1..=hidden);
+        lines.insert(1, theme.line(format!("{hidden} more lines; page 7 has all events"), Tone::Dim));
     }
-    let Some(newest) = room.checked_sub(2) else { return };
-    painter.line(body, 0, &lines[0]);
-    let hidden = lines.len() - 1 - newest;
-    painter.text(body, 1, &format!(" {hidden} more lines (7 has all events)"), painter.theme.tone(Tone::Dim));
-    let rest = Rect { y: body.y + 2, height: newest as u16, ..body };
-    painter.lines(rest, &lines[lines.len() - newest..], 0);
+    paragraph(frame, theme, inner, lines, 0);
 }
 
-fn line(found: &FaultEffect) -> Line {
-    let after = format!(" +{:<6} ", clock::span(found.after));
-    Line::default()
-        .and(after, Tone::Dim)
-        .and(format!("{:<8}", found.kind), found.tone)
-        .and(found.text.clone(), Tone::Plain)
-}
-
-fn probe(painter: &mut Painter<'_>, model: &Model, area: Rect) {
+fn probe(frame: &mut Frame<'_>, model: &Model, area: Rect) {
+    let (theme, report) = (model.theme, &model.cluster_state().lab.probe);
     let is_past = model.frozen.is_some();
-    let title = match (model.has_probe && !is_past, &model.cluster_state().lab.probe) {
-        (_, Some(_)) if is_past => "Probe: 100 records a second, acks=all, read back",
-        (true, _) => "Probe: 100 records a second, acks=all, read back",
-        (false, Some(_)) => "Probe: stopped (L starts another)",
+    let title = match (model.has_probe, report) {
+        (_, None) if is_past => "Probe",
+        (false, Some(_)) if !is_past => "Probe: stopped (L starts another)",
         (false, None) => "Probe",
+        _ => "Probe: 100 records a second, acks=all, read back",
     };
-    painter.title(area, title);
-    let body = layout::below(area, 1);
-    let lines = match &model.cluster_state().lab.probe {
-        Some(report) => probe_report(model, report, body.width),
-        None if is_past => vec![Line::dim(" there was none at this moment")],
-        None if model.has_probe => vec![Line::dim(" connecting")],
-        None => Line::dim(
-            " L writes records and reads them back; lost, duplicated and reordered ones are counted here",
-        )
-        .wrapped(body.width, 1),
+    let inner = Pane::new(theme, title).draw(frame, area);
+    let Some(report) = report else {
+        let text = match (is_past, model.has_probe) {
+            (true, _) => "there was none at this moment",
+            (false, true) => "connecting",
+            (false, false) => {
+                "L writes records and reads them back; lost, duplicated and reordered ones are counted here"
+            }
+        };
+        return paragraph(frame, theme, inner, wrap(theme.dim(text), inner.width, 0), 0);
     };
-    painter.lines(body, &lines[..lines.len().min(usize::from(body.height))], 0);
+    let mut lines = probe_report(theme, report);
+    let rest = layout::below(inner, lines.len() as u16);
+    lines.truncate(usize::from(inner.height));
+    paragraph(frame, theme, inner, lines, 0);
+    let [label, bars] = Layout::horizontal([Constraint::Length(18), Constraint::Fill(1)]).areas(rest);
+    let rates: Vec<u64> = report.per_second.iter().map(|count| u64::from(*count)).collect();
+    frame.render_widget(theme.dim("writes per second"), label);
+    let width = rates.len().min(usize::from(bars.width)) as u16;
+    sparkline(frame, theme, Rect { width, ..bars }, &rates, Tone::Note);
 }
 
-fn probe_report(model: &Model, report: &Report, width: u16) -> Vec<Line> {
+fn probe_report(theme: Theme, report: &Report) -> Vec<Line<'static>> {
     let counts = report.counts;
     let bad = |count: u64, name: &str| {
         let marks = if count > 0 { "!! " } else { "" };
         let tone = if count > 0 { Tone::Bad } else { Tone::Good };
         (format!("{marks}{} {name}", clock::count(count as i64)), tone)
     };
-    let mut first = Line::plain(" ");
+    let mut first = Line::default();
     for (text, tone) in [
         bad(counts.lost, "lost"),
         bad(counts.duplicated, "duplicated"),
         bad(counts.reordered, "out of order"),
     ] {
-        first = first.and(text, tone).and("  ", Tone::Plain);
+        first.push_span(theme.span(text + "  ", tone));
     }
-    let first =
-        first.and(format!("of {} acknowledged", clock::count(counts.acknowledged as i64)), Tone::Plain);
+    let first = first + theme.plain(format!("of {} acknowledged", clock::count(counts.acknowledged as i64)));
     let pause = |pause: Option<crate::probe::pulse::Pause>| {
         pause.map_or("-".to_owned(), |pause| clock::span(pause.span))
     };
     let second = format!(
-        " longest pause  {} writing  {} reading",
+        "longest pause  {} writing  {} reading",
         pause(report.longest_write),
         pause(report.longest_read)
     );
     let span = |span: Option<std::time::Duration>| span.map_or("-".to_owned(), clock::span);
     let third = format!(
-        " write latency  {} median  {} p99    {} sent  {} read  {} failed",
+        "write latency  {} median  {} p99    {} sent  {} read  {} failed",
         span(report.median),
         span(report.p99),
         clock::count(counts.sent as i64),
         clock::count(counts.read as i64),
         clock::count(counts.failed as i64)
     );
-    let mut lines = vec![first, Line::plain(second), Line::plain(third), rates(model, report, width)];
-    lines.extend(
-        report.error.as_ref().map(|error| Line::default().and(format!(" last error: {error}"), Tone::Warn)),
-    );
+    let mut lines = vec![first, theme.line(second, Tone::Plain), theme.line(third, Tone::Plain)];
+    lines.extend(report.error.as_ref().map(|error| theme.line(format!("last error: {error}"), Tone::Warn)));
     lines
-}
-
-/// Draws the rate of each second as a character, newest on the right.
-fn rates(model: &Model, report: &Report, width: u16) -> Line {
-    let signs = match model.theme.glyphs {
-        Glyphs::Ascii => ["_", ".", ":", "|"],
-        Glyphs::Unicode => ["_", "▂", "▅", "█"],
-    };
-    let room = usize::from(width.saturating_sub(24));
-    let skipped = report.per_second.len().saturating_sub(room);
-    let sign = |count: &u32| match count {
-        0 => signs[0],
-        1..50 => signs[1],
-        50..90 => signs[2],
-        _ => signs[3],
-    };
-    let poll_task: String = report.per_second.iter().skip(skipped).map(sign).collect();
-    Line::plain(" writes each second  ").part(poll_task, Part::Title)
 }

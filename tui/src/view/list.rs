@@ -1,175 +1,155 @@
-//! Table on the screen. Values are computed only for visible rows.
+//! Draws a table of the model. Values are computed only for visible rows and columns.
 
+use ratatui::Frame;
 use ratatui::layout::Rect;
+use ratatui::text::Span;
 
-use crate::model::list::List;
-use crate::model::table::{Column, Field, RowId, Table};
-use crate::model::{Model, clock};
-use crate::theme::Part;
+use crate::layout::{self, PANE_MARGIN};
+use crate::model::table::{Column, Field, RowId};
+use crate::model::{Model, Screen, clock, words};
+use crate::snapshot::HiddenLists;
+use crate::theme::{Part, Tone};
 
-use super::painter::{Painter, columns_of, escaped, shortened};
+use super::text::wrap;
+use super::widgets::{DataTable, Heading, Pane, fitting_columns, paragraph};
 
-/// Number of blanks between columns.
-const GAP: u16 = 2;
-/// Maximum width of columns that do not grow.
-const WIDEST: u16 = 26;
-
-/// Formats a value.
-pub fn format_value(field: &Field<'_>) -> String {
+/// Formats a value. The text is not escaped.
+pub fn format_value(field: Field<'_>) -> String {
     match field {
-        Field::Text(text) => escaped(text).into_owned(),
-        Field::Ranked(_, word) => (*word).to_owned(),
-        Field::Number(number) => clock::count(*number),
-        Field::Bytes(bytes) => clock::bytes(*bytes),
-        Field::Span(span) => clock::span(*span),
-        Field::Nodes(nodes) => crate::model::words::ids(nodes),
-        Field::Missing(word) => (*word).to_owned(),
+        Field::Text(text) => text.into_owned(),
+        Field::Ranked(_, word) | Field::Missing(word) => word.to_owned(),
+        Field::Number(number) => clock::count(number),
+        Field::Bytes(bytes) => clock::bytes(bytes),
+        Field::Span(span) => clock::span(span),
+        Field::Nodes(nodes) => words::ids(nodes),
     }
 }
 
-/// Draws the headings and rows of a list.
-pub fn draw(painter: &mut Painter<'_>, model: &Model, list: &List, table: &Table, area: Rect) {
-    if area.height == 0 {
-        return;
-    }
+/// Returns the value of a column in a row, in its tone.
+pub fn cell(model: &Model, column: &Column, row: RowId) -> Span<'static> {
     let cluster = model.cluster_state();
-    let height = usize::from(area.height - 1);
-    let top = list.top.min(list.rows.len().saturating_sub(1));
-    let rows: Vec<RowId> = list.rows.iter().skip(top).take(height).copied().collect();
-    let room = area.width.saturating_sub(3);
-    let chosen = chosen(list, table, room);
-    let layouts = column_layouts(list, chosen, room, |column| {
-        rows.iter().map(|row| format_value(&(column.value)(cluster, *row))).collect()
-    });
-    let wanted = table.columns.iter().filter(|column| !list.hidden.contains(column.id)).count();
-    let left_out = wanted - layouts.len();
-    heads(painter, list, &layouts, area, left_out);
-    for (row_index, row) in rows.iter().enumerate() {
-        let y = row_index as u16 + 1;
-        let is_cursor = top + row_index == list.position;
-        let is_marked = !list.marks.is_empty()
-            && (table.entity)(cluster, *row).is_some_and(|entity| list.marks.contains(&entity));
-        let sign = match (is_cursor, is_marked) {
-            (true, true) => ">*",
-            (true, false) => "> ",
-            (false, true) => " *",
-            (false, false) => "  ",
-        };
-        painter.text(area, y, sign, painter.theme.part(Part::Key));
-        for layout in &layouts {
-            let cell = Rect { x: area.x + 3 + layout.x, width: layout.width, ..area };
-            let style = painter.theme.tone((layout.column.tone)(cluster, *row));
-            let text = &layout.cells[row_index];
-            if layout.column.is_right {
-                painter.right(cell, y, text, style);
-            } else if layout.column.has_names && columns_of(text) > usize::from(layout.width) {
-                painter.text(cell, y, &shortened(text, layout.width, painter.theme.cut()), style);
-            } else {
-                painter.text(cell, y, text, style);
-            }
-        }
-        if is_cursor {
-            let is_here = !model.in_detail && model.overlay.is_none();
-            painter.shade(area, y, if is_here { Part::Cursor } else { Part::CursorAway });
-        }
-    }
-}
-
-fn heads(painter: &mut Painter<'_>, list: &List, layouts: &[ColumnLayout], area: Rect, left_out: usize) {
-    for layout in layouts {
-        let column = layout.column;
-        let cell = Rect { x: area.x + 3 + layout.x, width: layout.width, ..area };
-        let style = painter.theme.part(Part::Head);
-        let sign = match list.sort {
-            Some((id, largest_first)) if id == column.id => {
-                if largest_first {
-                    "v"
-                } else {
-                    "^"
-                }
-            }
-            _ => "",
-        };
-        let title = format!("{}{sign}", column.title);
-        if column.is_right {
-            painter.right(cell, 0, &title, style)
-        } else {
-            _ = painter.text(cell, 0, &title, style)
-        }
-    }
-    if left_out > 0 {
-        let end = layouts.last().map_or(0, |layout| 3 + layout.x + layout.width);
-        let text = format!("+{left_out}");
-        // If there is no room beside the headings, it is drawn in the title above.
-        let has_room = end + 1 + text.len() as u16 <= area.width;
-        let row = Rect { y: if has_room { area.y } else { area.y.saturating_sub(1) }, ..area };
-        painter.right(row, 0, &text, painter.theme.part(Part::Key));
-    }
-}
-
-/// Position and content of a column.
-struct ColumnLayout {
-    column: &'static Column,
-    x: u16,
-    width: u16,
-    cells: Vec<String>,
-}
-
-/// Returns the minimum width of a column.
-fn minimum_width(list: &List, column: &Column) -> u16 {
-    // The sort mark needs one column.
-    let sign = u16::from(list.sort.is_some_and(|(id, _)| id == column.id));
-    column.width.max(columns_of(column.title) as u16 + sign)
-}
-
-/// Total minimum width of the columns.
-fn total_minimum_width(list: &List, columns: &[&'static Column]) -> u16 {
-    columns.iter().map(|column| minimum_width(list, column) + GAP).sum::<u16>().saturating_sub(GAP)
-}
-
-/// Selects the columns that fit, so that only their cells are formatted.
-fn chosen(list: &List, table: &Table, room: u16) -> Vec<&'static Column> {
-    let mut chosen: Vec<&'static Column> =
-        table.columns.iter().filter(|column| !list.hidden.contains(column.id)).collect();
-    while total_minimum_width(list, &chosen) > room && chosen.len() > 1 {
-        // Columns of rank 0 are dropped last, from the right.
-        let worst = (0..chosen.len()).max_by_key(|layout| chosen[*layout].rank);
-        chosen.remove(worst.filter(|layout| chosen[*layout].rank > 0).unwrap_or(chosen.len() - 1));
-    }
-    chosen
-}
-
-/// Sets the widths of the columns according to their content. The growing column gets the remaining width.
-fn column_layouts(
-    list: &List,
-    chosen: Vec<&'static Column>,
-    room: u16,
-    cells: impl Fn(&Column) -> Vec<String>,
-) -> Vec<ColumnLayout> {
-    let mut spare = room.saturating_sub(total_minimum_width(list, &chosen));
-    let layout = |column: &'static Column| ColumnLayout {
-        column,
-        x: 0,
-        width: minimum_width(list, column),
-        cells: cells(column),
+    let value = (column.value)(cluster, row);
+    let tone = match (column.tone)(cluster, row) {
+        Tone::Plain if matches!(value, Field::Missing(_)) => Tone::Dim,
+        tone => tone,
     };
-    let mut layouts: Vec<ColumnLayout> = chosen.into_iter().map(layout).collect();
-    // Distribute the width to normal columns first, then to the growing one.
-    for is_growing in [false, true] {
-        for layout in layouts.iter_mut().filter(|layout| layout.column.grows == is_growing) {
-            let content = layout.cells.iter().map(|cell| columns_of(cell)).max().unwrap_or(0).min(400) as u16;
-            let most = if is_growing { u16::MAX } else { WIDEST };
-            let more = content.min(most).saturating_sub(layout.width).min(spare);
-            layout.width += more;
-            spare -= more;
-        }
+    model.theme.span(format_value(value), tone)
+}
+
+/// Returns the heading of a column, with the arrow if the list is sorted by it.
+pub fn heading(column: &Column, arrow: Option<&str>) -> Heading {
+    let title = arrow.map_or_else(|| column.title.to_owned(), |arrow| format!("{} {arrow}", column.title));
+    let heading =
+        if column.is_right { Heading::right(title) } else { Heading::left(title) }.rank(column.rank);
+    let heading = if column.has_names { heading.names() } else { heading };
+    if column.grows { heading.growing() } else { heading }
+}
+
+/// Returns the arrow for a column if the list of the page is sorted by it.
+pub fn sort_arrow(model: &Model, column: &Column) -> Option<&'static str> {
+    let symbols = model.theme.symbols();
+    let (_, is_descending) = model.list().sort.filter(|(id, _)| *id == column.id)?;
+    Some(if is_descending { symbols.down } else { symbols.up })
+}
+
+/// Draws the list of the page in a pane.
+pub fn draw(frame: &mut Frame<'_>, model: &Model, pane: Pane, area: Rect) {
+    let (theme, list, table) = (model.theme, model.list(), model.screen().table());
+    let inner = layout::below(area.inner(PANE_MARGIN), layout::list_head_rows(model));
+    let height = usize::from(inner.height.saturating_sub(1));
+    let wanted: Vec<&Column> =
+        table.columns.iter().filter(|column| !list.hidden.contains(column.id)).collect();
+    let all: Vec<Heading> = wanted
+        .iter()
+        .map(|column| heading(column, sort_arrow(model, column)).min_width(column.width))
+        .collect();
+    let chosen = fitting_columns(&all, inner.width);
+    // Marks have a column of their own as soon as there is one.
+    let marks = (!list.marks.is_empty()).then(|| Heading::left(" "));
+    let mark_columns = usize::from(marks.is_some());
+    let headings = marks.into_iter().chain(chosen.iter().map(|index| all[*index].clone())).collect();
+    let cells = |row: &RowId| {
+        let mark = (mark_columns > 0).then(|| {
+            let entity = (table.entity)(model.cluster_state(), *row);
+            let is_marked = entity.is_some_and(|entity| list.marks.contains(&entity));
+            theme.span(if is_marked { theme.symbols().bullet } else { "" }, Part::Key)
+        });
+        mark.into_iter().chain(chosen.iter().map(|index| cell(model, wanted[*index], *row))).collect()
+    };
+    let top = list.top.min(list.rows.len().saturating_sub(1));
+    let is_focused = !model.in_detail && model.overlay.is_none();
+    let rows = DataTable::new(theme, headings, list.rows.iter().skip(top).take(height).map(cells).collect())
+        .scrolled(top, list.rows.len())
+        .selected(Some(list.position))
+        .focused(is_focused);
+    let mut hints = vec![list.out_of_sight(height)];
+    let left_out = wanted.len() + mark_columns - rows.columns_within(inner.width);
+    if left_out > 0 && !list.rows.is_empty() {
+        hints.push(format!("{}: press c", clock::counted(left_out as i64, "more column")));
     }
-    let mut x = 0;
-    layouts.retain_mut(|layout| {
-        layout.x = x;
-        layout.width = layout.width.min(room.saturating_sub(x));
-        x += layout.width + GAP;
-        layout.width > 0
-    });
-    layouts
+    hints.retain(|hint| !hint.is_empty());
+    pane.hint(hints.join(&format!(" {} ", theme.symbols().separator))).focused(is_focused).draw(frame, area);
+    rows.draw(frame, inner);
+}
+
+/// Returns the pane of the list, with a title such as `Partitions: 412 of 9,981   filter: isr<rf`.
+pub fn pane(model: &Model) -> Pane {
+    let (theme, list, name) = (model.theme, model.list(), model.screen().name());
+    let total = clock::count(list.total as i64);
+    let mut pane = match list.filter.is_empty() {
+        true => Pane::new(theme, format!("{name}: {total}")),
+        false => Pane::new(theme, format!("{name}: {} of {total}", clock::count(list.rows.len() as i64)))
+            .subtitle(theme.span(format!("  filter: {}", list.filter.text()), Tone::Note)),
+    };
+    if !list.marks.is_empty() {
+        pane = pane.subtitle(theme.span(format!("  {} marked", list.marks.len()), Tone::Note));
+    }
+    gaps(model).into_iter().fold(pane, |pane, gap| pane.subtitle(theme.span(format!("  {gap}"), Tone::Warn)))
+}
+
+/// Returns the reasons why the list may be incomplete.
+fn gaps(model: &Model) -> Vec<String> {
+    let (cluster, screen) = (model.cluster_state(), model.screen());
+    let mut gaps = Vec::new();
+    let missing = cluster.groups.as_ref().map_or(0, |seen| seen.value.1.len());
+    if screen == Screen::Groups && missing > 0 {
+        let brokers = clock::counted(missing as i64, "broker");
+        gaps.push(format!("{brokers} did not answer; groups may be missing"));
+    }
+    let HiddenLists { topics, groups } = &cluster.diagnosis.hidden;
+    match (screen, topics, groups) {
+        (Screen::Topics | Screen::Partitions, Some(hidden), _) | (Screen::Groups, None, Some(hidden)) => {
+            gaps.push(hidden.to_string());
+        }
+        (Screen::Groups, Some(_), None) => gaps.push("lag of visible topics only".to_owned()),
+        (Screen::Groups, Some(_), Some(hidden)) => gaps.push(format!("lag of visible topics only; {hidden}")),
+        _ => {}
+    }
+    gaps
+}
+
+/// Draws the reason why the list has no rows.
+pub fn draw_why_empty(frame: &mut Frame<'_>, model: &Model, area: Rect) {
+    let cluster = model.cluster_state();
+    let screen = model.screen();
+    let is_past = model.frozen.is_some() && cluster.topics_as_of.is_none() && cluster.groups.is_none();
+    let text = match screen {
+        _ if is_past && screen != Screen::Events => "not recorded for this moment".to_owned(),
+        _ if !model.list().filter.is_empty() => "no match (esc clears the filter)".to_owned(),
+        Screen::Quorum => match cluster.quorum.as_ref().map(|seen| &seen.value) {
+            Some(Err(gap)) => format!("unknown quorum state: {gap}"),
+            _ => "loading the quorum".to_owned(),
+        },
+        Screen::Events => "no events since kr started".to_owned(),
+        Screen::Groups if cluster.groups.is_some() => match cluster.diagnosis.hidden.groups {
+            Some(_) => "no visible groups".to_owned(),
+            None => "no groups".to_owned(),
+        },
+        Screen::Topics | Screen::Partitions if cluster.topics_as_of.is_some() => {
+            if cluster.diagnosis.hidden.topics.is_some() { "no visible topics" } else { "no topics" }
+                .to_owned()
+        }
+        _ => "loading".to_owned(),
+    };
+    paragraph(frame, model.theme, area, wrap(model.theme.dim(text), area.width, 0), 0);
 }

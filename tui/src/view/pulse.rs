@@ -1,268 +1,291 @@
-//! Overview page with health, quorum, brokers, worst partitions, events and timeline.
+//! Overview page with health, quorum, brokers, groups and the worst partitions.
 
-use ratatui::layout::Rect;
+use ratatui::Frame;
+use ratatui::layout::{Constraint, Layout, Rect};
+use ratatui::text::{Line, Span};
 
-use crate::layout;
-use crate::model::alarms::alarms;
-use crate::model::cluster_state::{ClusterState, GroupTrack};
-use crate::model::{Model, Screen, brokers, clock, groups, quorum};
-use crate::snapshot::{Broker, HiddenLists};
-use crate::theme::{Part, Tone};
+use crate::layout::{self, PANE_MARGIN, below};
+use crate::model::alarms::{Alarm, alarms};
+use crate::model::cluster_state::ClusterState;
+use crate::model::table::RowId;
+use crate::model::{Model, Screen, clock, overview};
+use crate::snapshot::{HiddenLists, Time};
+use crate::theme::{Theme, Tone};
 
-use super::painter::{Line, Painter, TIED};
-use super::{list, newest_events, timeline};
+use super::text::{self, TIE, wrap};
+use super::widgets::{DataTable, Pane, paragraph};
+use super::{list, quorum};
+
+/// Columns of the small tables, each with the order in which it is dropped.
+type Columns = &'static [(&'static str, u8)];
+const BROKER_COLUMNS: Columns = &[
+    ("id", 0),
+    ("state", 0),
+    ("role", 4),
+    ("address", 6),
+    ("rack", 5),
+    ("leads", 0),
+    ("replicas", 2),
+    ("urp", 1),
+    ("meta-lag", 3),
+];
+const QUORUM_COLUMNS: Columns = &[("id", 0), ("role", 0), ("end", 3), ("lag", 1), ("fetch", 2), ("state", 0)];
+const GROUP_COLUMNS: Columns = &[
+    ("group", 0),
+    ("type", 5),
+    ("state", 0),
+    ("status", 1),
+    ("members", 4),
+    ("lag", 0),
+    ("behind", 2),
+    ("trend", 3),
+];
+/// Width of the list of partition counts.
+const COUNTS_WIDTH: u16 = 38;
 
 /// Draws the page.
-pub fn draw(painter: &mut Painter<'_>, model: &Model, area: Rect) {
-    let panes = layout::pulse(area);
-    let cluster = model.cluster_state();
-    // If the cluster does not respond, each pane shows the age of its data.
-    let lost = cluster.lost_since().map(|since| (since, "no broker answers"));
-    let lost =
-        lost.or_else(|| cluster.quorum_lost_since().map(|since| (since, "the quorum does not answer")));
-    let age = lost.map_or(String::new(), |(since, why)| {
-        format!(" {} ago: {why}", clock::span(cluster.now.since(since)))
-    });
-    let extent = if cluster.diagnosis.gaps().is_empty() { "" } else { " (incomplete)" };
-    painter.title(panes.health, &format!("Health{extent}{age}"));
-    let below = layout::below(panes.health, 1);
-    for (row, line) in health(cluster, below).iter().enumerate() {
-        painter.line(below, row as u16, line);
+pub fn draw(frame: &mut Frame<'_>, model: &Model, area: Rect) {
+    let panes = layout::pulse(model, area);
+    draw_health(frame, model, panes.health);
+    draw_quorum(frame, model, panes.quorum);
+    if !panes.brokers.is_empty() {
+        draw_brokers(frame, model, panes.brokers);
+        draw_groups(frame, model, panes.groups);
     }
-    painter.title(panes.brokers, &format!("Brokers{age}"));
-    broker_lines(painter, cluster, panes.brokers);
-    painter.title(panes.quorum, &format!("Quorum{age}"));
-    quorum_lines(painter, cluster, panes.quorum);
-    painter.wall(panes.quorum);
-    if let Some(area) = panes.groups {
-        let is_complete = cluster.diagnosis.hidden == HiddenLists::default()
-            && cluster.groups.as_ref().is_none_or(|seen| seen.value.1.is_empty());
-        painter.title(area, if is_complete { "Groups" } else { "Groups (incomplete)" });
-        group_lines(painter, cluster, area);
-        painter.wall(area);
+    if !panes.worst.is_empty() {
+        draw_worst_partitions(frame, model, panes.worst);
     }
-    draw_worst_partitions(painter, model, panes.worst);
-    newest_events(painter, model, panes.events, "Events (press 7 for all)");
-    timeline::draw(painter, model, panes.timeline);
 }
 
-/// Returns the alarms that no other pane shows, and the number of partitions by state. Without enough room, less
-/// important counts are omitted.
-fn health(state: &ClusterState, area: Rect) -> Vec<Line> {
-    if state.topics_as_of.is_none() {
-        let is_away = state.cluster.is_none() && state.failures.values().any(|failure| failure.is_total);
-        return match is_away {
-            true => vec![
-                Line::dim(" no broker answers"),
-                Line::dim(" start a cluster with `kr dev up`, or use -b HOST:PORT"),
-            ],
-            false => vec![Line::dim(" loading topics")],
-        };
+/// Returns the age of a pane's data if it is outdated, or if the cluster does not answer.
+fn age(model: &Model, as_of: Option<Time>) -> Span<'static> {
+    let cluster = model.cluster_state();
+    match cluster.lost_since().or_else(|| cluster.quorum_lost_since()) {
+        Some(since) => text::age_after(model.theme, cluster.now, since, std::time::Duration::ZERO),
+        None => as_of.map(|as_of| text::age(model.theme, cluster.now, as_of)).unwrap_or_default(),
     }
-    let mut lines: Vec<Line> = alarms(state)
-        .into_iter()
-        .filter(|alarm| !alarm.is_on_pulse)
-        .flat_map(|alarm| {
-            Line::default().and(format!(" {} !", alarm.text), alarm.tone).wrapped(area.width, 3)
-        })
-        .collect();
-    let stranded = state.led_by_silent();
-    if stranded > 0 {
-        let text = format!(" {} led by silent brokers !!!", clock::counted(stranded, "partition"));
-        lines.push(Line::default().and(text, Tone::Bad));
+}
+
+fn draw_health(frame: &mut Frame<'_>, model: &Model, area: Rect) {
+    let (theme, cluster) = (model.theme, model.cluster_state());
+    let extent = if cluster.diagnosis.gaps().is_empty() { "" } else { " (incomplete)" };
+    let pane = Pane::new(theme, format!("Health{extent}")).note(age(model, None));
+    let inner = area.inner(PANE_MARGIN);
+    if cluster.topics_as_of.is_none() {
+        let is_away = cluster.cluster.is_none() && cluster.failures.values().any(|failure| failure.is_total);
+        let away = "no broker answers; start a cluster with `kr dev up`, or use -b HOST:PORT";
+        pane.draw(frame, area);
+        let lines = wrap(theme.dim(if is_away { away } else { "loading topics" }), inner.width, 0);
+        return paragraph(frame, theme, inner, lines, 0);
     }
-    let room = usize::from(area.height).saturating_sub(lines.len());
-    let mut counts = counts(state);
+    let (mut alarms, counts) = (alarms(cluster), counts(cluster));
+    let room = usize::from(inner.height);
+    // With enough room, all counts are listed beside all alarms.
+    if inner.width >= 2 * COUNTS_WIDTH - 4 && room >= counts.len() {
+        let [left, right] =
+            Layout::horizontal([Constraint::Length(COUNTS_WIDTH), Constraint::Fill(1)]).areas(inner);
+        let (mut lines, left_out) = alarm_lines(theme, &alarms, right.width, room);
+        if alarms.is_empty() {
+            lines.push(verdict(model));
+        }
+        pane.hint(more_alarms(left_out)).draw(frame, area);
+        paragraph(frame, theme, left, counts.iter().map(|count| count.row(theme)).collect(), 0);
+        return paragraph(frame, theme, right, lines, 0);
+    }
+    let mut lines: Vec<Line<'static>> = alarms.is_empty().then(|| verdict(model)).into_iter().collect();
+    alarms.retain(|alarm| !alarm.is_on_pulse);
+    let has_problems = counts.iter().any(|count| count.tone >= Tone::Warn);
+    let (listed, left_out) = alarm_lines(theme, &alarms, inner.width, room - usize::from(has_problems));
+    lines.extend(listed);
+    lines.extend(count_lines(theme, counts, inner.width, room - lines.len()));
+    pane.hint(more_alarms(left_out)).draw(frame, area);
+    paragraph(frame, theme, inner, lines, 0);
+}
+
+fn verdict(model: &Model) -> Line<'static> {
+    let (theme, cluster) = (model.theme, model.cluster_state());
+    match overview::doubt(cluster).is_none() && cluster.diagnosis.gaps().is_empty() {
+        true => theme.line(format!("{} no alarms", theme.symbols().bullet), Tone::Good),
+        false => theme.line("no alarms in what could be checked", Tone::Plain),
+    }
+}
+
+fn more_alarms(count: usize) -> String {
+    if count == 0 { String::new() } else { clock::counted(count as i64, "more alarm") }
+}
+
+/// Returns the lines of the first alarms, and the number of the others. They are wrapped if all of them fit that way.
+fn alarm_lines(theme: Theme, alarms: &[Alarm], width: u16, room: usize) -> (Vec<Line<'static>>, usize) {
+    let line = |alarm: &Alarm| {
+        theme.line(format!("{} {}", alarm.text, if alarm.tone == Tone::Bad { "!!" } else { "!" }), alarm.tone)
+    };
+    let wrapped: Vec<Line<'static>> = alarms.iter().flat_map(|alarm| wrap(line(alarm), width, 2)).collect();
+    match wrapped.len() <= room {
+        true => (wrapped, 0),
+        false => (alarms.iter().take(room).map(line).collect(), alarms.len().saturating_sub(room)),
+    }
+}
+
+/// Number of partitions in a state.
+struct PartitionCount {
+    number: String,
+    state: String,
+    tone: Tone,
+}
+
+impl PartitionCount {
+    /// Formats the count with its number in a column.
+    fn row(&self, theme: Theme) -> Line<'static> {
+        theme.line(format!("{:>7} {}", self.number, self.state), self.tone)
+    }
+}
+
+/// Returns the counts in a column if they fit, or else as running text without the least important ones.
+fn count_lines(theme: Theme, mut counts: Vec<PartitionCount>, width: u16, room: usize) -> Vec<Line<'static>> {
+    if counts.len() <= room {
+        return counts.iter().map(|count| count.row(theme)).collect();
+    }
+    counts.sort_by_key(|count| count.tone == Tone::Dim);
+    // The total is less important than any problem.
+    counts.sort_by_key(|count| count.tone < Tone::Warn);
     while !counts.is_empty() {
-        let line = counts.iter().fold(Line::plain(" "), |line, (text, tone)| line.and(text, *tone));
-        let wrapped = line.wrapped(area.width, 1);
-        if wrapped.len() <= room {
-            lines.extend(wrapped);
-            break;
+        let piece = |count: &PartitionCount| {
+            let text = format!("{} {}", count.number, count.state).replace(' ', TIE.encode_utf8(&mut [0; 2]));
+            theme.span(text + "  ", count.tone)
+        };
+        let lines = wrap(counts.iter().map(piece).collect::<Line<'static>>(), width, 0);
+        if lines.len() <= room {
+            return lines;
         }
         counts.pop();
     }
-    lines
+    Vec::new()
 }
 
-/// Returns the number of partitions by state, most important first. Each text remains on one line.
-fn counts(cluster: &ClusterState) -> Vec<(String, Tone)> {
+/// Returns the number of all partitions, and then their numbers by state, most important first.
+fn counts(cluster: &ClusterState) -> Vec<PartitionCount> {
     let counts = cluster.counts;
-    let number = |count: usize| clock::count(count as i64);
+    let of = |number: usize, state: &str, marks: &str, tone| match number {
+        0 => PartitionCount { number: "0".to_owned(), state: state.to_owned(), tone: Tone::Dim },
+        _ => PartitionCount { number: clock::count(number as i64), state: format!("{state}{marks}"), tone },
+    };
+    let mut under_min = of(counts.under_min, "below min ISR", " !!", Tone::Bad);
     // An unknown number must not be shown as zero.
-    let unknown = match counts.unknown_min {
-        0 => String::new(),
-        unknown => format!(" ({} unknown)", number(unknown)),
-    };
+    if counts.unknown_min > 0 {
+        under_min.state += &format!(" ({} unknown)", clock::count(counts.unknown_min as i64));
+        under_min.tone = under_min.tone.max(Tone::Warn);
+    }
     let moving = cluster.moving.as_ref().and_then(|seen| seen.value.as_ref().ok()).map(Vec::len);
-    let marked = |count: usize, marks: &str| match count {
-        0 => number(count),
-        _ => format!("{} {marks}", number(count)),
-    };
-    let tone = |is_so: bool, tone: Tone| if is_so { tone } else { Tone::Dim };
-    let pieces = [
-        (format!("offline: {}", marked(counts.offline, "!!!")), tone(counts.offline > 0, Tone::Bad)),
-        (
-            format!("under-replicated: {}", marked(counts.under_replicated, "!")),
-            tone(counts.under_replicated > 0, Tone::Warn),
+    let mut reassigned = of(moving.unwrap_or(0), "being reassigned", "", Tone::Note);
+    if moving.is_none() {
+        "?".clone_into(&mut reassigned.number);
+    }
+    let stranded = usize::try_from(cluster.led_by_silent()).unwrap_or(0);
+    let mut all = vec![
+        of(
+            counts.partitions,
+            if counts.partitions == 1 { "partition" } else { "partitions" },
+            "",
+            Tone::Plain,
         ),
-        (
-            format!("below min ISR: {}{unknown}", marked(counts.under_min, "!!")),
-            if counts.under_min > 0 { Tone::Bad } else { tone(counts.unknown_min > 0, Tone::Warn) },
-        ),
-        (
-            format!("being reassigned: {}", moving.map_or("?".to_owned(), number)),
-            tone(moving.is_some_and(|count| count > 0), Tone::Note),
-        ),
-        (
-            format!("not on preferred leader: {}", number(counts.not_preferred)),
-            tone(counts.not_preferred > 0, Tone::Note),
-        ),
-        (format!("partitions: {}", number(counts.partitions)), Tone::Dim),
+        of(counts.offline, "offline", " !!!", Tone::Bad),
     ];
-    pieces.into_iter().map(|(text, tone)| (text.replace(' ', TIED) + TIED + " ", tone)).collect()
+    all.extend((stranded > 0).then(|| of(stranded, "led by silent brokers", " !!!", Tone::Bad)));
+    all.extend([
+        under_min,
+        of(counts.under_replicated, "under-replicated", " !", Tone::Warn),
+        reassigned,
+        of(counts.not_preferred, "not on preferred leader", "", Tone::Note),
+    ]);
+    all
 }
 
-fn broker_lines(painter: &mut Painter<'_>, cluster: &ClusterState, area: Rect) {
-    if area.height < 2 {
-        return;
-    }
-    // If there is little room, only the most important columns are shown.
-    let is_narrow = area.width < 52;
-    let width = if is_narrow { 5 } else { 6 };
-    let head = match is_narrow {
-        true => format!(" {:>4} {:<8} {:>5} {:>5}", "id", "state", "leads", "URP"),
-        false => {
-            let (leads, lag) = ("leads", "metadata lag");
-            format!(" {:>4} {:<8} {leads:>6} {:>8} {:>6} {lag:>12}", "id", "state", "replicas", "URP")
+/// Returns some columns of a screen's table, and a hint if not all rows fit. In that case, those with problems are
+/// shown.
+fn excerpt(model: &Model, screen: Screen, columns: Columns, height: u16) -> (DataTable, String) {
+    let (cluster, table) = (model.cluster_state(), screen.table());
+    let columns: Vec<_> = columns.iter().filter_map(|(id, rank)| Some((table.column(id)?, *rank))).collect();
+    let mut rows = (table.rows)(cluster);
+    let room = usize::from(height.saturating_sub(1));
+    let hint = match rows.len().saturating_sub(room) {
+        0 => String::new(),
+        more => {
+            let severity = |row: &RowId| {
+                let tones = columns.iter().map(|(column, _)| (column.tone)(cluster, *row));
+                std::cmp::Reverse(tones.filter(|tone| matches!(tone, Tone::Warn | Tone::Bad)).max())
+            };
+            rows.sort_by_cached_key(severity);
+            format!("{} more on page {}", clock::count(more as i64), screen as usize + 1)
         }
     };
-    painter.text(area, 1, &head, painter.theme.part(Part::Head));
-    let room = usize::from(area.height) - 2;
-    let mut all: Vec<_> = cluster.brokers().iter().collect();
-    // If not all brokers fit, those with problems come first.
-    let load = |id| cluster.loads.get(&id).copied().unwrap_or_default();
-    if all.len() > room {
-        let is_well = |broker: &Broker| brokers::state(cluster, broker).1 == Tone::Good;
-        all.sort_by_key(|broker| (is_well(broker), -load(broker.id).lagging, broker.id));
-    }
-    let shown = if all.len() > room { room.saturating_sub(1) } else { room };
-    for (row, broker) in all.iter().take(shown).enumerate() {
-        let (state, tone) = brokers::state(cluster, broker);
-        let load = load(broker.id);
-        let lag = brokers::metadata_lag(cluster, broker.id).map_or("?".to_owned(), clock::count);
-        let lagging = if load.lagging > 0 { Tone::Warn } else { Tone::Dim };
-        let line = Line::plain(format!(" {:>4} ", broker.id))
-            .and(format!("{:<8} ", state.text().unwrap_or_default()), tone)
-            .and(format!("{:>width$} ", clock::count(load.leads)), Tone::Plain);
-        let urp = format!("{:>width$}", clock::count(load.lagging));
-        let line = match is_narrow {
-            true => line.and(urp, lagging),
-            false => line
-                .and(format!("{:>8} ", clock::count(load.replicas)), Tone::Plain)
-                .and(urp, lagging)
-                .and(format!(" {lag:>12}"), Tone::Plain),
-        };
-        painter.line(area, row as u16 + 2, &line);
-    }
-    if all.len() > shown {
-        let more = format!(" {} more (3)", all.len() - shown);
-        painter.text(area, shown as u16 + 2, &more, painter.theme.tone(Tone::Dim));
-    }
+    let headings = columns.iter().map(|(column, rank)| list::heading(column, None).rank(*rank)).collect();
+    let cells = |row: &RowId| columns.iter().map(|(column, _)| list::cell(model, column, *row)).collect();
+    (DataTable::new(model.theme, headings, rows.iter().take(room).map(cells).collect()), hint)
 }
 
-fn quorum_lines(painter: &mut Painter<'_>, cluster: &ClusterState, area: Rect) {
-    let mut lines: Vec<Line> =
-        super::quorum::short(cluster).into_iter().flat_map(|line| line.wrapped(area.width, 1)).collect();
-    let table = &quorum::QUORUM;
-    let field = |id: &str, row| {
-        let column = table.column(id).expect("the quorum's table has this column");
-        ((column.tone)(cluster, row), list::format_value(&(column.value)(cluster, row)))
+fn draw_quorum(frame: &mut Frame<'_>, model: &Model, area: Rect) {
+    let (theme, cluster) = (model.theme, model.cluster_state());
+    let pane = Pane::new(theme, "Quorum").note(age(model, cluster.quorum.as_ref().map(|seen| seen.as_of)));
+    let inner = area.inner(PANE_MARGIN);
+    let mut lines = quorum::summary(model, inner.width);
+    let rest = below(inner, lines.len() as u16);
+    if rest.height >= 3 && cluster.known_quorum().is_some() {
+        let (table, hint) = excerpt(model, Screen::Quorum, QUORUM_COLUMNS, rest.height);
+        pane.hint(hint).draw(frame, area);
+        table.draw(frame, rest);
+    } else {
+        lines.extend(quorum::members(model));
+        pane.draw(frame, area);
+    }
+    lines.truncate(usize::from(inner.height));
+    paragraph(frame, theme, inner, lines, 0);
+}
+
+fn draw_brokers(frame: &mut Frame<'_>, model: &Model, area: Rect) {
+    let seen = model.cluster_state().cluster.as_ref();
+    let (table, hint) = excerpt(model, Screen::Brokers, BROKER_COLUMNS, area.inner(PANE_MARGIN).height);
+    let title = match seen {
+        Some(_) => format!("Brokers: {}", model.cluster_state().brokers().len()),
+        None => "Brokers".to_owned(),
     };
-    for row in (table.rows)(cluster) {
-        let (role, state) = (field("role", row), field("state", row));
-        let text = format!(
-            " {:>3} lag {:>4} fetch {:>5} ",
-            field("id", row).1,
-            field("lag", row).1,
-            field("fetch", row).1
-        );
-        let initial: String = role.1.chars().take(1).collect::<String>().to_uppercase();
-        lines.push(Line::plain(" ").and(initial, role.0).and(text, Tone::Plain).and(state.1, state.0));
-    }
-    // This line is the least important one, so it is omitted first.
-    lines.extend(super::quorum::high_watermark(cluster));
-    let body = layout::below(area, 1);
-    let room = usize::from(body.height);
-    if lines.len() > room && room > 0 {
-        let hidden = lines.len() - room + 1;
-        lines.truncate(room - 1);
-        lines.push(Line::dim(format!(" {hidden} more (2)")));
-    }
-    painter.lines(body, &lines, 0);
+    let inner = Pane::new(model.theme, title).note(age(model, None)).hint(hint).draw(frame, area);
+    table.draw(frame, inner);
 }
 
-fn group_lines(painter: &mut Painter<'_>, cluster: &ClusterState, area: Rect) {
+fn draw_groups(frame: &mut Frame<'_>, model: &Model, area: Rect) {
+    let (theme, cluster) = (model.theme, model.cluster_state());
     let Some(seen) = &cluster.groups else {
-        painter.text(area, 1, " loading", painter.theme.tone(Tone::Dim));
-        return;
+        let inner = Pane::new(theme, "Groups").draw(frame, area);
+        let text = if model.frozen.is_some() { "not recorded for this moment" } else { "loading" };
+        return frame.render_widget(theme.dim(text), inner);
     };
-    let room = usize::from(area.height.saturating_sub(1));
-    let all = &seen.value.0;
-    let shown = if all.len() > room { room.saturating_sub(1) } else { room };
-    for (row, group) in all.iter().take(shown).enumerate() {
-        let track = cluster.group_track(&group.id);
-        let total = track.map(GroupTrack::total).unwrap_or_default();
-        let lag = total.exact().map_or_else(|| total.to_string(), clock::count);
-        let trend = track.and_then(groups::trend).map_or("-", groups::Trend::word);
-        let state = group.state.as_deref().unwrap_or("?");
-        let name = super::painter::shortened(&group.id, 22, painter.theme.cut());
-        let line = Line::plain(format!(" {name:<22} {state:<10} {lag:>10}  {trend}"));
-        painter.line(area, row as u16 + 1, &line);
-    }
-    if all.len() > shown {
-        let more = format!(" {} more (6)", all.len() - shown);
-        painter.text(area, shown as u16 + 1, &more, painter.theme.tone(Tone::Dim));
-    }
-    if all.is_empty() {
-        painter.text(area, 1, " none", painter.theme.tone(Tone::Dim));
+    let (groups, silent) = &seen.value;
+    let is_complete = cluster.diagnosis.hidden == HiddenLists::default() && silent.is_empty();
+    let extent = if is_complete { "" } else { " (incomplete)" };
+    let (table, hint) = excerpt(model, Screen::Groups, GROUP_COLUMNS, area.inner(PANE_MARGIN).height);
+    let inner = Pane::new(theme, format!("Groups: {}{extent}", clock::count(groups.len() as i64)))
+        .note(text::age_after(theme, cluster.now, seen.as_of, 3 * text::STALE_AFTER))
+        .hint(hint)
+        .draw(frame, area);
+    match groups.is_empty() {
+        true => {
+            frame.render_widget(theme.dim(if is_complete { "no groups" } else { "no visible groups" }), inner)
+        }
+        false => table.draw(frame, inner),
     }
 }
 
-fn draw_worst_partitions(painter: &mut Painter<'_>, model: &Model, area: Rect) {
-    if area.height == 0 {
-        return;
+fn draw_worst_partitions(frame: &mut Frame<'_>, model: &Model, area: Rect) {
+    let (theme, cluster, list) = (model.theme, model.cluster_state(), model.list());
+    if !list.rows.is_empty() {
+        let title = format!("Worst partitions: {}", clock::count(list.rows.len() as i64));
+        return list::draw(frame, model, Pane::new(theme, title).note(age(model, None)), area);
     }
-    let list = model.list();
-    let count = clock::count(list.rows.len() as i64);
-    let body = Rect { y: area.y + 1, height: area.height - 1, ..area };
-    let hidden = match list.out_of_sight(usize::from(body.height.saturating_sub(1))) {
-        hidden if hidden.is_empty() => hidden,
-        hidden => format!(", {hidden}"),
-    };
-    painter.title(area, &format!("Worst partitions: {count}{hidden} (enter opens, e explains)"));
-    if list.rows.is_empty() {
-        let cluster = model.cluster_state();
-        let is_silent = |broker: &Broker| !broker.is_fenced && cluster.is_silent(broker.id);
-        let (text, tone) = match cluster.topics_as_of {
-            // Without a controller, no replica is removed from an ISR.
-            Some(_) if cluster.is_quorum_lost() => (" none when the quorum last answered", Tone::Warn),
-            Some(_) if cluster.brokers().iter().any(is_silent) => {
-                (" none reported, but a broker does not answer", Tone::Warn)
-            }
-            Some(_) if cluster.diagnosis.hidden.topics.is_some() => {
-                (" none in the visible topics", Tone::Warn)
-            }
-            Some(_) => (" none: all partitions are online and in sync", Tone::Good),
-            None => (" loading topics", Tone::Dim),
-        };
-        let mut lines = vec![Line::default().and(text, tone)];
-        let gaps = cluster.diagnosis.gaps();
-        lines.extend(gaps.iter().flat_map(|gap| Line::dim(format!(" {gap}")).wrapped(body.width, 3)));
-        for (row, line) in lines.iter().take(usize::from(body.height)).enumerate() {
-            painter.line(body, row as u16, line);
-        }
-        return;
-    }
-    list::draw(painter, model, list, Screen::Pulse.table(), body);
+    let inner = Pane::new(theme, "Worst partitions").draw(frame, area);
+    let mut lines = vec![match overview::doubt(cluster) {
+        Some(doubt) => theme.line(doubt, if cluster.topics_as_of.is_some() { Tone::Warn } else { Tone::Dim }),
+        None => theme.line("none: all partitions are online and in sync", Tone::Good),
+    }];
+    lines.extend(cluster.diagnosis.gaps().into_iter().flat_map(|gap| wrap(theme.dim(gap), inner.width, 2)));
+    paragraph(frame, theme, inner, lines, 0);
 }

@@ -1,121 +1,125 @@
 //! State of the quorum in a few lines: leader, epoch and its start, high watermark, and number of tolerated failures.
 
+use kr_wire::ids::NodeId;
+use ratatui::Frame;
 use ratatui::layout::Rect;
+use ratatui::text::Line;
 
 use crate::event::EventTime;
-use crate::model::cluster_state::ClusterState;
+use crate::model::words::{ids, text_or};
 use crate::model::{Model, clock};
 use crate::snapshot::{Mode, Quorum};
-use crate::theme::Tone;
+use crate::theme::{Theme, Tone};
 use crate::why;
 
-use super::painter::{Line, Painter};
+use super::text::wrap;
+use super::widgets::paragraph;
 
 /// Draws the lines above the table of replicas.
-pub fn head(painter: &mut Painter<'_>, model: &Model, area: Rect) {
-    let lines = lines(model.cluster_state());
-    for (row, line) in lines.iter().take(usize::from(area.height)).enumerate() {
-        painter.line(area, row as u16, line);
+pub fn draw_head(frame: &mut Frame<'_>, model: &Model, area: Rect) {
+    let (theme, cluster) = (model.theme, model.cluster_state());
+    let mut lines = summary(model, area.width);
+    if let Some(quorum) = cluster.known_quorum() {
+        let mark = quorum.high_watermark.map_or("?".to_owned(), |mark| clock::count(mark.0));
+        let rate =
+            cluster.quorum_marks.rate().map_or(String::new(), |rate| format!(" ({}/s)", clock::rate(rate)));
+        let leader = quorum.voters.iter().find(|voter| Some(voter.id) == quorum.leader);
+        let open = match (leader.and_then(|voter| voter.end), quorum.high_watermark) {
+            (Some(end), Some(mark)) => clock::count((end - mark).max(0)),
+            _ => "?".to_owned(),
+        };
+        let mark = theme.dim("high watermark ") + theme.plain(mark + &rate);
+        lines.push(mark + theme.dim("  uncommitted ") + theme.plain(open));
     }
+    lines.truncate(usize::from(area.height));
+    paragraph(frame, theme, area, lines, 0);
 }
 
-/// Returns the state of the quorum in three lines.
-pub fn lines(cluster: &ClusterState) -> Vec<Line> {
+/// Returns the active controller and the number of tolerated failures, wrapped to the width.
+pub fn summary(model: &Model, width: u16) -> Vec<Line<'static>> {
+    let (theme, cluster) = (model.theme, model.cluster_state());
     let Some(quorum) = cluster.known_quorum() else {
-        return without_quorum_data(cluster);
+        return without_quorum_data(model).into_iter().flat_map(|line| wrap(line, width, 0)).collect();
     };
-    let mut first = leader(cluster, quorum);
-    if let Some(term) = cluster.terms.front() {
-        first = first.and(format!("  since {}", cluster.zone.when(term.since)), Tone::Dim);
-    }
-    if let Some(before) = cluster.terms.get(1) {
-        let epoch = before.epoch.map_or("?".to_owned(), |epoch| epoch.to_string());
-        let node = before.leader.map_or("none".to_owned(), |id| id.to_string());
-        first = first.and(format!("  (before: {node}, epoch {epoch})"), Tone::Dim);
-    }
-    let mark = quorum.high_watermark.map_or("?".to_owned(), |mark| clock::count(mark.0));
-    let rate = cluster.quorum_marks.rate().map_or("?".to_owned(), |rate| format!("{}/s", clock::rate(rate)));
-    let leader_end =
-        quorum.voters.iter().find(|voter| Some(voter.id) == quorum.leader).and_then(|voter| voter.end);
-    let open = match (leader_end, quorum.high_watermark) {
-        (Some(end), Some(mark)) => clock::count((end - mark).max(0)),
-        _ => "?".to_owned(),
-    };
-    let second = Line::plain(format!(" high watermark {mark}  {rate}  uncommitted {open}"));
-    vec![first, second, margin(cluster)]
-}
-
-/// Returns shorter lines for a narrow pane.
-pub fn short(cluster: &ClusterState) -> Vec<Line> {
-    let Some(quorum) = cluster.known_quorum() else { return without_quorum_data(cluster) };
-    let since = cluster.terms.front().map_or(String::new(), |term| match term.since {
-        EventTime::Between(from, _) if from.0 <= 0 => String::new(),
-        when => format!("  since {}", cluster.zone.moment(when.latest(), cluster.now)),
+    let since = cluster.terms.front().and_then(|term| match term.since {
+        EventTime::Between(from, _) if from.0 <= 0 => None,
+        when => Some(format!("  since {}", cluster.zone.moment(when.latest(), cluster.now))),
     });
-    vec![leader(cluster, quorum).and(since, Tone::Plain), margin(cluster)]
+    let before = cluster.terms.get(1).map(|before| {
+        format!("  (before: {}, epoch {})", text_or(before.leader, "none"), text_or(before.epoch, "?"))
+    });
+    let mut first = leader(model, quorum);
+    for text in since.into_iter().chain(before) {
+        if first.width() + text.len() <= usize::from(width) {
+            first.push_span(theme.dim(text));
+        }
+    }
+    std::iter::once(first).chain(wrap(margin(model), width, 0)).collect()
 }
 
-/// Returns the high watermark of the metadata log and its growth rate.
-pub fn high_watermark(cluster: &ClusterState) -> Option<Line> {
-    let mark = cluster.known_quorum()?.high_watermark?;
-    let rate = cluster.quorum_marks.rate().map_or("?".to_owned(), clock::rate);
-    Some(Line::plain(format!(" high watermark {}  {rate}/s", clock::count(mark.0))))
+/// Returns the voters and the number of observers in one line.
+pub fn members(model: &Model) -> Option<Line<'static>> {
+    let quorum = model.cluster_state().known_quorum()?;
+    let voters: Vec<NodeId> = quorum.voters.iter().map(|voter| voter.id).collect();
+    let observers = clock::counted(quorum.observers.len() as i64, "observer");
+    Some(model.theme.line(format!("voters {}, {observers}", ids(&voters)), Tone::Dim))
 }
 
 /// Returns the active controller and its epoch. If the quorum does not respond, returns the last known one.
-fn leader(cluster: &ClusterState, quorum: &Quorum) -> Line {
-    let leader = quorum.leader.map_or("none !!!".to_owned(), |id| id.to_string());
-    let epoch = quorum.epoch.map_or("?".to_owned(), |epoch| epoch.to_string());
-    let line = Line::plain(" Active controller ");
-    let line = match cluster.is_quorum_lost() {
-        false => line.and(leader, Tone::Leader),
-        true => line.and("? !!!", Tone::Bad).and(format!("  last {leader}"), Tone::Plain),
+fn leader(model: &Model, quorum: &Quorum) -> Line<'static> {
+    let theme = model.theme;
+    let leader = text_or(quorum.leader, "none !!!");
+    let label = theme.plain("Active controller ");
+    let line = match model.cluster_state().is_quorum_lost() {
+        false => label + theme.span(leader, Tone::Leader),
+        true => label + theme.span("? !!!", Tone::Bad) + theme.plain(format!("  last {leader}")),
     };
-    line.and(format!(", epoch {epoch}"), Tone::Plain)
+    line + theme.plain(format!(", epoch {}", text_or(quorum.epoch, "?")))
 }
 
 /// Returns the number of controller failures that the quorum tolerates.
-pub fn margin(cluster: &ClusterState) -> Line {
+pub fn margin(model: &Model) -> Line<'static> {
+    let (theme, cluster) = (model.theme, model.cluster_state());
     let Some(margin) = why::margin(cluster) else {
-        return Line::dim(" unknown whether other controllers can take over");
+        return theme.line("unknown whether other controllers can take over", Tone::Dim);
     };
     // Controllers that are not brokers cannot be polled individually.
     if cluster.is_quorum_lost() && margin.can_fail().is_some() {
-        return no_answer();
+        return no_answer(theme);
     }
-    let line = Line::plain(format!(" {} of {} in sync: ", margin.current(), margin.voters));
-    let line = match margin.can_fail() {
-        None => line.and("NO MAJORITY !!!", Tone::Bad),
+    let verdict = match margin.can_fail() {
+        None => theme.span("NO MAJORITY !!!", Tone::Bad),
         // One or two voters never tolerate a failure, so that is not an alarm.
-        Some(0) if margin.lost.is_empty() => line.and(margin.describe(), Tone::Note),
-        Some(0) => line.and(format!("{} !!", margin.describe()), Tone::Bad),
-        Some(_) => line.and(margin.describe(), Tone::Good),
+        Some(0) if margin.lost.is_empty() => theme.span(margin.describe(), Tone::Note),
+        Some(0) => theme.span(format!("{} !!", margin.describe()), Tone::Bad),
+        Some(_) => theme.span(margin.describe(), Tone::Good),
     };
-    if margin.lost.is_empty() {
-        line
-    } else {
-        line.and(format!("  lost: {}", crate::model::words::ids(&margin.lost)), Tone::Warn)
+    let mut line = theme.plain(format!("{} of {} in sync: ", margin.current(), margin.voters)) + verdict;
+    if !margin.lost.is_empty() {
+        line.push_span(theme.span(format!("  lost: {}", ids(&margin.lost)), Tone::Warn));
     }
+    line
 }
 
-fn no_answer() -> Line {
-    Line::default().and(" THE QUORUM DOES NOT ANSWER !!!", Tone::Bad)
+fn no_answer(theme: Theme) -> Line<'static> {
+    theme.line("THE QUORUM DOES NOT ANSWER !!!", Tone::Bad)
 }
 
 /// Describes a cluster without quorum data.
-fn without_quorum_data(state: &ClusterState) -> Vec<Line> {
+fn without_quorum_data(model: &Model) -> Vec<Line<'static>> {
+    let (theme, state) = (model.theme, model.cluster_state());
     let cluster = state.cluster.as_ref().map(|seen| &seen.value);
     match (state.quorum.as_ref().map(|seen| &seen.value), cluster) {
         (_, Some(cluster)) if cluster.mode == Some(Mode::ZooKeeper) => {
             let controller =
                 cluster.zookeeper_controller.map_or("unknown".to_owned(), |id| format!("broker {id}"));
             vec![
-                Line::plain(" ZooKeeper mode; active controller ").and(controller, Tone::Leader),
-                Line::dim(" its epoch is not available"),
+                theme.plain("ZooKeeper mode; active controller ") + theme.span(controller, Tone::Leader),
+                theme.line("its epoch is not available", Tone::Dim),
             ]
         }
-        _ if state.is_quorum_lost() => vec![no_answer()],
-        (Some(Err(gap)), _) => vec![Line::plain(format!(" unknown: {gap}"))],
-        _ => vec![Line::dim(" loading")],
+        _ if state.is_quorum_lost() => vec![no_answer(theme)],
+        (Some(Err(gap)), _) => vec![theme.line(format!("unknown: {gap}"), Tone::Plain)],
+        _ => vec![theme.line("loading", Tone::Dim)],
     }
 }

@@ -4,76 +4,74 @@ use std::time::Duration;
 
 use kr_client::admin::TopicPartition;
 use kr_wire::ids::NodeId;
+use ratatui::text::{Line, Span};
 
-use crate::model::clock;
-use crate::model::cluster_state::ClusterState;
-use crate::snapshot::Partition;
-use crate::theme::{Part, Tone};
+use crate::model::words::text_or;
+use crate::model::{Model, clock};
+use crate::snapshot::{EpochStart, Partition};
+use crate::theme::Tone;
 
-use super::painter::Line;
+use super::text::wrap;
+use super::widgets::{DataTable, Heading};
 
-/// Returns the headings and a line per replica. Without enough room, the columns on the right are omitted.
+/// Returns a table of the replicas, and the reasons for unknown log ends.
 pub fn lines(
-    cluster: &ClusterState,
+    model: &Model,
     topic_partition: &TopicPartition,
     partition: &Partition<'_>,
     width: u16,
-) -> Vec<Line> {
-    let mut head = format!(" {:>4}  {:<8} {:<6} {:>12} {:>9}", "id", "role", "in ISR", "log end", "behind");
-    let has_rate = width >= 66;
-    let has_size = width >= 76;
-    if has_rate {
-        head.push_str(&format!(" {:>9} {:>9}", "rate/s", "catch-up"));
-    }
-    if has_size {
-        head.push_str(&format!(" {:>9}", "size"));
-    }
-    let mut lines = vec![Line::default().part(head, Part::Head)];
-    for id in partition.replicas {
-        lines.push(line(cluster, topic_partition, partition, *id, has_rate, has_size));
+) -> Vec<Line<'static>> {
+    let (theme, cluster) = (model.theme, model.cluster_state());
+    let headings = vec![
+        Heading::right("ID"),
+        Heading::left("ROLE"),
+        Heading::left("IN-ISR"),
+        Heading::right("LOG-END"),
+        Heading::right("BEHIND"),
+        Heading::right("RECORDS/S").rank(1),
+        Heading::right("CATCH-UP").rank(2),
+        Heading::right("SIZE").rank(3),
+    ];
+    let rows = partition.replicas.iter().map(|id| cells(model, topic_partition, partition, *id)).collect();
+    let mut lines = DataTable::new(theme, headings, rows).into_lines(width);
+    for (id, end) in cluster.ends.get(topic_partition).iter().flat_map(|track| &track.latest.value.ends) {
+        if let Err(gap) = end {
+            lines.extend(wrap(theme.dim(format!("log end of broker {id}: {gap}")), width, 2));
+        }
     }
     lines
 }
 
-fn line(
-    cluster: &ClusterState,
+fn cells(
+    model: &Model,
     topic_partition: &TopicPartition,
     partition: &Partition<'_>,
     id: NodeId,
-    has_rate: bool,
-    has_size: bool,
-) -> Line {
+) -> Vec<Span<'static>> {
+    let (theme, cluster) = (model.theme, model.cluster_state());
     let is_leader = partition.leader == Some(id);
-    let in_isr = partition.isr.contains(&id);
-    let ends = cluster.ends.get(topic_partition).map(|track| &track.latest.value.ends);
-    let end = ends.and_then(|ends| ends.iter().find(|(node, _)| *node == id)).map(|(_, end)| end);
-    let end_text = match end {
-        Some(Ok(end)) => clock::count(end.0),
-        Some(Err(_)) => "?".to_owned(),
+    let track = cluster.ends.get(topic_partition);
+    let end = match track.and_then(|track| track.latest.value.ends.iter().find(|(node, _)| *node == id)) {
+        Some((_, Ok(end))) => clock::count(end.0),
+        Some((_, Err(_))) => "?".to_owned(),
         None => "-".to_owned(),
     };
     let behind = cluster.behind(topic_partition, id).filter(|_| !is_leader);
-    let behind_text = behind.map_or("-".to_owned(), clock::count);
-    let rate = |node: NodeId| cluster.ends.get(topic_partition)?.samples.get(&node)?.rate();
-    let role = if is_leader { ("leader", Tone::Leader) } else { ("follower", Tone::Plain) };
-    let sync = if in_isr { ("yes", Tone::Good) } else { ("NO !", Tone::Warn) };
-    let mut line = Line::plain(format!(" {id:>4}  "))
-        .and(format!("{:<8} ", role.0), role.1)
-        .and(format!("{:<6} ", sync.0), sync.1)
-        .and(format!("{end_text:>12} {behind_text:>9}"), Tone::Plain);
-    if has_rate {
-        let rate_text = rate(id).map_or("-".to_owned(), clock::rate);
-        let left = catch_up(behind, rate(id), partition.leader.and_then(rate));
-        line = line.and(format!(" {rate_text:>9} {left:>9}"), Tone::Plain);
-    }
-    if has_size {
-        let size = cluster.size(topic_partition, id).map_or("-".to_owned(), clock::bytes);
-        line = line.and(format!(" {size:>9}"), Tone::Plain);
-    }
-    if let Some(Err(gap)) = end {
-        line = line.and(format!("  {gap}"), Tone::Dim);
-    }
-    line
+    let rate = |node: NodeId| track?.samples.get(&node)?.rate();
+    vec![
+        theme.plain(id.to_string()),
+        if is_leader { theme.span("leader", Tone::Leader) } else { theme.plain("follower") },
+        if partition.isr.contains(&id) {
+            theme.span("yes", Tone::Good)
+        } else {
+            theme.span("NO !", Tone::Warn)
+        },
+        theme.plain(end),
+        theme.plain(text_or(behind.map(clock::count), "-")),
+        theme.plain(text_or(rate(id).map(clock::rate), "-")),
+        theme.plain(catch_up(behind, rate(id), partition.leader.and_then(rate))),
+        theme.plain(text_or(cluster.size(topic_partition, id).map(clock::bytes), "-")),
+    ]
 }
 
 /// Estimated time until a replica has caught up, at current rates.
@@ -92,38 +90,34 @@ fn catch_up(behind: Option<i64>, own: Option<f64>, leader: Option<f64>) -> Strin
 }
 
 /// Leader epochs of a partition, newest first.
-pub fn epochs(cluster: &ClusterState, partition: &TopicPartition) -> Vec<Line> {
-    let Some(history) = cluster.epochs.get(partition) else {
-        return vec![Line::dim(" not loaded yet: press h")];
+pub fn epochs(model: &Model, partition: &TopicPartition, width: u16) -> Vec<Line<'static>> {
+    let (theme, cluster) = (model.theme, model.cluster_state());
+    let epochs = match cluster.epochs.get(partition).map(|history| &history.value.epochs) {
+        None => return vec![theme.line("not loaded yet: press h", Tone::Dim)],
+        Some(Err(gap)) => return wrap(theme.dim(format!("unknown: {gap}")), width, 0),
+        Some(Ok(epochs)) if epochs.is_empty() => {
+            return vec![theme.line("none: the partition has no records yet", Tone::Dim)];
+        }
+        Some(Ok(epochs)) => epochs,
     };
-    let epochs = match &history.value.epochs {
-        Ok(epochs) => epochs,
-        Err(gap) => return vec![Line::dim(format!(" unknown: {gap}"))],
-    };
-    let head = format!(
-        " {:>5}  {:>6}  {:>14}  {:<12}  known from",
-        "epoch", "leader", "start offset", "first batch"
-    );
-    let mut lines = vec![Line::default().part(head, Part::Head)];
+    let headings = vec![
+        Heading::right("EPOCH"),
+        Heading::right("LEADER"),
+        Heading::right("START-OFFSET"),
+        Heading::left("FIRST-BATCH").rank(1),
+        Heading::left("SOURCE").rank(2),
+    ];
     let now = cluster.partition(partition);
-    for start in epochs {
+    let cells = |start: &EpochStart| {
         // The current leader is known even if the source of the epoch does not include it.
         let own = now.as_ref().filter(|now| now.epoch == Some(start.epoch)).and_then(|now| now.leader);
-        let leader = start.leader.or(own).map_or("?".to_owned(), |id| id.to_string());
-        let offset = match &start.start {
-            Ok(offset) => clock::count(offset.0),
-            Err(_) => "?".to_owned(),
-        };
-        let at = start.at.map_or("?".to_owned(), |at| cluster.zone.moment(at, cluster.now));
-        let epoch = start.epoch;
-        lines.push(
-            Line::plain(format!(" {epoch:>5}  "))
-                .and(format!("{leader:>6}"), Tone::Leader)
-                .and(format!("  {offset:>14}  {at:<12}  {}", start.known_from.name()), Tone::Plain),
-        );
-    }
-    if epochs.is_empty() {
-        lines.push(Line::dim(" none: the partition has no records yet"));
-    }
-    lines
+        vec![
+            theme.plain(start.epoch.to_string()),
+            theme.span(text_or(start.leader.or(own), "?"), Tone::Leader),
+            theme.plain(start.start.as_ref().map_or("?".to_owned(), |offset| clock::count(offset.0))),
+            theme.plain(text_or(start.at.map(|at| cluster.zone.moment(at, cluster.now)), "?")),
+            theme.dim(start.known_from.name()),
+        ]
+    };
+    DataTable::new(theme, headings, epochs.iter().map(cells).collect()).into_lines(width)
 }

@@ -1,79 +1,84 @@
 //! Timeline with a lane per kind of event and a column per period, newest on the right. It always ends at the present.
-//! A bar marks the displayed moment, and a `b` each bookmark.
+//! A bar marks the displayed moment, and a `b` in the border each bookmark.
 
+use ratatui::Frame;
 use ratatui::layout::Rect;
+use ratatui::widgets::Sparkline;
 
 use crate::event::EventKind;
-use crate::layout;
+use crate::layout::{self, LANE_NAME_WIDTH};
 use crate::model::playback::Scale;
 use crate::model::{Model, clock, events};
 use crate::theme::{Part, Tone};
 
-use super::painter::Painter;
+use super::widgets::Pane;
 
 /// Lanes, most important first. Without enough room, the last ones are omitted.
 const LANES: [(&str, &[EventKind]); 5] = [
-    ("elect", &[EventKind::Leader]),
-    ("isr -", &[EventKind::IsrShrink]),
-    ("isr +", &[EventKind::IsrExpand]),
-    ("fence", &[EventKind::Fence, EventKind::Unfence]),
-    ("ctrl", &[EventKind::Controller, EventKind::Voters]),
+    ("elections", &[EventKind::Leader]),
+    ("ISR shrinks", &[EventKind::IsrShrink]),
+    ("ISR expands", &[EventKind::IsrExpand]),
+    ("brokers fenced", &[EventKind::Fence]),
+    ("quorum changes", &[EventKind::Controller, EventKind::Voters]),
 ];
+/// Height of a full bar.
+const FULL: u64 = 8;
 
-/// Draws the title and the lanes.
-pub fn draw(painter: &mut Painter<'_>, model: &Model, area: Rect) {
-    if area.height < 2 || area.width < 30 {
-        return;
-    }
+/// Draws the pane.
+pub fn draw(frame: &mut Frame<'_>, model: &Model, area: Rect) {
+    let (theme, symbols) = (model.theme, model.theme.symbols());
     let scale = Scale::of(model, layout::lane_columns(area));
-    let column = clock::span(scale.span / scale.columns as u32);
-    painter.title(area, &format!("Timeline  last {}, 1 column = {column}", clock::span(scale.span)));
-    let lanes = Rect { x: area.x + 7, width: scale.columns as u16, ..area };
-    for column in model.playback.bookmarks.iter().filter_map(|at| scale.column(*at)) {
-        let cell = Rect { x: lanes.x + column as u16, width: 1, ..area };
-        painter.text(cell, 0, "b", painter.theme.part(Part::Key));
-    }
+    let step = clock::span(scale.span / scale.columns as u32);
+    let inner = Pane::new(theme, "Timeline")
+        .subtitle(theme.dim(format!("  last {}, {step} per column", clock::span(scale.span))))
+        .draw(frame, area);
+    let column = |at: usize| Rect { x: inner.x + LANE_NAME_WIDTH + at as u16, width: 1, ..inner };
     let cursor = model.playback.moment.and_then(|moment| scale.column(moment.at));
-    let (counts, totals) = count(model, &scale);
-    for (row, (name, kinds)) in LANES.iter().take(usize::from(area.height) - 1).enumerate() {
-        let y = row as u16 + 1;
-        let total = totals[row];
-        painter.text(area, y, &format!(" {name:<6}"), painter.theme.tone(Tone::Dim));
-        let tone = painter.theme.tone(if total == 0 { Tone::Dim } else { events::tone(kinds[0]) });
-        painter.text(lanes, y, &".".repeat(scale.columns), painter.theme.tone(Tone::Dim));
-        for (column, counts) in counts.iter().enumerate().filter(|(_, counts)| counts[row] > 0) {
-            let cell = Rect { x: lanes.x + column as u16, width: 1, ..area };
-            painter.text(cell, y, symbol_for_count(counts[row]), tone);
+    for (((name, kinds), counts), row) in LANES.iter().zip(count(model, &scale)).zip(inner.rows()) {
+        let total: u32 = counts.iter().sum();
+        let tone = if total == 0 { Tone::Dim } else { events::tone(kinds[0]) };
+        frame.render_widget(theme.dim(*name), row);
+        frame.render_widget(theme.span(clock::count(total.into()), tone).into_right_aligned_line(), row);
+        let bars = Sparkline::default()
+            .data(counts.iter().map(|count| bar_height(*count)))
+            .max(FULL)
+            .bar_set(symbols.bars.clone())
+            .absent_value_symbol(symbols.baseline)
+            .absent_value_style(theme.part(Part::Rule).not_bold())
+            .style(theme.tone(tone));
+        frame.render_widget(
+            bars,
+            Rect { x: column(0).x, width: scale.columns as u16, ..row }.intersection(row),
+        );
+        if let Some(at) = cursor {
+            let mark = if counts[at] == 0 { symbols.border.vertical_left } else { symbols.bars.full };
+            frame.render_widget(theme.span(mark, Part::Past), column(at).intersection(row));
         }
-        painter.right(area, y, &clock::count(i64::from(total)), tone);
-        if let Some(column) = cursor {
-            let count = counts[column][row];
-            let sign = if count == 0 { "|" } else { symbol_for_count(count) };
-            let cell = Rect { x: lanes.x + column as u16, width: 1, ..area };
-            painter.text(cell, y, sign, painter.theme.part(Part::Cursor));
-        }
+    }
+    for at in model.playback.bookmarks.iter().filter_map(|at| scale.column(*at)) {
+        frame.render_widget(theme.span("b", Part::Key), Rect { y: inner.bottom(), height: 1, ..column(at) });
     }
 }
 
-/// Returns the number of events per column and lane, and the totals of the lanes.
-fn count(model: &Model, scale: &Scale) -> (Vec<[u32; LANES.len()]>, [u32; LANES.len()]) {
-    let mut counts = vec![[0; LANES.len()]; scale.columns];
-    let mut totals = [0; LANES.len()];
+/// Returns the number of events per lane and column.
+fn count(model: &Model, scale: &Scale) -> [Vec<u32>; LANES.len()] {
+    let mut counts = LANES.map(|_| vec![0; scale.columns]);
     for event_group in model.live.event_groups.iter().rev() {
         let Some(column) = scale.column(event_group.at) else { break };
         if let Some(lane) = LANES.iter().position(|(_, kinds)| kinds.contains(&event_group.kind)) {
-            counts[column][lane] += event_group.count;
-            totals[lane] += event_group.count;
+            counts[lane][column] += event_group.count;
         }
     }
-    (counts, totals)
+    counts
 }
 
-/// Symbol for the number of events in a column.
-fn symbol_for_count(count: u32) -> &'static str {
+/// Returns the height of a bar on a logarithmic scale, so that a single event is visible beside a thousand.
+fn bar_height(count: u32) -> Option<u64> {
     match count {
-        0..2 => ":",
-        2..10 => "+",
-        _ => "#",
+        0 => None,
+        1 => Some(4),
+        2..10 => Some(5),
+        10..100 => Some(7),
+        _ => Some(FULL),
     }
 }

@@ -27,7 +27,6 @@ use kr_tui::update::update;
 use kr_tui::view;
 use kr_wire::ids::{LeaderEpoch, NodeId, Offset, PartitionId};
 use ratatui::buffer::Buffer;
-use ratatui::layout::Rect;
 
 /// 2026-11-21 12:04:31 UTC.
 pub const NOW: Time = Time(1_795_262_671_000);
@@ -115,10 +114,7 @@ impl Robot {
 
     /// Returns the current frame.
     pub fn buffer(&self) -> Buffer {
-        let (columns, rows) = self.model.size;
-        let mut buffer = Buffer::empty(Rect::new(0, 0, columns, rows));
-        view::draw(&self.model, &mut buffer);
-        buffer
+        view::render(&self.model)
     }
 
     /// Returns the text of the frame.

@@ -1,9 +1,13 @@
 //! Tests of frames: their text at five sizes, and their styles in every palette.
 
-use kr_tui::theme::Palette;
+use kr_tui::event::{BrokerChange, Change, Event, EventTime};
+use kr_tui::msg::Msg;
+use kr_tui::snapshot::{Group, Observation, ObservedValue, Source, Time};
+use kr_tui::theme::{Glyphs, Palette, Part};
+use kr_wire::ids::NodeId;
 use ratatui::style::Color;
 
-use crate::fixture::{Robot, lab_story};
+use crate::fixture::{NOW, Robot, lab_story};
 
 const SIZES: [(u16, u16); 5] = [(60, 15), (80, 24), (120, 40), (160, 48), (250, 80)];
 
@@ -74,4 +78,97 @@ fn first_frame_needs_no_broker() {
 fn small_window_still_shows_the_worst_alarm() {
     let mut robot = Robot::new(40, 5, Palette::Mono);
     robot.expect("terminal too small: 60x15 needed").expect("1 partition offline !!");
+}
+
+#[test]
+fn ascii_theme_draws_only_ascii() {
+    for keys in SCREENS.map(|(_, keys)| keys).into_iter().chain(["?", ":", "5 s", "5 m /", "6 enter", "["]) {
+        let mut robot = Robot::new(160, 48, Palette::Dark);
+        let text = robot.press(keys).text();
+        assert!(text.is_ascii(), "{keys}:\n{text}");
+    }
+}
+
+#[test]
+fn unicode_theme_has_sort_arrows_and_block_characters() {
+    let mut robot = Robot::new(160, 48, Palette::Dark);
+    robot.model.theme.glyphs = Glyphs::Unicode;
+    robot.press("5").expect("STATE ▼").expect("▁▁▇").press("S").expect("STATE ▲");
+}
+
+#[test]
+fn past_is_marked_at_every_size() {
+    let mut robot = Robot::new(80, 24, Palette::Dark);
+    robot.model.settings.cluster = "payments-production-eu-central-1".to_owned();
+    robot.send(Msg::Tick(Time(NOW.0 + 3_000_000)));
+    let past = robot.model.theme.part(Part::Past).bg;
+    // Each overlay remains open while the size changes.
+    for keys in ["[ [", "5 enter", ":", "esc ?"] {
+        robot.send(Msg::Resize { columns: 80, rows: 24 });
+        robot.press(keys);
+        let widths = (6..=130).step_by(if keys == "[ [" { 1 } else { 9 }).chain([200, 300]);
+        let heights = (1..=50).map(|rows| (60, rows));
+        for (columns, rows) in widths.map(|columns| (columns, 15)).chain(heights) {
+            robot.send(Msg::Resize { columns, rows });
+            let frame = robot.buffer();
+            let top: String = (0..columns).map(|x| frame[(x, 0)].symbol()).collect();
+            let word = top.find("PAUSED").unwrap_or_else(|| panic!("{keys} at {columns}x{rows}: {top}"));
+            assert_eq!(Some(frame[(word as u16, 0)].bg), past, "{keys} at {columns}x{rows}");
+            assert!(!top.contains("LIVE"), "{keys} at {columns}x{rows}: {top}");
+        }
+    }
+}
+
+#[test]
+fn overview_at_80x24_shows_five_brokers_the_quorum_and_groups() {
+    let mut robot = Robot::new(80, 24, Palette::Mono);
+    let mut seen = robot.model.live.cluster.clone().unwrap();
+    for id in [4, 5] {
+        let mut broker = seen.value.brokers[0].clone();
+        broker.id = NodeId(id);
+        seen.value.brokers.push(broker);
+    }
+    robot.send(Msg::Observed(Observation::Cluster(seen)));
+    for text in ["1  up", "2  FENCED !", "3  up", "4  up", "5  up", "Active controller 3", "2 of 3 in sync"] {
+        robot.expect(text);
+    }
+    robot.expect("GROUP").expect("billing").expect("3,000").expect("OFFLINE !!!");
+}
+
+#[test]
+fn overview_shows_groups_with_problems_first_and_counts_the_others() {
+    let mut robot = Robot::new(80, 24, Palette::Mono);
+    let model = robot.model.live.groups.clone().unwrap().value.0[0].clone();
+    let group = |number: usize| Group {
+        id: format!("group-{number:02}").into(),
+        state: Some(if number == 19 { "PreparingRebalance" } else { "Stable" }.into()),
+        ..model.clone()
+    };
+    let groups = ((0..20).map(group).collect(), Vec::new());
+    robot.send(Msg::Observed(Observation::Groups(ObservedValue::new(groups, NOW, Source::Groups))));
+    robot.expect("group-19").expect("14 more on page 6");
+}
+
+#[test]
+fn timeline_does_not_count_new_brokers_as_fenced() {
+    let mut robot = Robot::fresh(160, 48, Palette::Mono);
+    let change = Change::Unfence(BrokerChange { broker: NodeId(1), epoch: None });
+    let event =
+        Event { when: EventTime::At(NOW), source: Source::MetadataLog, offset: None, batch: 1, change };
+    robot.send(Msg::Events(vec![event]));
+    let text = robot.text();
+    let lane = text.lines().find(|line| line.contains("brokers fenced")).unwrap();
+    assert!(lane.ends_with(" 0 |"), "{lane}");
+}
+
+#[test]
+fn names_from_a_cluster_cannot_control_the_terminal() {
+    let mut robot = Robot::new(160, 48, Palette::Mono);
+    let mut seen = robot.model.live.groups.clone().unwrap();
+    seen.value.0[0].id = "a\u{1b}[2J\u{202e}".into();
+    robot.send(Msg::Observed(Observation::Groups(seen)));
+    for keys in ["1", "6", "enter"] {
+        let text = robot.press(keys).expect("a\\u{1b}[2J\\u{202e}").text();
+        assert!(!text.contains(['\u{1b}', '\u{202e}']), "{keys}");
+    }
 }

@@ -20,7 +20,7 @@ use kr_tui::requests::{Failure, Purpose};
 /// Command, keys that run it, and a text that is on the screen afterwards.
 const ROADS: &[(&str, &str, &str)] = &[
     ("open", "4 down enter", "Topics > orders"),
-    ("back", "4 enter esc", "4Topics"),
+    ("back", "4 enter esc", "4 Topics"),
     ("pulse", "5 1", "Worst partitions: 14"),
     ("quorum", "2", "Active controller 3, epoch 42"),
     ("brokers", "3", "FENCED !"),
@@ -56,7 +56,7 @@ const ROADS: &[(&str, &str, &str)] = &[
     ("calls", "@", "no requests yet"),
     ("filter", "5 / p a y", "filter: pay"),
     ("sort", "5 s", "Sort by"),
-    ("reverse", "5 S", "STATE^"),
+    ("reverse", "5 S", "STATE ^"),
     ("columns", "5 c", "space shows or hides"),
     ("mark", "5 m", "1 marked"),
     ("mark-all", "5 M", "16 marked"),
@@ -336,11 +336,11 @@ fn lost_quorum_is_shown_with_the_age_of_other_data() {
     robot.send(Msg::Tick(Time(NOW.0 + 50_000)));
     let (at, purpose, error) = (Time(NOW.0 + 49_000), Purpose::Quorum, "no answer".into());
     robot.send(Msg::Failed(Failure { at, purpose, node: None, error, is_total: false }));
-    robot.expect("NO QUORUM for 51.").expect("Health 51.").expect("ago: the quorum does not answer");
+    robot.expect("NO QUORUM for 51.").expect("s old -+");
     robot
         .expect("1 of 3 in sync: NO MAJORITY !!!  lost: 2,3")
         .expect("Active controller ? !!!  last 3, epoch 42");
-    robot.expect("3 SILENT !").expect("10 partitions led by silent brokers !!!");
+    robot.expect("3  SILENT !").expect("10 led by silent brokers !!!");
     robot.press("3").expect("SILENT !");
 }
 
@@ -356,14 +356,17 @@ fn every_screen_shows_the_equivalent_command() {
         ("4 / o r d enter", "kr topic list --internal --regex '(?i).*ord.*'"),
         ("4 / u r p enter", "kr topic list --internal --under-replicated"),
         ("5 / t o p i c = p a y enter", "kr partition list --internal --regex '(?i)pay'"),
-        ("5 / t o p i c ! = p a y enter", "kr partition list --internal  # not: topic!=pay"),
+        ("5 / t o p i c ! = p a y enter", "kr partition list --internal  # without the filter topic!=pay"),
         (
             "5 / l e a d e r = 3 space p a r t = 1 enter",
-            "kr partition list --internal --leader 3  # not: part=1",
+            "kr partition list --internal --leader 3  # without the filter part=1",
         ),
-        ("5 / i s r ~ 3 space m o v e d enter", "kr partition list --internal  # not: isr~3 moved"),
-        ("4 enter / o r d enter", "kr partition list --internal audit  # not: ord"),
-        ("6 / b i l l enter", "kr group list  # not: bill"),
+        (
+            "5 / i s r ~ 3 space m o v e d enter",
+            "kr partition list --internal  # without the filter isr~3 moved",
+        ),
+        ("4 enter / o r d enter", "kr partition list --internal audit  # without the filter ord"),
+        ("6 / b i l l enter", "kr group list  # without the filter bill"),
         ("7", "kr watch --since-start"),
         ("8", "kr dev status"),
     ] {
@@ -405,7 +408,7 @@ fn read_only_cluster_has_no_election() {
     robot.model.settings.is_read_only = true;
     robot.press("5 / a u d i t enter g p");
     assert_eq!(robot.model.overlay, None);
-    robot.expect("RO");
+    robot.expect("read-only");
 }
 
 #[test]
@@ -434,7 +437,7 @@ fn invalid_filter_is_reported_and_keeps_the_list() {
 fn mouse_opens_screens_and_moves_the_cursor() {
     let mut robot = Robot::new(80, 24, Palette::Mono);
     let press = |column, row| Msg::Mouse(Mouse { what: MouseAction::Press, column, row });
-    let tab = robot.text().lines().nth(1).unwrap().find("5Part").unwrap() as u16;
+    let tab = robot.text().lines().nth(1).unwrap().find("5 Part").unwrap() as u16;
     robot.send(press(tab, 1));
     robot.expect("Partitions: 16");
     robot.send(press(10, 6));

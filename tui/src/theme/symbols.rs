@@ -1,0 +1,89 @@
+//! Characters for lines and marks, in Unicode and in ASCII. Each Unicode character is one column wide.
+
+use ratatui::symbols::{bar, border};
+
+/// Characters of a character set.
+#[derive(Debug)]
+pub struct Symbols {
+    /// Border of a pane.
+    pub border: border::Set<'static>,
+    /// Bars of a sparkline.
+    pub bars: bar::Set<'static>,
+    /// Column of a sparkline without events.
+    pub baseline: &'static str,
+    /// Visible part in a scrollbar.
+    pub thumb: &'static str,
+    /// Completed part of a progress bar.
+    pub filled: &'static str,
+    /// Left edge of the selected row.
+    pub cursor: &'static str,
+    /// Position in typed text.
+    pub caret: &'static str,
+    /// End of text that was cut off.
+    pub cut: &'static str,
+    /// Change from one value to another.
+    pub arrow: &'static str,
+    /// Step in the path to a page.
+    pub step: &'static str,
+    /// Separator between facts in a line.
+    pub separator: &'static str,
+    /// Mark of a state or a row.
+    pub bullet: &'static str,
+    /// Ascending order, or a rising value.
+    pub up: &'static str,
+    /// Descending order, or a falling value.
+    pub down: &'static str,
+}
+
+pub(super) static UNICODE: Symbols = Symbols {
+    border: border::ROUNDED,
+    bars: bar::NINE_LEVELS,
+    baseline: "▁",
+    thumb: "┃",
+    filled: "━",
+    cursor: "▌",
+    caret: "▏",
+    cut: "…",
+    arrow: "→",
+    step: "›",
+    separator: "·",
+    bullet: "●",
+    up: "▲",
+    down: "▼",
+};
+
+pub(super) static ASCII: Symbols = Symbols {
+    border: border::Set {
+        top_left: "+",
+        top_right: "+",
+        bottom_left: "+",
+        bottom_right: "+",
+        vertical_left: "|",
+        vertical_right: "|",
+        horizontal_top: "-",
+        horizontal_bottom: "-",
+    },
+    bars: bar::Set {
+        full: "#",
+        seven_eighths: "#",
+        three_quarters: "|",
+        five_eighths: "|",
+        half: ":",
+        three_eighths: ":",
+        one_quarter: ".",
+        one_eighth: "_",
+        empty: " ",
+    },
+    baseline: "_",
+    thumb: "#",
+    filled: "#",
+    cursor: ">",
+    caret: "_",
+    cut: "~",
+    arrow: "->",
+    step: ">",
+    separator: "|",
+    bullet: "*",
+    up: "^",
+    down: "v",
+};

@@ -1,0 +1,78 @@
+//! Last two lines of the screen: the equivalent command and the key hints.
+//!
+//! ```text
+//!  $ kr partition list --under-replicated
+//!  enter open  e explain  space pause  / filter  s sort  ? help  q quit
+//! ```
+
+use ratatui::Frame;
+use ratatui::layout::Rect;
+use ratatui::text::Line;
+
+use crate::cli_equivalent;
+use crate::commands::{COMMANDS, Command, CommandAction, CommandRisk};
+use crate::model::{Model, Page, Screen};
+use crate::theme::{Part, Tone};
+
+use super::text::fit;
+
+/// Draws the equivalent command, or the latest failure.
+pub fn cli_equivalent(frame: &mut Frame<'_>, model: &Model, area: Rect) {
+    let theme = model.theme;
+    let failures = &model.cluster_state().failures;
+    let line = match failures.values().max_by_key(|failure| (failure.is_total, failure.at)) {
+        Some(failure) => {
+            let more = failures.len() - 1;
+            let more = if more > 0 { format!("  ({more} more: press @)") } else { String::new() };
+            let at = failure.node.map_or(String::new(), |id| format!(" of node {id}"));
+            theme.line(format!(" ! {}{at}: {}{more}", failure.purpose, failure.error), Tone::Warn)
+        }
+        None => theme.span(" $ ", Part::Key) + theme.dim(cli_equivalent::of(model)),
+    };
+    frame.render_widget(fit(line, area.width, theme.symbols().cut), area);
+}
+
+/// Describes the key that pauses the display.
+fn pause_hint(model: &Model) -> &'static str {
+    match (model.playback.replay, model.playback.is_playing) {
+        (Some(_), false) => "play",
+        (None, _) if model.frozen.is_some() => "live",
+        _ => "pause",
+    }
+}
+
+/// Draws the key hints, or the latest notice.
+pub fn key_hints(frame: &mut Frame<'_>, model: &Model, area: Rect) {
+    let theme = model.theme;
+    if let Some((_, text)) = &model.notice {
+        let line = theme.line(format!(" {text}"), Part::Title);
+        return frame.render_widget(fit(line, area.width, theme.symbols().cut), area);
+    }
+    // In the Lab, only its own keys are shown, because there is little room.
+    let is_lab =
+        matches!(model.page(), Page::List { screen: Screen::Lab, .. }) && !model.settings.is_read_only;
+    let is_here = |command: &&Command| {
+        !is_lab
+            || command.danger == CommandRisk::Lab
+            || matches!(command.what, CommandAction::Help | CommandAction::Quit)
+    };
+    let hinted = COMMANDS.iter().filter(|command| (command.is_possible)(model)).filter(is_here);
+    let mut shown: Vec<(&str, &str)> = hinted
+        .filter_map(|command| {
+            let hint = command.hint?;
+            Some((
+                command.keys[0],
+                if command.what == CommandAction::Pause { pause_hint(model) } else { hint },
+            ))
+        })
+        .collect();
+    let width = |shown: &[(&str, &str)]| -> usize {
+        shown.iter().map(|(key, hint)| key.len() + hint.len() + 3).sum()
+    };
+    // The last two hints must remain, because they explain how to get help and how to quit.
+    while width(&shown) > usize::from(area.width) && shown.len() > 2 {
+        shown.remove(shown.len() - 3);
+    }
+    let spans = |(key, hint)| [theme.span(format!(" {key}"), Part::Key), theme.plain(format!(" {hint} "))];
+    frame.render_widget(shown.into_iter().flat_map(spans).collect::<Line<'_>>(), area);
+}

@@ -1,0 +1,292 @@
+//! Line at the top: the cluster, the state of the displayed data, alarms and the time.
+//!
+//! ```text
+//!  kr  dev-3 [DEV] 4.1  * LIVE age 0.4s  polled  6 requests/s  11.2 KB/s     2 alarms !!  12:04:31
+//! ```
+//! The state is never left out. While an earlier moment is shown, the whole line has a colour of its own.
+
+use ratatui::Frame;
+use ratatui::layout::Rect;
+use ratatui::style::Style;
+use ratatui::text::{Line, Span};
+
+use crate::layout::{MIN_COLUMNS, MIN_ROWS};
+use crate::model::alarms::{self, Alarm};
+use crate::model::cluster_state::ClusterState;
+use crate::model::table::Entity;
+use crate::model::{Model, Page, Screen, clock};
+use crate::snapshot::{Mode, Time};
+use crate::theme::{Part, Tone};
+
+use super::text::{STALE_AFTER, columns_of, shorten_middle};
+use super::widgets::paragraph;
+
+/// Maximum time for the data of a newly opened page.
+const ANSWERED_AFTER_S: u64 = 3;
+/// Width that the name of the cluster keeps on the narrowest screen.
+const NAME_WIDTH_MIN: usize = 16;
+/// Name of the program.
+const LOGO: &str = " kr ";
+
+/// Columns of the line that are still free.
+struct Room(usize);
+
+impl Room {
+    /// Returns the first text that fits, and reserves its columns and a gap.
+    fn take(&mut self, texts: impl IntoIterator<Item = String>) -> Option<String> {
+        let text = texts.into_iter().find(|text| columns_of(text) + 2 <= self.0)?;
+        self.0 -= columns_of(&text) + 2;
+        Some(text)
+    }
+
+    /// Adds up to `wanted` columns to a text that already has its place. Returns their number.
+    fn grow(&mut self, wanted: usize) -> usize {
+        let granted = wanted.min(self.0);
+        self.0 -= granted;
+        granted
+    }
+}
+
+/// Draws the line. Its parts get their room in the order of their importance, and a number is never cut off.
+pub fn draw(frame: &mut Frame<'_>, model: &Model, area: Rect) {
+    let theme = model.theme;
+    let is_past = model.frozen.is_some();
+    // Other colours are not readable on the colour of the past.
+    let toned = |text: String, tone| if is_past { theme.plain(text) } else { theme.span(text, tone) };
+    let alarms = current_alarms(model);
+    let name = name(model);
+    let mut room = Room(usize::from(area.width) - LOGO.len() - 1);
+    let mut name_width = room.grow(columns_of(&name).min(NAME_WIDTH_MIN));
+    let mut alarm = room.take((!alarms.is_empty()).then(|| alarm_text(model, &alarms, false)));
+    let (states, tone) = state(model);
+    let state = room.take(states).unwrap_or_default();
+    name_width += room.grow(columns_of(&name) - name_width);
+    let clock = room.take(clock_texts(model));
+    let mut facts: Vec<String> =
+        restrictions(model).into_iter().map_while(|fact| room.take([fact])).collect();
+    let warnings = facts.len();
+    if let Some(short) = &mut alarm {
+        let named = alarm_text(model, &alarms, true);
+        let more = columns_of(&named).saturating_sub(short.len());
+        if more <= room.0 {
+            room.grow(more);
+            *short = named;
+        }
+    }
+    facts.extend(traffic(model).into_iter().map_while(|fact| room.take([fact])));
+
+    let name = shorten_middle(&name, name_width as u16, theme.symbols().cut);
+    let mut left = match is_past {
+        true => theme.plain(format!("{LOGO} {name}")).into(),
+        false => {
+            theme.span(LOGO, Part::Tab)
+                + theme.plain(" ")
+                + theme.plain(name).patch_style(Style::new().bold())
+        }
+    };
+    left.extend([Span::raw("  "), toned(state, tone)]);
+    for (index, fact) in facts.into_iter().enumerate() {
+        left.push_span(toned(format!("  {fact}"), if index < warnings { Tone::Note } else { Tone::Dim }));
+    }
+    let mut right = Line::default().right_aligned();
+    right.extend(alarm.map(|text| theme.span(text, badge(&alarms))));
+    right.extend(clock.map(|clock| toned(format!(" {clock} "), Tone::Plain)));
+    if is_past {
+        frame.buffer_mut().set_style(area, theme.part(Part::Past));
+    }
+    frame.render_widget(left, area);
+    frame.render_widget(right, area);
+}
+
+/// Draws the mark of the past, a message and the worst alarm on a screen that is too small for panes.
+pub fn draw_without_panes(frame: &mut Frame<'_>, model: &Model) {
+    let (theme, area) = (model.theme, frame.area());
+    let mut lines = Vec::new();
+    if let Some(frozen) = &model.frozen {
+        let mut texts = describe_playback(model, frozen);
+        let shortest = texts.pop().unwrap_or_default();
+        let fitting = texts.into_iter().find(|text| text.len() <= usize::from(area.width));
+        lines.push(theme.line(fitting.unwrap_or(shortest), Part::Past));
+    }
+    let text = format!("terminal too small: {MIN_COLUMNS}x{MIN_ROWS} needed; ctrl-c quits");
+    lines.push(theme.line(text, Tone::Plain));
+    let alarms = current_alarms(model);
+    lines.push(match alarms.first() {
+        Some(worst) => theme.line(alarm_text(model, &alarms, true).trim(), worst.tone),
+        None if model.live.topics_as_of.is_none() => theme.line("loading", Tone::Dim),
+        None => theme.line("no alarms", Tone::Good),
+    });
+    lines.extend(model.notice.iter().map(|(_, notice)| theme.line(notice, Tone::Plain)));
+    paragraph(frame, theme, area, lines, 0);
+}
+
+/// Returns the alarms of the present, even if an earlier moment is shown. In a replay they are those of the recording.
+fn current_alarms(model: &Model) -> Vec<Alarm> {
+    alarms::alarms(if model.playback.replay.is_some() { model.cluster_state() } else { &model.live })
+}
+
+fn badge(alarms: &[Alarm]) -> Part {
+    if alarms.first().is_some_and(|worst| worst.tone == Tone::Bad) { Part::Alarm } else { Part::Warning }
+}
+
+/// Formats alarms as `3 alarms !!`, or with the worst one as `1 partition offline !! +2 alarms`.
+fn alarm_text(model: &Model, alarms: &[Alarm], is_named: bool) -> String {
+    let Some(worst) = alarms.first() else { return String::new() };
+    let marks = if worst.tone == Tone::Bad { "!!" } else { "!" };
+    let now = if model.frozen.is_some() && model.playback.replay.is_none() { "now: " } else { "" };
+    match alarms.len() as i64 {
+        1 if is_named => format!(" {now}{} {marks} ", worst.text),
+        all if is_named => format!(" {now}{} {marks} +{} ", worst.text, clock::counted(all - 1, "alarm")),
+        all => format!(" {now}{} {marks} ", clock::counted(all, "alarm")),
+    }
+}
+
+/// Returns the forms of the time, longest first.
+fn clock_texts(model: &Model) -> Vec<String> {
+    let cluster = model.cluster_state();
+    // A recording has its own clock.
+    let recorded = |full: String| vec![format!("recorded {full}"), cluster.zone.clock(cluster.now)];
+    match model.playback.replay {
+        Some(_) if is_event(model) => recorded(cluster.zone.exact(cluster.now, Time::default())),
+        Some(_) => recorded(cluster.zone.full(cluster.now)),
+        None if model.frozen.is_some() => vec![format!("now {}", cluster.zone.clock(model.live.now))],
+        None => vec![cluster.zone.clock(model.live.now)],
+    }
+}
+
+/// Describes what limits this session.
+fn restrictions(model: &Model) -> Vec<String> {
+    let throttled = model.live.traffic.throttled;
+    let throttled = (!throttled.is_zero()).then(|| format!("throttled for {}", clock::span(throttled)));
+    model.settings.is_read_only.then(|| "read-only".to_owned()).into_iter().chain(throttled).collect()
+}
+
+/// Describes the data source and its cost.
+fn traffic(model: &Model) -> Vec<String> {
+    let traffic = &model.live.traffic;
+    let source = match (traffic.is_exact, traffic.is_stretched) {
+        (true, _) => "from the metadata log",
+        (false, false) => "polled",
+        (false, true) => "polled less often",
+    };
+    let cost = format!("{} requests/s, {}/s", traffic.requests, clock::bytes(traffic.bytes));
+    let recorded = traffic.recorded.map(|bytes| match bytes {
+        // The file contains only its header.
+        ..1000 => "recording".to_owned(),
+        bytes => format!("recording {}", clock::bytes(bytes)),
+    });
+    [source.to_owned(), cost].into_iter().chain(recorded).collect()
+}
+
+/// Returns true if the moment of an event is shown, which requires milliseconds.
+fn is_event(model: &Model) -> bool {
+    model.playback.moment.is_some_and(|moment| moment.event.is_some())
+}
+
+fn name(model: &Model) -> String {
+    let mut name = model.settings.cluster.clone();
+    if model.settings.is_dev {
+        name.push_str(" [DEV]");
+    }
+    let cluster = model.cluster_state().cluster.as_ref().map(|seen| &seen.value);
+    if let Some(release) = cluster.and_then(|cluster| cluster.release.as_ref()) {
+        name.push(' ');
+        name.push_str(release);
+    }
+    if cluster.is_some_and(|cluster| cluster.mode == Some(Mode::ZooKeeper)) {
+        name.push_str(" ZooKeeper");
+    }
+    name
+}
+
+/// Returns the forms of the state of the displayed data, longest first, and its tone.
+fn state(model: &Model) -> (Vec<String>, Tone) {
+    let cluster = model.cluster_state();
+    if let Some(frozen) = &model.frozen {
+        return (describe_playback(model, frozen), Tone::Plain);
+    }
+    let age = |since: Time| clock::span(cluster.now.since(since));
+    let lasting = |since: Time| format!(" for {}", age(since));
+    let (word, detail, tone) = match (cluster.lost_since(), oldest(model)) {
+        (Some(since), _) => ("NO ANSWER", lasting(since), Tone::Bad),
+        _ if cluster.is_quorum_lost() => {
+            ("NO QUORUM", cluster.quorum_lost_since().map(lasting).unwrap_or_default(), Tone::Bad)
+        }
+        (None, None) if cluster.cluster.is_some() => ("loading", String::new(), Tone::Dim),
+        (None, None) if cluster.failures.is_empty() => ("connecting", String::new(), Tone::Dim),
+        (None, None) => ("NO CONNECTION", String::new(), Tone::Bad),
+        (None, Some(oldest)) => {
+            let (word, tone) = match cluster.now.since(oldest) < STALE_AFTER {
+                true => ("LIVE", Tone::Good),
+                // Data that is as old as the last visit of the page is being requested.
+                false if model.clock.since(model.arrived).as_secs() < ANSWERED_AFTER_S => {
+                    ("LOADING", Tone::Note)
+                }
+                false => ("STALE", Tone::Warn),
+            };
+            (word, format!(" age {}", age(oldest)), tone)
+        }
+    };
+    let bullet = model.theme.symbols().bullet;
+    (vec![format!("{bullet} {word}{detail}"), format!("{word}{detail}"), word.to_owned()], tone)
+}
+
+/// Formats the displayed moment as `PAUSED at 12:04:22 (-2m 09s), 37 newer events`, or the remaining time of a
+/// recording. Returns shorter forms as well.
+fn describe_playback(model: &Model, frozen: &ClusterState) -> Vec<String> {
+    let live = &model.live;
+    let left = clock::span(live.now.since(frozen.now));
+    if let Some(speed) = model.playback.replay {
+        let state =
+            if model.playback.is_playing { format!("REPLAY x{speed}") } else { "REPLAY PAUSED".to_owned() };
+        return vec![format!("{state}, {left} left"), state, "REPLAY".to_owned()];
+    }
+    let rough = live.zone.moment(frozen.now, live.now);
+    let at = if is_event(model) { live.zone.exact(frozen.now, live.now) } else { rough.clone() };
+    let held = match live.events_seen.saturating_sub(frozen.events_seen) {
+        0 => String::new(),
+        held => format!(", {}", clock::counted(held as i64, "newer event")),
+    };
+    vec![
+        format!("PAUSED at {at} (-{left}){held}"),
+        format!("PAUSED at {at} (-{left})"),
+        format!("PAUSED at {rough}"),
+        "PAUSED".to_owned(),
+    ]
+}
+
+/// Returns the time of the oldest displayed data.
+fn oldest(model: &Model) -> Option<Time> {
+    let state = model.cluster_state();
+    let cluster = state.cluster.as_ref().map(|seen| seen.as_of);
+    let quorum = state.quorum.as_ref().map(|seen| seen.as_of);
+    // While the metadata log is followed, its data remains valid until the next record.
+    let is_exact = model.live.traffic.is_exact;
+    let topics = if is_exact { quorum } else { state.topics_as_of };
+    match (model.page(), model.screen()) {
+        (Page::Detail(Entity::Partition(_)) | Page::List { .. }, Screen::Topics | Screen::Partitions)
+            if is_exact =>
+        {
+            topics
+        }
+        (Page::Detail(Entity::Partition(partition)), _) => {
+            state.topic(&partition.topic).map(|topic| topic.as_of)
+        }
+        // Records are read only once and show their own time.
+        (Page::Detail(Entity::Records(_)), _) => quorum.or(cluster),
+        (Page::Detail(Entity::Group(id)), _) => state.group_details.get(id).map(|track| track.latest.as_of),
+        (_, Screen::Pulse) => [cluster, quorum, topics].into_iter().flatten().min(),
+        (_, Screen::Quorum) => quorum.or(cluster),
+        (_, Screen::Brokers) => [cluster, topics].into_iter().flatten().min(),
+        (_, Screen::Topics | Screen::Partitions) => {
+            let shown = model.list().rows.iter().skip(model.list().top).take(usize::from(model.size.1));
+            // The sort key of the topic column is the index of the topic.
+            let partition = model.screen().table().column("topic").and_then(|column| column.order);
+            let ages = shown.filter_map(|row| Some(state.topics.get(partition?(*row) as usize)?.as_of));
+            ages.min().or(topics)
+        }
+        (_, Screen::Lab) => state.lab.as_of,
+        (_, Screen::Groups) => state.groups.as_ref().map(|seen| seen.as_of),
+        (_, Screen::Events) => quorum.or(topics).or(cluster),
+    }
+}

@@ -1,0 +1,76 @@
+//! Second line of the screen: the tabs of all screens, or the path to the page.
+
+use ratatui::Frame;
+use ratatui::layout::Rect;
+use ratatui::widgets::Tabs;
+
+use crate::layout;
+use crate::model::scope::Scope;
+use crate::model::table::Entity;
+use crate::model::{Model, Page, Screen};
+use crate::theme::Part;
+
+use super::text::{columns_of, fit, shorten_middle};
+
+/// Draws the line.
+pub fn draw(frame: &mut Frame<'_>, model: &Model, area: Rect) {
+    let theme = model.theme;
+    let hint = |key: &str, what: &str| theme.span(key, Part::Key) + theme.dim(format!(" {what} "));
+    if model.path.len() > 1 {
+        let back = hint("esc", "back");
+        let room = area.width.saturating_sub(back.width() as u16 + 2);
+        let path = theme.line(format!(" {}", path(model, usize::from(room) - 1)), Part::Title);
+        frame.render_widget(fit(path, room, theme.symbols().cut), area);
+        return frame.render_widget(back.right_aligned(), area);
+    }
+    let tabs = layout::tabs(model);
+    let palette = hint(":", "commands");
+    if tabs.iter().map(layout::Tab::width).sum::<usize>() + palette.width() + 2 <= usize::from(area.width) {
+        frame.render_widget(palette.right_aligned(), area);
+    }
+    let selected = tabs.iter().position(|tab| tab.screen == model.screen());
+    let titles = tabs.into_iter().map(|tab| theme.span(tab.key, Part::Key) + theme.plain(tab.name));
+    let tabs = Tabs::new(titles).select(selected).highlight_style(theme.part(Part::Tab));
+    frame.render_widget(tabs.divider("").padding("", ""), area);
+}
+
+/// Formats the path as `Topics > orders > 7`. If there is little room, long names are shortened.
+fn path(model: &Model, room: usize) -> String {
+    let symbols = model.theme.symbols();
+    let mut words: Vec<String> = Vec::new();
+    for page in &model.path {
+        let word = match page {
+            Page::List { screen, scope: None } => screen.name().to_owned(),
+            Page::List { screen, scope: Some(scope) } => {
+                let of = match scope {
+                    Scope::Topic(name) => name.to_string(),
+                    Scope::Broker(id) => format!("broker {id}"),
+                    Scope::Partition(topic_partition) => topic_partition.to_string(),
+                };
+                if *screen == Screen::Partitions { of } else { format!("{} of {of}", screen.name()) }
+            }
+            Page::Detail(Entity::Broker(id)) => format!("broker {id}"),
+            Page::Detail(Entity::Voter(id)) => format!("node {id}"),
+            Page::Detail(Entity::Topic(name) | Entity::Group(name)) => name.to_string(),
+            Page::Detail(Entity::Partition(topic_partition)) => match model.path.iter().rev().nth(1) {
+                Some(Page::List { scope: Some(Scope::Topic(_)), .. }) => {
+                    topic_partition.partition.to_string()
+                }
+                _ => topic_partition.to_string(),
+            },
+            Page::Detail(Entity::Event(number)) => format!("event {number}"),
+            Page::Detail(Entity::Records(topic_partition)) => match model.path.iter().rev().nth(1) {
+                Some(Page::Detail(Entity::Partition(_))) => "records".to_owned(),
+                _ => format!("records of {topic_partition}"),
+            },
+        };
+        words.push(word);
+    }
+    let gaps = 3 * (words.len() - 1);
+    let needed: usize = words.iter().map(|word| columns_of(word)).sum();
+    if needed + gaps > room {
+        let most = u16::try_from(room.saturating_sub(gaps) / words.len()).unwrap_or(u16::MAX).max(8);
+        words.iter_mut().for_each(|word| *word = shorten_middle(word, most, symbols.cut).into_owned());
+    }
+    words.join(&format!(" {} ", symbols.step))
+}
