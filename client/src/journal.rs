@@ -5,12 +5,13 @@
 //! contain secrets; callers pass only data that may be shown.
 
 use std::collections::BTreeMap;
-use std::fs::{self, File, OpenOptions};
+use std::fs::{self, File};
 use std::io::{self, BufRead, BufReader, Write};
 use std::path::{Path, PathBuf};
 
 use serde::{Deserialize, Serialize};
 
+use crate::private_file::{ExistingFile, open_private};
 use crate::undo::UndoData;
 
 /// Outcome of a change.
@@ -174,15 +175,11 @@ impl Journal {
         if let Some(dir) = self.file.parent() {
             fs::create_dir_all(dir)?;
         }
-        let mut options = OpenOptions::new();
-        options.create(true).append(true);
-        #[cfg(unix)]
-        std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);
         let mut bytes = serde_json::to_vec(line).map_err(io::Error::other)?;
         // The first line break ends a line that may be incomplete after a crash. Empty lines are skipped.
         bytes.insert(0, b'\n');
         bytes.push(b'\n');
-        options.open(&self.file)?.write_all(&bytes)
+        open_private(&self.file, ExistingFile::Append)?.write_all(&bytes)
     }
 }
 

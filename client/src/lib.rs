@@ -28,6 +28,7 @@ pub mod health;
 pub mod journal;
 pub mod options;
 mod pool;
+pub mod private_file;
 pub mod produce;
 mod records;
 mod required_right;

@@ -1,14 +1,14 @@
 //! Files and processes of Apache Kafka on this machine. All files are in one directory, and all processes are in one
 //! process group, which a shell script supervises.
 
-use std::fs::{self, File, OpenOptions};
+use std::fs::{self, File};
 use std::io::{self, Read, Seek, SeekFrom, Write};
 use std::net::TcpListener;
-use std::os::unix::fs::OpenOptionsExt;
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
 use std::time::{Duration, Instant};
 
+use kr_client::private_file::{ExistingFile, open_private};
 use kr_migrate::config::Files;
 use kr_migrate::runbook::link_old_folders;
 use kr_migrate::source::zk_files::write;
@@ -142,7 +142,7 @@ impl Directory {
     fn create(&self, name: &str) -> io::Result<File> {
         let path = self.join(name);
         fs::create_dir_all(path.parent().unwrap_or(&path))?;
-        OpenOptions::new().write(true).create(true).truncate(true).mode(0o600).open(path)
+        open_private(&path, ExistingFile::Overwrite)
     }
 
     fn failed(&self) -> impl FnOnce(io::Error) -> Error {

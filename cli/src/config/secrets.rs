@@ -15,12 +15,11 @@
 //!
 //! Secrets are not accepted on the command line, because other users of the machine can read it.
 
-use std::fs::File;
-use std::io::Write;
 use std::path::{Path, PathBuf};
 
 use kr_client::options::secret::{HIDDEN, redact};
 use kr_client::options::{jaas, properties};
+pub use kr_client::private_file::{ExistingFile, open_private, write_private};
 use kr_text::{document, file};
 use serde_json::Value;
 
@@ -311,40 +310,6 @@ pub fn store(file: &Path, secret: &str) -> Result<(), CliError> {
     write_private(file, secret).map_err(failed)
 }
 
-/// Atomically replaces a file by one that only its owner can read. For a path that may be a pipe or `/dev/stdout`, use
-/// [`open_private`].
-pub fn write_private(file: &Path, content: impl AsRef<[u8]>) -> std::io::Result<()> {
-    let mut beside = file.as_os_str().to_owned();
-    beside.push(format!(".{}", std::process::id()));
-    let beside = PathBuf::from(beside);
-    let mut handle = open_private(&beside, ExistingFile::Overwrite)?;
-    handle.write_all(content.as_ref())?;
-    handle.sync_all()?;
-    std::fs::rename(&beside, file)
-}
-
-/// Treatment of a file that already exists.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum ExistingFile {
-    /// Overwrite its content. Also writes to pipes and devices. The permissions do not change.
-    Overwrite,
-    /// Fail and leave it unchanged.
-    Refuse,
-}
-
-/// Opens a file for writing. A new file can be read only by its owner.
-pub fn open_private(file: &Path, existing: ExistingFile) -> std::io::Result<File> {
-    let mut options = std::fs::OpenOptions::new();
-    options.write(true);
-    match existing {
-        ExistingFile::Overwrite => options.create(true).truncate(true),
-        ExistingFile::Refuse => options.create_new(true),
-    };
-    #[cfg(unix)]
-    std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);
-    options.open(file)
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -406,23 +371,6 @@ mod tests {
         let mut lookup = SecretResolver { environment: &environment, io: None };
         let error = lookup.resolve("sasl.password", "keyring:kafka/audit", None).unwrap_err();
         assert!(error.message.starts_with("cannot get sasl.password: cannot run secret-tool"), "{error}");
-    }
-
-    #[cfg(unix)]
-    #[test]
-    fn private_file_is_readable_only_by_its_owner_and_existing_one_is_refused_on_request() {
-        use std::os::unix::fs::PermissionsExt;
-        let dir = tempfile::tempdir().unwrap();
-        let file = dir.path().join("report.md");
-        open_private(&file, ExistingFile::Refuse).unwrap().write_all(b"first, longer").unwrap();
-        assert_eq!(file.metadata().unwrap().permissions().mode() & 0o777, 0o600);
-        let refused = open_private(&file, ExistingFile::Refuse).unwrap_err();
-        assert_eq!(refused.kind(), std::io::ErrorKind::AlreadyExists);
-        // A link stays, unlike with `write_private`: it can lead to a pipe or a device.
-        let link = dir.path().join("link.md");
-        std::os::unix::fs::symlink(&file, &link).unwrap();
-        open_private(&link, ExistingFile::Overwrite).unwrap().write_all(b"second").unwrap();
-        assert_eq!(std::fs::read_to_string(&file).unwrap(), "second");
     }
 
     #[test]

@@ -8,7 +8,7 @@ use std::io;
 use std::net::IpAddr;
 use std::path::Path;
 
-use kr_log::{Disk, RealDisk};
+use kr_client::private_file::write_private_unsynced;
 use kr_node::{Profile, Roles};
 use serde::{Deserialize, Serialize};
 
@@ -170,13 +170,13 @@ impl State {
         Ok(Some(serde_json::from_slice(&text)?))
     }
 
-    /// Replaces the state file in a cluster's directory atomically.
+    /// Replaces the state file in a cluster's directory atomically. It is private, because properties can be secrets.
     pub fn write(&self, dir: &Path) -> io::Result<()> {
         let mut text = serde_json::to_vec_pretty(self).map_err(io::Error::other)?;
         text.push(b'\n');
         // Not synced, because a sync would take half of the start-up time. If a power failure damages the file, `up`
         // explains the error.
-        RealDisk::default().put(&dir.join(FILE_NAME), &text, false)
+        write_private_unsynced(&dir.join(FILE_NAME), &text)
     }
 
     fn brokers(&self) -> impl Iterator<Item = &NodeState> {

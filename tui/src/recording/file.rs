@@ -1,10 +1,12 @@
 //! Recording files (`.krs`): frames with their lengths and checksums. If the last frame is incomplete, the file is read
 //! up to it. Files are readable only by their owner, and locked while they are written.
 
-use std::fs::{self, DirBuilder, File, OpenOptions};
+use std::fs::{self, DirBuilder, File};
 use std::io::{self, Read, Write};
-use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt};
+use std::os::unix::fs::DirBuilderExt;
 use std::path::{Path, PathBuf};
+
+use kr_client::private_file::{ExistingFile, open_private};
 
 use super::buffer::{Frame, FrameKind, RecordingBuffer};
 
@@ -184,7 +186,7 @@ impl RecordingFile {
 
 /// Creates a file that only its owner can read, and locks it, so that it is not removed while it is written.
 fn create(path: &Path) -> io::Result<File> {
-    let file = OpenOptions::new().write(true).create(true).truncate(true).mode(0o600).open(path)?;
+    let file = open_private(path, ExistingFile::Overwrite)?;
     // Some network file systems do not support locks. The recording works without one.
     let _ = file.try_lock();
     Ok(file)
@@ -249,7 +251,7 @@ mod tests {
         let mut recorder = RecordingFile::create(&path, 1 << 20).unwrap();
         recorder.append(&buffer(5).take_fresh()).unwrap();
         for cut in 1..20 {
-            OpenOptions::new().write(true).open(&path).unwrap().set_len(recorder.len() - cut).unwrap();
+            File::options().write(true).open(&path).unwrap().set_len(recorder.len() - cut).unwrap();
             let recording = read(&path).unwrap();
             assert_eq!(keys(&recording), "abcd", "without {cut} bytes");
             assert!(recording.torn_bytes > 0);

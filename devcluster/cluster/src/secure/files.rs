@@ -9,10 +9,12 @@
 //! ```
 
 use std::collections::BTreeMap;
-use std::fs::{self, DirBuilder, OpenOptions};
-use std::io::{self, Write};
-use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt};
+use std::fs::{self, DirBuilder};
+use std::io;
+use std::os::unix::fs::{DirBuilderExt, PermissionsExt};
 use std::path::{Path, PathBuf};
+
+use kr_client::private_file::write_private_unsynced;
 
 use crate::cluster_dir::{ClusterDir, SECURITY};
 use crate::error::UpError;
@@ -87,26 +89,16 @@ pub(super) fn secret(path: &Path) -> Result<String, UpError> {
     read(path)
 }
 
-/// Atomically replaces a file by one that only its owner can read.
+/// Atomically replaces a file by one that only its owner can read. Creates its directory.
 pub(super) fn write_private(path: &Path, content: &str) -> Result<(), UpError> {
-    write(path, content, 0o600)
+    let directory = DirBuilder::new().recursive(true).mode(0o700).create(path.parent().unwrap_or(path));
+    let written = directory.and_then(|()| write_private_unsynced(path, content));
+    written.map_err(|source| UpError::disk("write", path, source))
 }
 
 /// Atomically replaces a file without secrets, which may be mounted into a container of another user.
 pub(super) fn write_public(path: &Path, content: &str) -> Result<(), UpError> {
-    write(path, content, 0o644)
-}
-
-fn write(path: &Path, content: &str, mode: u32) -> Result<(), UpError> {
-    let temporary = path.with_extension(format!("{}.tmp", std::process::id()));
-    let replace = || {
-        if let Some(parent) = path.parent() {
-            DirBuilder::new().recursive(true).mode(0o700).create(parent)?;
-        }
-        let mut file =
-            OpenOptions::new().write(true).create(true).truncate(true).mode(mode).open(&temporary)?;
-        file.write_all(content.as_bytes())?;
-        fs::rename(&temporary, path)
-    };
-    replace().map_err(|source| UpError::disk("write", path, source))
+    write_private(path, content)?;
+    fs::set_permissions(path, PermissionsExt::from_mode(0o644))
+        .map_err(|source| UpError::disk("write", path, source))
 }

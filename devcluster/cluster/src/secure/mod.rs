@@ -1,7 +1,7 @@
 //! Secured clusters (`--secure`): certificates, users, client files and the token endpoint.
 //!
-//! A mode is only a set of Kafka's own properties with generated files; the nodes know nothing about it. Secrets are
-//! stored in [`SecurityDir`], never in the state file.
+//! A mode is only a set of Kafka's own properties with generated files; the nodes know nothing about it. The generated
+//! secrets are stored in [`SecurityDir`], never in the state file.
 
 mod broker;
 mod certificates;

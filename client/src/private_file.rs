@@ -1,0 +1,89 @@
+//! Files that only their owner can read: secrets, the journal, recordings, and reports about a cluster.
+//!
+//! The permissions are set when a file is created, so there is no moment in which others can open it.
+
+use std::fs::{self, File, OpenOptions};
+use std::io::{self, Write};
+use std::os::unix::fs::OpenOptionsExt;
+use std::path::Path;
+
+/// Treatment of a file that already exists. Its permissions do not change.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ExistingFile {
+    /// Overwrite its content. Also writes to pipes and devices.
+    Overwrite,
+    /// Write at its end.
+    Append,
+    /// Fail and leave it unchanged.
+    Refuse,
+}
+
+/// Opens a file for writing. A new file can be read only by its owner.
+pub fn open_private(file: &Path, existing: ExistingFile) -> io::Result<File> {
+    let mut options = OpenOptions::new();
+    match existing {
+        ExistingFile::Overwrite => options.create(true).truncate(true),
+        ExistingFile::Append => options.create(true).append(true),
+        ExistingFile::Refuse => options.create_new(true),
+    };
+    options.write(true).mode(0o600).open(file)
+}
+
+/// Atomically replaces a file by one that only its owner can read. For a path that may be a pipe or `/dev/stdout`, use
+/// [`open_private`].
+pub fn write_private(file: &Path, content: impl AsRef<[u8]>) -> io::Result<()> {
+    replace(file, |new| new.write_all(content.as_ref()).and_then(|()| new.sync_all()))
+}
+
+/// Like [`write_private`], but does not wait for the disk. A power failure can damage the file.
+pub fn write_private_unsynced(file: &Path, content: impl AsRef<[u8]>) -> io::Result<()> {
+    replace(file, |new| new.write_all(content.as_ref()))
+}
+
+fn replace(file: &Path, fill: impl FnOnce(&mut File) -> io::Result<()>) -> io::Result<()> {
+    let mut beside = file.as_os_str().to_owned();
+    beside.push(format!(".{}.tmp", std::process::id()));
+    // A leftover of this name could be a link, or have other permissions.
+    let _ = fs::remove_file(&beside);
+    let mut new = open_private(beside.as_ref(), ExistingFile::Refuse)?;
+    fill(&mut new).and_then(|()| fs::rename(&beside, file)).inspect_err(|_| drop(fs::remove_file(&beside)))
+}
+
+#[cfg(test)]
+mod tests {
+    use std::os::unix::fs::{PermissionsExt, symlink};
+
+    use super::*;
+
+    fn mode(file: &Path) -> u32 {
+        file.metadata().unwrap().permissions().mode() & 0o777
+    }
+
+    #[test]
+    fn new_file_is_private_and_existing_one_is_treated_as_requested() {
+        let dir = tempfile::tempdir().unwrap();
+        let file = dir.path().join("report.md");
+        open_private(&file, ExistingFile::Refuse).unwrap().write_all(b"first, longer").unwrap();
+        assert_eq!(mode(&file), 0o600);
+        let refused = open_private(&file, ExistingFile::Refuse).unwrap_err();
+        assert_eq!(refused.kind(), io::ErrorKind::AlreadyExists);
+        // A link stays, unlike with `write_private`: it can lead to a pipe or a device.
+        let link = dir.path().join("link.md");
+        symlink(&file, &link).unwrap();
+        open_private(&link, ExistingFile::Overwrite).unwrap().write_all(b"second").unwrap();
+        open_private(&file, ExistingFile::Append).unwrap().write_all(b", third").unwrap();
+        assert_eq!(fs::read_to_string(&file).unwrap(), "second, third");
+    }
+
+    #[test]
+    fn replaced_file_becomes_private_and_a_failure_leaves_no_copy() {
+        let dir = tempfile::tempdir().unwrap();
+        let file = dir.path().join("password");
+        fs::write(&file, "old").unwrap();
+        fs::set_permissions(&file, PermissionsExt::from_mode(0o644)).unwrap();
+        write_private(&file, "new").unwrap();
+        assert!(replace(&file, |_| Err(io::ErrorKind::StorageFull.into())).is_err());
+        assert_eq!((fs::read_to_string(&file).unwrap().as_str(), mode(&file)), ("new", 0o600));
+        assert_eq!(fs::read_dir(dir.path()).unwrap().count(), 1);
+    }
+}
