@@ -51,6 +51,7 @@ pub use crate::plan::{PlanError, check};
 pub use crate::ports::PortError;
 pub use crate::properties::without_effect;
 pub use crate::running::OptionRefused;
+pub use crate::secure::{Authority, CertificateSubject, CertifiedKey};
 pub use crate::secure::{Login, SecurityDir, add_user, renew_certificate, requires_login};
 pub use crate::secure_mode::{ADMIN, CertificateDefect, SecureMode};
 pub use crate::spec::{BadTopic, Layout, MAX_NODES, Spec, TopicSpec, is_valid_name};

@@ -4,8 +4,8 @@
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
+use kr_devcluster::{Authority, CertificateSubject, CertifiedKey};
 use p12_keystore::{Certificate, KeyStore, KeyStoreEntry, PrivateKey, PrivateKeyChain};
-use rcgen::{BasicConstraints, CertificateParams, CertifiedIssuer, DistinguishedName, DnType, IsCa, KeyPair};
 
 use super::node::USER;
 use crate::error::Error;
@@ -15,7 +15,7 @@ const FAILED: &str = "cannot generate a keystore";
 
 /// Generated key with its certificates, and all certificates that the stand-ins trust.
 pub(super) struct Certificates {
-    key: KeyPair,
+    issued: CertifiedKey,
     /// Certificate of the key and of the authority, in DER.
     chain: [Vec<u8>; 2],
     /// Trusted certificates in DER.
@@ -25,14 +25,17 @@ pub(super) struct Certificates {
 impl Certificates {
     /// Generates a key. The stand-ins trust it and the given certificates.
     pub(super) fn generate(mut trusted: Vec<Vec<u8>>) -> Result<Self, Error> {
-        let (key, chain) = issue().map_err(Error::failed(FAILED))?;
-        trusted.push(chain[1].clone());
-        Ok(Self { key, chain, trusted })
+        let authority = Authority::generate(&format!("{USER}-authority")).map_err(Error::failed(FAILED))?;
+        let subject = CertificateSubject { name: USER, hosts: vec![HOST.to_owned()], is_expired: false };
+        let issued = authority.issue(subject).map_err(Error::failed(FAILED))?;
+        let root = authority.certificate().map_err(Error::failed(FAILED))?.der().to_vec();
+        trusted.push(root.clone());
+        Ok(Self { chain: [issued.certificate.der().to_vec(), root], issued, trusted })
     }
 
     /// Returns the key as PEM.
     pub(super) fn key_pem(&self) -> String {
-        self.key.serialize_pem()
+        self.issued.key.serialize_pem()
     }
 
     /// Returns the certificates of the key as PEM.
@@ -47,7 +50,7 @@ impl Certificates {
 
     /// Returns a keystore with the key.
     pub(super) fn keystore(&self, password: &str) -> Result<Vec<u8>, Error> {
-        let key = PrivateKey::from_der(&self.key.serialize_der()).map_err(Error::failed(FAILED))?;
+        let key = PrivateKey::from_der(&self.issued.key.serialize_der()).map_err(Error::failed(FAILED))?;
         let entry = PrivateKeyChain::new(USER, key, parse(&self.chain)?);
         pkcs12([KeyStoreEntry::PrivateKeyChain(entry)], password)
     }
@@ -56,21 +59,6 @@ impl Certificates {
     pub(super) fn truststore(&self, password: &str) -> Result<Vec<u8>, Error> {
         pkcs12(parse(&self.trusted)?.into_iter().map(KeyStoreEntry::Certificate), password)
     }
-}
-
-fn issue() -> Result<(KeyPair, [Vec<u8>; 2]), rcgen::Error> {
-    let named = |name: &str, hosts: Vec<String>| {
-        let mut params = CertificateParams::new(hosts)?;
-        params.distinguished_name = DistinguishedName::new();
-        params.distinguished_name.push(DnType::CommonName, name);
-        Ok::<_, rcgen::Error>(params)
-    };
-    let mut authority = named(&format!("{USER}-authority"), Vec::new())?;
-    authority.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
-    let authority = CertifiedIssuer::self_signed(authority, KeyPair::generate()?)?;
-    let key = KeyPair::generate()?;
-    let certificate = named(USER, vec![HOST.to_owned()])?.signed_by(&key, &authority)?;
-    Ok((key, [certificate.der().to_vec(), authority.der().to_vec()]))
 }
 
 fn pem(certificates: &[Vec<u8>]) -> String {

@@ -1,28 +1,16 @@
-//! Certificate authority of a cluster, and the certificates of its brokers and users.
-//!
-//! All keys are ECDSA P-256: every client supports them, and generating one takes less than a millisecond.
+//! Files with the certificate authority of a cluster, and with the certificates of its brokers and users.
 
 use std::collections::BTreeSet;
 use std::path::PathBuf;
-use std::time::{Duration, UNIX_EPOCH};
 
-use rcgen::{
-    BasicConstraints, CertificateParams, DistinguishedName, DnType, ExtendedKeyUsagePurpose, IsCa, Issuer,
-    KeyPair, KeyUsagePurpose,
-};
+use rcgen::KeyPair;
 
+use super::authority::{Authority, CertificateSubject, CertifiedKey};
 use super::files::{self, SecurityDir};
 use crate::error::UpError;
 use crate::secure_mode::CertificateDefect;
 use crate::state_file::State;
 
-const DAY: Duration = Duration::from_secs(24 * 60 * 60);
-/// Certificates are backdated, because the clock of a virtual machine can be behind.
-const BACKDATED_DAYS: u32 = 30;
-/// Lifetime of the authority and of client certificates, which are kept as long as the cluster.
-const LONG_DAYS: u32 = 3650;
-/// Lifetime of the brokers' certificate, which is issued at each start. Apple's systems reject much longer ones.
-const BROKER_DAYS: u32 = 365;
 /// Host in a certificate with [`CertificateDefect::HostName`].
 const WRONG_HOST: &str = "wrong-host.invalid";
 
@@ -42,30 +30,24 @@ pub(super) fn create_authority(dir: &SecurityDir, state: &State) -> Result<(), U
     if dir.authority().exists() {
         return Ok(());
     }
-    let key = KeyPair::generate()?;
-    let certificate = authority_params(&authority_name(state))?.self_signed(&key)?;
-    files::write_private(&authority_key(dir), &key.serialize_pem())?;
-    files::write_public(&dir.authority(), &certificate.pem())
+    let authority = Authority::generate(&authority_name(state))?;
+    files::write_private(&authority_key(dir), &authority.key().serialize_pem())?;
+    files::write_public(&dir.authority(), &authority.certificate()?.pem())
 }
 
 /// Replaces the key and the certificate that all brokers share.
 pub(super) fn issue_for_brokers(dir: &SecurityDir, state: &State) -> Result<(), UpError> {
     let defect = state.wrong_certificate;
-    let mut params = match defect {
-        Some(CertificateDefect::HostName) => params(WRONG_HOST, vec![WRONG_HOST.to_owned()], BROKER_DAYS)?,
-        _ => params("localhost", hosts(state).into_iter().collect(), BROKER_DAYS)?,
+    let (name, hosts) = match defect {
+        Some(CertificateDefect::HostName) => (WRONG_HOST, vec![WRONG_HOST.to_owned()]),
+        _ => ("localhost", hosts(state).into_iter().collect()),
     };
-    params.extended_key_usages = vec![ExtendedKeyUsagePurpose::ServerAuth];
-    if defect == Some(CertificateDefect::Expired) {
-        params.not_after = params.not_before + DAY * (BACKDATED_DAYS - 1);
-    }
-    let issuer = match defect {
-        Some(CertificateDefect::Authority) => {
-            Issuer::new(authority_params("kr dev unknown authority")?, KeyPair::generate()?)
-        }
+    let authority = match defect {
+        Some(CertificateDefect::Authority) => Authority::generate("kr dev unknown authority")?,
         _ => authority(dir, state)?,
     };
-    let (key, certificate) = issue(params, &issuer)?;
+    let is_expired = defect == Some(CertificateDefect::Expired);
+    let (key, certificate) = pem(&authority.issue(CertificateSubject { name, hosts, is_expired })?);
     files::write_private(&dir.broker_keystore(), &(key + &certificate))
 }
 
@@ -75,9 +57,8 @@ pub(super) fn issue_for_user(dir: &SecurityDir, state: &State, name: &str) -> Re
     if home.join(KEYSTORE).exists() {
         return Ok(());
     }
-    let mut params = params(name, Vec::new(), LONG_DAYS)?;
-    params.extended_key_usages = vec![ExtendedKeyUsagePurpose::ClientAuth];
-    let (key, certificate) = issue(params, &authority(dir, state)?)?;
+    let subject = CertificateSubject { name, hosts: Vec::new(), is_expired: false };
+    let (key, certificate) = pem(&authority(dir, state)?.issue(subject)?);
     files::write_private(&home.join(KEY), &key)?;
     files::write_private(&home.join(CERTIFICATE), &certificate)?;
     files::write_private(&home.join(KEYSTORE), &(key + &certificate))
@@ -100,20 +81,16 @@ fn hosts(state: &State) -> BTreeSet<String> {
     hosts
 }
 
-/// Returns a new key and its certificate as PEM.
-fn issue(mut params: CertificateParams, issuer: &Issuer<'_, KeyPair>) -> Result<(String, String), UpError> {
-    params.is_ca = IsCa::ExplicitNoCa;
-    params.key_usages = vec![KeyUsagePurpose::DigitalSignature];
-    params.use_authority_key_identifier_extension = true;
-    let key = KeyPair::generate()?;
-    Ok((key.serialize_pem(), params.signed_by(&key, issuer)?.pem()))
+/// Returns the key and the certificate as PEM.
+fn pem(issued: &CertifiedKey) -> (String, String) {
+    (issued.key.serialize_pem(), issued.certificate.pem())
 }
 
-fn authority(dir: &SecurityDir, state: &State) -> Result<Issuer<'static, KeyPair>, UpError> {
+fn authority(dir: &SecurityDir, state: &State) -> Result<Authority, UpError> {
     let path = authority_key(dir);
     let key = KeyPair::from_pem(&files::read(&path)?)
         .map_err(|error| UpError::State { path, why: error.to_string() })?;
-    Ok(Issuer::new(authority_params(&authority_name(state))?, key))
+    Ok(Authority::with_key(&authority_name(state), key)?)
 }
 
 fn authority_key(dir: &SecurityDir) -> PathBuf {
@@ -123,21 +100,4 @@ fn authority_key(dir: &SecurityDir) -> PathBuf {
 /// Returns a name that no other cluster has, so that one trust store can hold the authorities of several.
 fn authority_name(state: &State) -> String {
     format!("kr dev authority {}", state.cluster_id)
-}
-
-fn authority_params(name: &str) -> Result<CertificateParams, UpError> {
-    let mut params = params(name, Vec::new(), LONG_DAYS)?;
-    params.is_ca = IsCa::Ca(BasicConstraints::Constrained(0));
-    params.key_usages = vec![KeyUsagePurpose::KeyCertSign, KeyUsagePurpose::CrlSign];
-    Ok(params)
-}
-
-fn params(common_name: &str, hosts: Vec<String>, days: u32) -> Result<CertificateParams, UpError> {
-    let mut params = CertificateParams::new(hosts)?;
-    params.distinguished_name = DistinguishedName::new();
-    params.distinguished_name.push(DnType::CommonName, common_name);
-    let now = rcgen::date_time_ymd(1970, 1, 1) + UNIX_EPOCH.elapsed().unwrap_or_default();
-    params.not_before = now - DAY * BACKDATED_DAYS;
-    params.not_after = now + DAY * days;
-    Ok(params)
 }

@@ -3,6 +3,7 @@
 //! A mode is only a set of Kafka's own properties with generated files; the nodes know nothing about it. The generated
 //! secrets are stored in [`SecurityDir`], never in the state file.
 
+mod authority;
 mod broker;
 mod certificates;
 mod changes;
@@ -15,6 +16,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use kr_node::{ListenerConfig, Listeners};
 use kr_wire::metadata_records::MetadataRecord;
 
+pub use self::authority::{Authority, CertificateSubject, CertifiedKey};
 pub use self::changes::{add_user, renew_certificate};
 pub use self::clients::Login;
 pub(crate) use self::clients::supervisor_options;
