@@ -317,7 +317,10 @@ pub async fn run(args: ProduceArgs, context: &mut Context) -> Result<Exit, CliEr
     if let Some(topic) = &topic {
         // Detect a mistyped topic before reading the input.
         for (_, described) in client.describe_topics(&[topic]).await? {
-            described.map_err(|error| CliError::from(error).hint("create it with `kr topic create`"))?;
+            described.map_err(|error| match error.unknown_resource() {
+                Some(_) => CliError::from(error).hint("create it with `kr topic create`"),
+                None => error.into(),
+            })?;
         }
     }
     let options = producer_options(&args, context.global.timeout);
