@@ -29,8 +29,8 @@ pub struct Limits {
     pub held_max_bytes: usize,
     /// Maximum time for the TLS handshake and the SASL login.
     pub login: Duration,
-    /// Maximum size of the frames of all connections that have not logged in. At the limit, such a connection is closed
-    /// if it sends a large frame.
+    /// Maximum size of the frames and TLS handshakes of all connections that have not logged in. At the limit, such a
+    /// connection is closed if it sends a large one.
     pub login_max_bytes: usize,
     /// Maximum time to connect (`socket.connection.setup.timeout.ms`).
     pub dial: Duration,

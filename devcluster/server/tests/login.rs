@@ -211,6 +211,27 @@ fn client_with_the_wrong_protocol_is_named_in_the_log() {
 }
 
 #[test]
+fn client_that_hangs_up_has_failed_only_if_it_read_the_certificate() {
+    let server = Running::start("SSL", "none", Limits::default());
+    let hello = || {
+        let (mut session, mut socket) = server.connect_tls(None).into_parts();
+        session.write_tls(&mut socket).unwrap();
+        socket.peek(&mut [0]).unwrap();
+        socket
+    };
+    let mut refusing = hello();
+    assert!(refusing.read(&mut [0; 16 << 10]).unwrap() > 0);
+    drop(refusing);
+    server.expect_note("after it received the broker's certificate");
+
+    drop(hello());
+    server.connect().write_all(&[0x16, 3, 1]).unwrap();
+    // The server has seen both connections end when it has completed another handshake.
+    ask(&mut server.connect_tls(None), b"a").unwrap();
+    assert_eq!(server.notes.try_recv().ok(), None);
+}
+
+#[test]
 fn login_of_a_node_reaches_the_machine_without_tls() {
     let server = Running::start("SSL", "required", Limits::default());
     let login = [&NODE_LOGIN_PREFIX[4..], &[7; 32]].concat();
@@ -252,6 +273,17 @@ fn unfinished_frames_before_a_login_share_one_memory_limit() {
     clients.iter_mut().for_each(|client| client.write_all(&unfinished).unwrap());
     server.expect_note("too many clients send large frames");
     assert_eq!(ask(&mut server.connect(), b"login").unwrap(), b"login");
+}
+
+#[test]
+fn unfinished_handshakes_count_against_the_memory_for_logins() {
+    let server = Running::start("SSL", "none", Limits { login_max_bytes: 20_000, ..Limits::default() });
+    // Two records with the start of a ClientHello of 60,000 bytes.
+    let record = [&[0x16, 3, 1, 0x30, 0, 1, 0, 0xea, 0x60][..], &[0; 0x3000 - 4]].concat();
+    let mut client = server.connect();
+    client.write_all(&record.repeat(2)).unwrap();
+    server.expect_note("too many clients send large frames");
+    assert_eq!(ask(&mut server.connect_tls(None), b"a").unwrap(), b"a");
 }
 
 #[test]

@@ -38,6 +38,10 @@ const ALWAYS_READ_BYTES: usize = 16 * 1024;
 /// Time that a client has to read a TLS alert. Closing earlier would reset the connection and could discard the alert.
 const LINGER: Duration = Duration::from_secs(1);
 
+/// Cause of a handshake that the client has ended without an alert.
+const SILENT_REFUSAL: &str = "TLS handshake: the client closed the connection after it received the broker's certificate; \
+    check its authority, host names and expiry";
+
 /// Connection or link that the frames of a channel belong to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Owner {
@@ -274,9 +278,10 @@ impl Channel {
         let mut transport = self.transport.borrow_mut();
         transport.begin(data)?;
         let (Some(tls), Owner::Inbound(conn)) = (transport.session(), self.owner) else {
-            return self.assemble(data, frames, hub).map(|()| true);
+            self.assemble(data, frames, hub)?;
+            return self.count_login_bytes(frames.partial().unwrap_or(0), hub).map(|()| true);
         };
-        tls.decrypt(data, |decrypted| match decrypted {
+        let is_open = tls.decrypt(data, |decrypted| match decrypted {
             Decrypted::Data(data) => self.assemble(data, frames, hub),
             Decrypted::Established(subject) => {
                 if self.login.get().is_some_and(|login| login.ends_with_tls) {
@@ -285,7 +290,8 @@ impl Channel {
                 hub.push(Event::TlsEstablished { conn, subject });
                 Ok(())
             }
-        })
+        })?;
+        self.count_login_bytes(tls.handshake_bytes + frames.partial().unwrap_or(0), hub).map(|()| is_open)
     }
 
     fn assemble(&self, data: &[u8], frames: &mut Assembler, hub: &Hub) -> Result<(), String> {
@@ -297,9 +303,13 @@ impl Channel {
             } else {
                 format!("the client sent a {bad}")
             }
-        })?;
-        let Some(login) = login else { return Ok(()) };
-        let held_bytes = frames.partial().unwrap_or(0) + self.unanswered.borrow().iter().sum::<usize>();
+        })
+    }
+
+    /// Counts the memory of a connection that has not logged in. `incomplete` is the size of its unfinished messages.
+    fn count_login_bytes(&self, incomplete: usize, hub: &Hub) -> Result<(), String> {
+        let Some(login) = self.login.get() else { return Ok(()) };
+        let held_bytes = incomplete + self.unanswered.borrow().iter().sum::<usize>();
         hub.login_bytes.set(hub.login_bytes.get() - login.held_bytes + held_bytes);
         self.login.set(Some(PendingLogin { held_bytes, ..login }));
         if held_bytes > ALWAYS_READ_BYTES && hub.login_bytes.get() > hub.limits.login_max_bytes {
@@ -315,12 +325,28 @@ impl Channel {
         }
     }
 
+    /// Returns true if a client that has closed the connection read the certificate and did not go on. Some clients
+    /// reject a certificate in this way. One that only lost interest, because another broker was faster, leaves the
+    /// certificate unread, which resets the connection.
+    fn has_refused_certificate(&self) -> bool {
+        let socket: &TcpStream = self.write.as_ref();
+        self.transport.borrow_mut().session().is_some_and(|tls| tls.awaits_acceptance() && !tls.has_output())
+            && matches!(socket.take_error(), Ok(None))
+    }
+
     /// Ends the TLS session, if there is one. Returns true if its handshake was not complete.
     fn close_tls(&self) -> bool {
         self.transport.borrow_mut().session().is_some_and(|tls| {
             tls.close(&self.write);
             !tls.is_established
         })
+    }
+
+    /// Frees the memory of a failed handshake. Nothing can be sent afterwards.
+    fn free_session(&self, hub: &Hub) {
+        self.phase.set(Phase::Broken);
+        self.transport.replace(Transport::Plain);
+        self.end_login(hub);
     }
 
     fn received(&self, frame: Bytes, hub: &Hub) {
@@ -377,16 +403,19 @@ pub(crate) async fn serve(channel: &Rc<Channel>, mut read: OwnedReadHalf, hub: &
                     Err(error) if error.kind() == io::ErrorKind::InvalidData => {
                         channel.fail_login(error.to_string(), hub);
                         if channel.close_tls() {
+                            channel.free_session(hub);
                             let _ = tokio::time::timeout(LINGER, discard(&read, hub)).await;
                         }
                         break End::Lost;
                     }
-                    Ok(0) | Err(_) => {
-                        if channel.close_tls() {
-                            channel.fail_login("TLS handshake: the client closed the connection".to_owned(), hub);
+                    Ok(0) => {
+                        if channel.has_refused_certificate() {
+                            channel.fail_login(SILENT_REFUSAL.to_owned(), hub);
                         }
+                        channel.close_tls();
                         break End::Lost;
                     }
+                    Err(_) => break End::Lost,
                     // There may be more data, but other connections get their turn first.
                     Ok(count) if count == hub.scratch.borrow().len() => tokio::task::yield_now().await,
                     Ok(_) => {}

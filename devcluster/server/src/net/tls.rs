@@ -30,7 +30,7 @@ impl Transport {
         } else {
             let mut connection = ServerConnection::new(config.clone()).map_err(|error| explain(&error))?;
             connection.set_buffer_limit(None);
-            Self::Tls(Box::new(TlsSession { connection, is_established: false }))
+            Self::Tls(Box::new(TlsSession { connection, is_established: false, handshake_bytes: 0 }))
         };
         Ok(())
     }
@@ -54,6 +54,8 @@ pub(crate) enum Decrypted<'a> {
 pub(crate) struct TlsSession {
     connection: ServerConnection,
     pub(crate) is_established: bool,
+    /// Bytes received in an incomplete handshake, which the session may still hold.
+    pub(crate) handshake_bytes: usize,
 }
 
 impl TlsSession {
@@ -63,12 +65,15 @@ impl TlsSession {
         mut data: &[u8],
         mut deliver: impl FnMut(Decrypted<'_>) -> Result<(), String>,
     ) -> Result<bool, String> {
+        if !self.is_established {
+            self.handshake_bytes += data.len();
+        }
         while !data.is_empty() {
             let read = self.connection.read_tls(&mut data);
             let read = read.map_err(|_| "the client sent a TLS message that is too large".to_owned())?;
             let state = self.connection.process_new_packets().map_err(|error| explain(&error))?;
             if !self.is_established && !self.connection.is_handshaking() {
-                self.is_established = true;
+                (self.is_established, self.handshake_bytes) = (true, 0);
                 let certificate = self.connection.peer_certificates().and_then(<[_]>::first);
                 let subject = certificate.map(|certificate| {
                     distinguished_name(certificate).ok_or("cannot read the client certificate")
@@ -101,6 +106,11 @@ impl TlsSession {
         }
         self.connection.writer().write_all(&buffer[..filled])?;
         Ok(filled)
+    }
+
+    /// Returns true if the server has sent its certificate, but the handshake is not complete.
+    pub(crate) fn awaits_acceptance(&self) -> bool {
+        !self.is_established && self.connection.negotiated_cipher_suite().is_some()
     }
 
     pub(crate) fn has_output(&self) -> bool {
@@ -164,9 +174,9 @@ fn explain(error: &Error) -> String {
         Error::AlertReceived(Alert::CertificateExpired) => {
             "the client found the broker's certificate expired"
         }
-        Error::AlertReceived(Alert::BadCertificate | Alert::CertificateUnknown) => {
-            "the client rejected the broker's certificate; check its authority, host names and expiry"
-        }
+        Error::AlertReceived(
+            Alert::BadCertificate | Alert::CertificateUnknown | Alert::UnsupportedCertificate,
+        ) => "the client rejected the broker's certificate; check its authority, host names and expiry",
         Error::PeerIncompatible(_) => "client and broker have no TLS version or cipher suite in common",
         other => return format!("TLS handshake: {other}"),
     };
