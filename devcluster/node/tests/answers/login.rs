@@ -112,6 +112,26 @@ fn request_between_handshake_and_login_is_refused() {
 }
 
 #[test]
+fn api_versions_may_be_repeated_before_a_login_only_after_an_error() {
+    let mut solo = start();
+    let conn = solo.open(SASL);
+    let mut ask = |software: &'static str| {
+        let request = kr_wire::messages::ApiVersionsRequest::default()
+            .with_client_software_name(software.into())
+            .with_client_software_version("1".into());
+        let ResponseKind::ApiVersions(response) = call(&mut solo, conn, 3, &request.into())? else {
+            panic!()
+        };
+        Some(ErrorCode(response.error_code))
+    };
+    assert_eq!(
+        [ask("?"), ask("a"), ask("a")],
+        [Some(ErrorCode::INVALID_REQUEST), Some(ErrorCode::NONE), None]
+    );
+    assert_eq!(count_lines(&solo, "repeated ApiVersions"), 1);
+}
+
+#[test]
 fn each_listener_advertises_its_own_endpoint() {
     let mut solo = start();
     let [sasl, tls, open] = [SASL, TLS, OPEN].map(|listener| solo.open(listener));
@@ -127,7 +147,13 @@ fn certificate_without_a_mapping_rule_is_refused() {
     let conn = solo.open(TLS);
     solo.handle(Event::TlsEstablished { conn, subject: Some("O=other".to_owned()) });
     assert_eq!(advertised(&mut solo, conn), None);
-    assert_eq!(count_lines(&solo, "no rule of ssl.principal.mapping.rules matches \"O=other\""), 1);
+    assert_eq!(
+        count_lines(
+            &solo,
+            "for a client at 127.0.0.1: no rule of ssl.principal.mapping.rules matches \"O=other\""
+        ),
+        1
+    );
 }
 
 #[test]

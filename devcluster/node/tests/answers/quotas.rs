@@ -98,6 +98,20 @@ fn quota_has_no_effect_on_an_open_cluster_or_another_client() {
 }
 
 #[test]
+fn client_without_an_id_has_no_quota_for_client_ids() {
+    for (entity, is_throttled) in [(("client-id", None), false), (USER, true)] {
+        let mut solo = start(&[ENFORCED], entity, "producer_byte_rate", 1000.0);
+        let frame = solo.call_raw(Listener::Broker, 0, 9, |header| {
+            produce_request(-1).encode(&RequestHeader { client_id: None, ..header.clone() })
+        });
+        assert_eq!(
+            ProduceResponse::decode(9, &body(0, 9, &frame)).unwrap().throttle_time_ms > 0,
+            is_throttled
+        );
+    }
+}
+
+#[test]
 fn requests_without_acks_are_appended_when_their_muted_connection_closes() {
     let mut solo = start(&[ENFORCED], USER, "producer_byte_rate", 1000.0);
     let conn = solo.open((Listener::Broker, 9092));

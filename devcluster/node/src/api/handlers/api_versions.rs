@@ -38,6 +38,9 @@ pub(crate) fn handle(env: &mut Env, quorum: &Quorum, ctx: &Context, request: &Ap
         let software = format!("{} {}", request.client_software_name, request.client_software_version);
         env.conns.introduced(ctx.token, software);
     }
+    if let Some(state) = env.conns.conn_of(ctx.token).and_then(|conn| env.conns.get_mut(conn)) {
+        state.stage.versions_sent();
+    }
     let image = quorum.image();
     let supported = kr_metadata::features::supported()
         .into_iter()

@@ -103,7 +103,13 @@ impl<'a> Gate<'a> {
     pub(crate) fn report(&mut self, cause: &str) {
         let Some(listener) = self.listener() else { return };
         let client_id: String = self.header.client_id.iter().flat_map(|id| id.chars()).take(100).collect();
-        let client = self.env.conns.client(self.conn, &client_id);
+        let client = match self.env.conns.get(self.conn) {
+            // A client that fails in the TLS handshake has not sent its name.
+            Some(state) if client_id.is_empty() => {
+                format!("a client at {}", state.remote.ip())
+            }
+            _ => self.env.conns.client(self.conn, &client_id),
+        };
         let line = format!("login failed on listener {} for {client}: {cause}", listener.name);
         if self.env.login_failures.is_new(&line, self.env.now.mono) {
             self.env.log(Level::Warn, line);
@@ -118,6 +124,9 @@ impl<'a> Gate<'a> {
             Stage::Handshake { version_requests_left: left @ 1.. } if key == ApiKey::ApiVersions as i16 => {
                 self.set_stage(Stage::Handshake { version_requests_left: left - 1 });
                 return true;
+            }
+            Stage::Handshake { .. } if key == ApiKey::ApiVersions as i16 => {
+                self.fail("the client repeated ApiVersions instead of starting its login", None);
             }
             Stage::Handshake { .. } if is_handshake => self.handshake(body, None),
             Stage::Session(session) if is_handshake && may_renew(&session) => {
@@ -271,7 +280,6 @@ impl<'a> Gate<'a> {
             return self.send_raw([&length[..], &reply].concat());
         }
         let response = SaslAuthenticateResponse::default()
-            .with_error_message(None)
             .with_auth_bytes(reply.into())
             .with_session_lifetime_ms(i64::try_from(lifetime.as_millis()).unwrap_or(i64::MAX));
         self.respond(ResponseKind::SaslAuthenticate(response));

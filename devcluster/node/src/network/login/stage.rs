@@ -6,7 +6,7 @@ use super::sasl::Exchange;
 use crate::config::listeners::SecurityProtocol;
 use crate::config::login::{EnabledMechanism, Mechanism};
 
-/// Number of ApiVersions requests before a login. Clients send a second one if the first has an unsupported version.
+/// Number of ApiVersions requests before a login. Clients send another one if the previous one has failed.
 const MAX_VERSION_REQUESTS: u8 = 3;
 
 /// Stage of a login.
@@ -50,6 +50,13 @@ impl Stage {
     /// Returns the stage of a new connection.
     pub(crate) fn first(protocol: SecurityProtocol) -> Self {
         if protocol.is_tls() { Self::Tls } else { Self::after_tls(protocol) }
+    }
+
+    /// Notes that the client has learned the versions. As in Kafka, it may not ask again before its login.
+    pub(crate) fn versions_sent(&mut self) {
+        if let Self::Handshake { version_requests_left } = self {
+            *version_requests_left = 0;
+        }
     }
 
     pub(super) fn after_tls(protocol: SecurityProtocol) -> Self {
