@@ -6,7 +6,7 @@ use std::fs;
 use std::sync::{Arc, Mutex, PoisonError, Weak};
 use std::time::{Duration, Instant};
 
-use kr_node::Level;
+use kr_node::{Level, NodeSecret};
 use tokio::sync::{broadcast, mpsc, oneshot, watch};
 
 use crate::cluster_dir::{ClusterDir, ClusterLock};
@@ -14,9 +14,8 @@ use crate::dispatcher::{Command, NodeSnapshot, Notice};
 use crate::error::UpError;
 use crate::links::Cuts;
 use crate::logs;
-use crate::lookup;
+use crate::lookup::Brokers;
 use crate::readiness::{self, Seen};
-use crate::secure::supervisor_options;
 use crate::spec::TopicSpec;
 use crate::state_file::State;
 use crate::status::{Action, ClusterStatus, NodeReport, NodeView, profile_name};
@@ -65,6 +64,8 @@ pub(crate) struct Inner {
     pub(crate) commands: mpsc::Sender<Command>,
     pub(crate) notices: broadcast::Sender<Notice>,
     pub(crate) started: Instant,
+    /// Secret with which nodes log in, if the cluster is secured.
+    pub(crate) node_secret: Option<NodeSecret>,
     pub(crate) lock: Mutex<Option<ClusterLock>>,
     pub(crate) ended: watch::Sender<Option<End>>,
 }
@@ -135,7 +136,7 @@ impl Cluster {
         if topics.is_empty() {
             return Ok(());
         }
-        lookup::create_topics(supervisor_options(self.cluster_dir(), self.state())?, topics, timeout).await?;
+        self.brokers(&self.snapshots().await).await.create_topics(topics, timeout).await?;
         self.ready(timeout).await
     }
 
@@ -268,8 +269,7 @@ impl Cluster {
             .collect();
         let mut leaders = BTreeMap::new();
         if !partitions.is_empty() {
-            leaders =
-                lookup::leaders(supervisor_options(self.cluster_dir(), self.state()), &partitions).await;
+            leaders = self.brokers(&snapshots).await.leaders(&partitions).await;
         }
         for leader in leaders.values_mut() {
             // A broker that has not received the latest metadata may still report a stopped leader.
@@ -281,6 +281,11 @@ impl Cluster {
             }
         }
         targets::resolve(targets, &View { nodes: &self.inner.state.nodes, controller, leaders: &leaders })
+    }
+
+    async fn brokers(&self, snapshots: &[NodeSnapshot]) -> Brokers<'_> {
+        let controller = readiness::controller(&ask_all(snapshots).await);
+        Brokers::new(snapshots, controller, self.inner.node_secret.as_ref())
     }
 
     /// Shuts all nodes down and ends the cluster. Nodes that do not stop in time are killed. The data of an ephemeral

@@ -1,59 +1,153 @@
-//! Client requests of the supervisor to its own cluster: it looks up partition leaders and creates topics.
+//! Requests of the supervisor to its own brokers: it looks up partition leaders and creates topics.
+//!
+//! The supervisor logs in as a node. It therefore needs no user, certificate or ACL, whatever the listeners are.
 
 use std::collections::BTreeMap;
+use std::io;
+use std::net::Ipv4Addr;
 use std::time::Duration;
 
-use kafka_protocol::messages::create_topics_request::CreatableTopic;
-use kafka_protocol::messages::metadata_request::MetadataRequestTopic;
-use kafka_protocol::messages::{CreateTopicsRequest, MetadataRequest, TopicName};
-use kr_client::{Client, Error, ErrorCode, Options, Route};
-use kr_wire::message::StrBytes;
-use kr_wire::messages::MetadataResponse;
+use kr_node::NodeSecret;
+use kr_wire::error_code::ErrorCode;
+use kr_wire::frame::FrameReader;
+use kr_wire::header::{RequestHeader, decode_response_header};
+use kr_wire::message::{self, RequestKind, ResponseKind, StrBytes};
+use kr_wire::messages::create_topics_request::CreatableTopic;
+use kr_wire::messages::metadata_request::MetadataRequestTopic;
+use kr_wire::messages::{
+    ApiVersionsRequest, CreateTopicsRequest, MetadataRequest, MetadataResponse, TopicName,
+};
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
+use tokio::net::TcpStream;
 
+use crate::dispatcher::NodeSnapshot;
 use crate::error::UpError;
 use crate::spec::TopicSpec;
 use crate::targets::Partition;
 
-/// Maximum time for one lookup.
+/// Maximum time for one broker to answer a lookup.
 const LOOKUP_TIMEOUT: Duration = Duration::from_secs(2);
+const RESPONSE_MAX_BYTES: usize = 100 << 20;
+const METADATA_VERSION: i16 = 12;
+const CREATE_TOPICS_VERSION: i16 = 7;
 
-async fn connect(options: Options, timeout: Duration) -> Result<Client, Error> {
-    Client::connect(Options { timeout, ..options }).await
+/// Running brokers of a cluster, in the order in which they are asked.
+pub(crate) struct Brokers<'a> {
+    ports: Vec<u16>,
+    /// Secret for the login, if the cluster is secured.
+    secret: Option<&'a NodeSecret>,
+}
+
+impl<'a> Brokers<'a> {
+    /// Prefers the brokers with the newest metadata: the active controller, and then those that can reach it.
+    pub(crate) fn new(
+        nodes: &[NodeSnapshot],
+        controller: Option<i32>,
+        secret: Option<&'a NodeSecret>,
+    ) -> Self {
+        let mut brokers: Vec<_> =
+            nodes.iter().filter(|node| node.state == "running" && node.node.roles.is_broker()).collect();
+        brokers.sort_by_key(|broker| {
+            (controller != Some(broker.node.id), controller.is_some_and(|id| broker.cut_off.contains(&id)))
+        });
+        Self { ports: brokers.iter().map(|broker| broker.node.broker_port).collect(), secret }
+    }
+
+    /// Returns the leader of each partition, or the reason why there is none.
+    pub(crate) async fn leaders(&self, partitions: &[Partition]) -> BTreeMap<Partition, Result<i32, String>> {
+        let named = |partition: &Partition| {
+            MetadataRequestTopic::default().with_name(Some(topic_name(&partition.topic)))
+        };
+        let request = MetadataRequest::default()
+            .with_topics(Some(partitions.iter().map(named).collect()))
+            .with_allow_auto_topic_creation(false);
+        let response = self.ask(&request.into(), METADATA_VERSION, LOOKUP_TIMEOUT).await;
+        let leader = |partition: &Partition| match &response {
+            Ok(ResponseKind::Metadata(metadata)) => leader(metadata, partition),
+            Ok(_) => unreachable!("the response is decoded with the key of the request"),
+            Err(reason) => Err(reason.clone()),
+        };
+        partitions.iter().map(|partition| (partition.clone(), leader(partition))).collect()
+    }
+
+    /// Creates topics. Existing topics are left unchanged.
+    pub(crate) async fn create_topics(&self, topics: &[TopicSpec], timeout: Duration) -> Result<(), UpError> {
+        let creatable = |topic: &TopicSpec| {
+            CreatableTopic::default()
+                .with_name(topic_name(&topic.name))
+                .with_num_partitions(topic.partitions.unwrap_or(-1))
+                .with_replication_factor(topic.replication_factor.unwrap_or(-1))
+        };
+        let request = CreateTopicsRequest::default()
+            .with_topics(topics.iter().map(creatable).collect())
+            .with_timeout_ms(i32::try_from(timeout.as_millis()).unwrap_or(i32::MAX));
+        let first = topics.first().map_or_else(String::new, |topic| topic.name.clone());
+        let response = self.ask(&request.into(), CREATE_TOPICS_VERSION, timeout).await;
+        let response = response.map_err(|reason| UpError::Topic { topic: first, reason })?;
+        let ResponseKind::CreateTopics(response) = response else {
+            unreachable!("the response is decoded with the key of the request")
+        };
+        for result in response.topics {
+            let code = ErrorCode(result.error_code);
+            if code != ErrorCode::TOPIC_ALREADY_EXISTS && code.ok().is_err() {
+                let reason =
+                    result.error_message.map_or_else(|| code.message().to_owned(), |text| text.to_string());
+                return Err(UpError::Topic { topic: result.name.0.to_string(), reason });
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns the response of the first broker that answers in time.
+    async fn ask(
+        &self,
+        request: &RequestKind,
+        version: i16,
+        timeout: Duration,
+    ) -> Result<ResponseKind, String> {
+        let mut failure = "no broker is running".to_owned();
+        for port in &self.ports {
+            failure = match tokio::time::timeout(timeout, self.ask_one(*port, request, version)).await {
+                Ok(Ok(response)) => return Ok(response),
+                Ok(Err(error)) => format!("the broker on port {port} failed to answer: {error}"),
+                Err(_) => format!("the broker on port {port} did not answer in time"),
+            };
+        }
+        Err(failure)
+    }
+
+    async fn ask_one(&self, port: u16, request: &RequestKind, version: i16) -> io::Result<ResponseKind> {
+        let mut stream = TcpStream::connect((Ipv4Addr::LOCALHOST, port)).await?;
+        stream.set_nodelay(true)?;
+        if let Some(secret) = self.secret {
+            stream.write_all(&secret.frame().concat()).await?;
+            // The login has no response, and only small frames are accepted until it is complete.
+            exchange(&mut stream, &ApiVersionsRequest::default().into(), 0).await?;
+        }
+        exchange(&mut stream, request, version).await
+    }
+}
+
+/// Sends a request and reads its response.
+async fn exchange(stream: &mut TcpStream, request: &RequestKind, version: i16) -> io::Result<ResponseKind> {
+    let (api_key, client_id) = (message::request_key(request), Some("kr-dev".to_owned()));
+    let header = RequestHeader { api_key, api_version: version, correlation_id: 0, client_id };
+    stream.write_all(&message::encode_request(&header, request).map_err(io::Error::other)?.concat()).await?;
+    let mut frames = FrameReader::new(RESPONSE_MAX_BYTES);
+    loop {
+        if let Some(frame) = frames.next_frame().map_err(io::Error::other)? {
+            let (_, length) = decode_response_header(api_key, version, &frame).map_err(io::Error::other)?;
+            return message::decode_response(api_key, version, frame.slice(length..))
+                .map_err(io::Error::other);
+        }
+        if stream.read_buf(frames.buffer()).await? == 0 {
+            return Err(io::ErrorKind::UnexpectedEof.into());
+        }
+    }
 }
 
 fn topic_name(name: &str) -> TopicName {
     TopicName(StrBytes::from_string(name.to_owned()))
-}
-
-/// Returns the leader of each partition, or the reason why there is none.
-pub(crate) async fn leaders(
-    options: Result<Options, UpError>,
-    partitions: &[Partition],
-) -> BTreeMap<Partition, Result<i32, String>> {
-    let metadata = match options {
-        Ok(options) => metadata(options, partitions).await.map_err(|error| error.to_string()),
-        Err(error) => Err(error.to_string()),
-    };
-    let leader = |partition: &Partition| match &metadata {
-        Ok(metadata) => leader(metadata, partition),
-        Err(reason) => Err(reason.clone()),
-    };
-    partitions.iter().map(|partition| (partition.clone(), leader(partition))).collect()
-}
-
-/// Returns the metadata of the partitions' topics.
-async fn metadata(options: Options, partitions: &[Partition]) -> Result<MetadataResponse, Error> {
-    let client = connect(options, LOOKUP_TIMEOUT).await?;
-    let request = |_| {
-        let named = |partition: &Partition| {
-            MetadataRequestTopic::default().with_name(Some(topic_name(&partition.topic)))
-        };
-        MetadataRequest::default()
-            .with_topics(Some(partitions.iter().map(named).collect()))
-            .with_allow_auto_topic_creation(false)
-    };
-    let answer = client.request(Route::Any, "find the leaders", request, |_| Ok(())).await?;
-    Ok(answer.response)
 }
 
 fn leader(metadata: &MetadataResponse, partition: &Partition) -> Result<i32, String> {
@@ -67,37 +161,4 @@ fn leader(metadata: &MetadataResponse, partition: &Partition) -> Result<i32, Str
         leader if leader >= 0 => Ok(leader),
         _ => Err("no replica can become leader".to_owned()),
     }
-}
-
-/// Creates topics. Existing topics are left unchanged.
-pub(crate) async fn create_topics(
-    options: Options,
-    topics: &[TopicSpec],
-    timeout: Duration,
-) -> Result<(), UpError> {
-    let first = topics.first().map_or_else(String::new, |topic| topic.name.clone());
-    let failed = |error: Error| UpError::Topic { topic: first.clone(), reason: error.to_string() };
-    let client = connect(options, timeout).await.map_err(failed)?;
-    let request = |_| {
-        let creatable = |topic: &TopicSpec| {
-            CreatableTopic::default()
-                .with_name(topic_name(&topic.name))
-                .with_num_partitions(topic.partitions.unwrap_or(-1))
-                .with_replication_factor(topic.replication_factor.unwrap_or(-1))
-        };
-        let timeout_ms = i32::try_from(timeout.as_millis()).unwrap_or(i32::MAX);
-        CreateTopicsRequest::default()
-            .with_topics(topics.iter().map(creatable).collect())
-            .with_timeout_ms(timeout_ms)
-    };
-    let answer = client.request(Route::Controller, "create topics", request, |_| Ok(())).await;
-    for result in answer.map_err(failed)?.response.topics {
-        let code = ErrorCode(result.error_code);
-        if code != ErrorCode::TOPIC_ALREADY_EXISTS && code.ok().is_err() {
-            let reason =
-                result.error_message.map_or_else(|| code.message().to_owned(), |text| text.to_string());
-            return Err(UpError::Topic { topic: result.name.0.to_string(), reason });
-        }
-    }
-    Ok(())
 }

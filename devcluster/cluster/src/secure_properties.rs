@@ -17,6 +17,7 @@ pub(crate) const KEY_SET_FILE: &str = "jwks.json";
 pub(crate) const AUDIENCE: &str = "kafka";
 pub(crate) const ISSUER: &str = "kr-dev";
 
+pub(crate) const ALLOW_EVERYONE: &str = "allow.everyone.if.no.acl.found";
 pub(crate) const AUTHORIZER: &str = "authorizer.class.name";
 pub(crate) const PLAIN_MODULE: &str = "org.apache.kafka.common.security.plain.PlainLoginModule";
 
@@ -28,10 +29,13 @@ pub(crate) fn planned_properties(mode: Option<SecureMode>, own: &Properties) -> 
     merged(mode, Path::new("/"), &jaas::write(PLAIN_MODULE, &[("user_a", "a")]), own)
 }
 
-/// Returns the name of a property that applies only to the first listener.
+/// Returns the name of a property that applies only to the first listener of the brokers.
 pub(crate) fn of_first_listener(mode: SecureMode, own: &Properties, name: &str) -> String {
-    let listed = own.get("listeners").and_then(|listeners| listeners.split_once("://"));
-    let listener = listed.map_or(mode.protocol().name(), |(listener, _)| listener.trim());
+    let controller = own.get("controller.listener.names").map_or("CONTROLLER", |name| name.trim());
+    let entries = own.get("listeners").into_iter().flat_map(|listeners| listeners.split(','));
+    let mut names = entries.filter_map(|entry| Some(entry.split_once("://")?.0.trim()));
+    let listener =
+        names.find(|name| !name.eq_ignore_ascii_case(controller)).unwrap_or(mode.protocol().name());
     format!("listener.name.{}.{name}", listener.to_ascii_lowercase())
 }
 
@@ -49,7 +53,7 @@ pub(crate) fn merged(mode: SecureMode, dir: &Path, secret: &str, own: &Propertie
     match mode {
         SecureMode::Tls => {
             set("ssl.client.auth", "requested");
-            set("allow.everyone.if.no.acl.found", "true");
+            set(ALLOW_EVERYONE, "true");
         }
         SecureMode::Mtls => set("ssl.client.auth", "required"),
         SecureMode::Plain => {
@@ -99,6 +103,12 @@ mod tests {
             let listeners = crate::properties::listeners(&properties).expect("valid listeners");
             assert_eq!(listeners.brokers[0].protocol, mode.protocol());
         }
+    }
+
+    #[test]
+    fn users_of_plain_belong_to_the_first_listener_of_the_brokers() {
+        let own = [("listeners".to_owned(), "CONTROLLER://:1, SASL_SSL://:2".to_owned())].into();
+        assert_eq!(plain_property(&own), "listener.name.sasl_ssl.plain.sasl.jaas.config");
     }
 
     #[test]

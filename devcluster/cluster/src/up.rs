@@ -220,7 +220,8 @@ async fn start(
         state.token_port = Some(start_token_endpoint(&cluster_dir, &state, others, &ended)?);
     }
     let settings = secure::prepare(&cluster_dir, &state)?;
-    check_stores(&properties::listeners(&settings.properties)?)?;
+    let listeners = properties::listeners(&settings.properties)?;
+    check_stores(&listeners)?;
     state.pid = Some(std::process::id());
     state.write(cluster_dir.dir()).map_err(|source| UpError::disk("write", cluster_dir.dir(), source))?;
     let path = cluster_dir.control_socket();
@@ -238,11 +239,12 @@ async fn start(
         node_secret: random_secret(),
         settings,
     };
+    let node_secret = listeners.is_secured.then(|| site.node_secret.clone());
     let mut dispatcher = Dispatcher::new(site, hosts, commands.downgrade(), notices.clone());
     dispatcher.start_all();
     tokio::spawn(dispatcher.run(inbox));
     let lock = Mutex::new(Some(lock));
-    let inner = Arc::new(Inner { cluster_dir, state, commands, notices, started, lock, ended });
+    let inner = Arc::new(Inner { cluster_dir, state, commands, notices, started, node_secret, lock, ended });
     tokio::spawn(control::serve(socket, Arc::downgrade(&inner)));
     tokio::spawn(cluster::watch_directory(Arc::downgrade(&inner)));
     #[cfg(all(target_os = "linux", target_env = "gnu"))]

@@ -8,7 +8,7 @@ use kr_client::Client;
 use kr_client::admin::{ConfigEdit, ConfigTarget, CredentialChange, ScramMechanism};
 use kr_wire::ids::NodeId;
 
-use super::clients::{Login, supervisor_options};
+use super::clients::{Login, admin_options};
 use super::files::SecurityDir;
 use super::{broker, certificates};
 use crate::cluster_dir::ClusterDir;
@@ -29,7 +29,7 @@ pub async fn add_user(cluster_dir: &ClusterDir, state: &State, name: &str) -> Re
     let dir = SecurityDir::of(cluster_dir);
     let login = Login::create(&dir, state, mode, name)?;
     login.write_files()?;
-    let options = supervisor_options(cluster_dir, state)?;
+    let options = admin_options(cluster_dir, state)?;
     let outcome = match (mode, &login.password) {
         (SecureMode::Plain, _) => {
             let edit = ConfigEdit::set(plain_property(&state.properties), broker::plain_users(&dir)?);
@@ -62,7 +62,7 @@ pub async fn renew_certificate(
         return Ok(());
     }
     let edit = ConfigEdit::set(property, dir.broker_keystore().display().to_string());
-    let outcome = set_config(supervisor_options(cluster_dir, &state)?, brokers, edit).await;
+    let outcome = set_config(admin_options(cluster_dir, &state)?, brokers, edit).await;
     outcome.map_err(|error| failed("load the new certificate".to_owned(), &error))
 }
 

@@ -19,25 +19,25 @@ use kr_wire::metadata_records::MetadataRecord;
 pub use self::authority::{Authority, CertificateSubject, CertifiedKey};
 pub use self::changes::{add_user, renew_certificate};
 pub use self::clients::Login;
-pub(crate) use self::clients::supervisor_options;
 pub use self::files::SecurityDir;
 pub(crate) use self::tokens::TokenEndpoint;
 use crate::cluster_dir::ClusterDir;
 use crate::error::UpError;
 use crate::secure_mode::SecureMode;
-use crate::secure_properties::{AUTHORIZER, planned_properties};
+use crate::secure_properties::{ALLOW_EVERYONE, AUTHORIZER, planned_properties};
 use crate::state_file::State;
 
 /// Returns true if every listener of the brokers needs SASL or a client certificate.
 pub fn requires_login(state: &State) -> bool {
     let properties = planned_properties(state.secure, &state.properties);
-    let needs_login = |listener: &ListenerConfig| {
-        let own = format!("listener.name.{}.ssl.client.auth", listener.name.to_ascii_lowercase());
-        let client_auth = properties.get(&own).or(properties.get("ssl.client.auth"));
-        listener.protocol.is_sasl()
-            || (listener.protocol.is_tls() && client_auth.is_some_and(|auth| auth == "required"))
-    };
-    Listeners::read(&properties).is_ok_and(|listeners| listeners.brokers.iter().all(needs_login))
+    Listeners::read(&properties).is_ok_and(|all| all.brokers.iter().all(ListenerConfig::requires_login))
+}
+
+/// Returns true if the mode lets clients without a certificate use every resource that has no ACLs.
+pub fn is_open_without_acls(state: &State) -> bool {
+    let properties = planned_properties(state.secure, &state.properties);
+    let allows_everyone = properties.get(ALLOW_EVERYONE).is_some_and(|is| is.eq_ignore_ascii_case("true"));
+    state.secure.is_some() && allows_everyone && !requires_login(state)
 }
 
 /// Settings that all nodes of a cluster get.

@@ -195,6 +195,12 @@ impl ListenerConfig {
         })
     }
 
+    /// Returns true if clients must prove who they are. An unsecured token proves nothing.
+    pub fn requires_login(&self) -> bool {
+        self.tls.as_ref().is_some_and(|tls| tls.get("ssl.client.auth") == Some("required"))
+            || self.sasl.as_ref().is_some_and(|sasl| !sasl.accepts_unsecured_tokens())
+    }
+
     /// Sets the bound port. The advertised port keeps its distance to it.
     pub(super) fn bind(&mut self, port: u16) {
         self.advertised_port = match (self.port, self.advertised_port) {
@@ -319,6 +325,23 @@ mod tests {
         let mut listener = read(both).expect("valid").brokers.remove(0);
         listener.bind(9094);
         assert_eq!((listener.port, listener.advertised_port), (9094, 29094));
+    }
+
+    #[test]
+    fn login_is_required_unless_anyone_can_get_in() {
+        for (protocol, more, expected) in [
+            ("SSL", "ssl.client.auth=requested", false),
+            ("SSL", "ssl.client.auth=required", true),
+            ("SASL_SSL", "sasl.enabled.mechanisms=SCRAM-SHA-512", true),
+            (
+                "SASL_SSL",
+                "sasl.enabled.mechanisms=SCRAM-SHA-512,OAUTHBEARER\nssl.client.auth=required",
+                false,
+            ),
+        ] {
+            let listeners = read(&format!("listeners={protocol}://:1\nssl.keystore.location=/a\n{more}"));
+            assert_eq!(listeners.expect(more).brokers[0].requires_login(), expected, "{more}");
+        }
     }
 
     #[test]

@@ -200,6 +200,11 @@ impl SaslSettings {
         }
         Ok(settings)
     }
+
+    pub(super) fn accepts_unsecured_tokens(&self) -> bool {
+        self.jwt.jwks.is_none()
+            && self.enabled.iter().any(|enabled| enabled.mechanism == Mechanism::OauthBearer)
+    }
 }
 
 const HANDLER: &str = "sasl.server.callback.handler.class";

@@ -8,6 +8,7 @@ use kr_wire::primitives::{Reader, Writer};
 /// Type of all principals that a client can obtain.
 const USER: &str = "User";
 const ANONYMOUS: &str = "User:ANONYMOUS";
+const NODE: &str = "Node:kr";
 /// Version of the encoding (Kafka: `DefaultPrincipalData`).
 const VERSION: i16 = 0;
 
@@ -43,9 +44,9 @@ impl Principal {
         Self { proof: Proof::DelegationToken, ..Self::user(name) }
     }
 
-    /// Returns the principal of the nodes. No user name, certificate or Envelope results in it.
+    /// Returns the principal of the nodes. No user name or certificate results in it.
     pub(crate) fn node() -> Self {
-        Self { text: "Node:kr".to_owned(), proof: Proof::Node }
+        Self { text: NODE.to_owned(), proof: Proof::Node }
     }
 
     /// Returns type and name as in ACLs, for example `User:alice`.
@@ -84,12 +85,16 @@ impl Principal {
         writer.into_vec().into()
     }
 
-    /// Decodes the principal of an Envelope.
+    /// Decodes the principal of an Envelope, which may be trusted only if a node has sent it.
     pub(crate) fn decode(bytes: &[u8]) -> Option<Self> {
         let mut reader = Reader::new(bytes, true);
         reader.i16().ok().filter(|version| *version == VERSION)?;
         let text = format!("{}:{}", reader.string().ok()?, reader.string().ok()?);
-        let proof = if reader.bool().ok()? { Proof::DelegationToken } else { Proof::Client };
+        let proof = match reader.bool().ok()? {
+            true => Proof::DelegationToken,
+            false if text == NODE => Proof::Node,
+            false => Proof::Client,
+        };
         reader.skip_tags().ok()?;
         reader.finish().ok()?;
         Some(Self { text, proof })
@@ -110,14 +115,16 @@ mod tests {
     fn envelope_keeps_name_and_token_flag() {
         let owner = Principal::token_owner("CN=a:b");
         assert_eq!((owner.kind(), owner.name()), ("User", "CN=a:b"));
-        for principal in [owner, Principal::anonymous()] {
+        for principal in [owner, Principal::anonymous(), Principal::node()] {
             assert_eq!(Principal::decode(&principal.encode()), Some(principal));
         }
         assert_eq!(Principal::decode(b"\0\x01"), None);
     }
 
     #[test]
-    fn envelope_cannot_carry_the_rights_of_a_node() {
-        assert!(!Principal::decode(&Principal::node().encode()).expect("a principal").is_node());
+    fn no_user_name_becomes_a_node_in_an_envelope() {
+        for name in [NODE, "kr", ":Node:kr"] {
+            assert!(!Principal::decode(&Principal::user(name).encode()).expect("a principal").is_node());
+        }
     }
 }

@@ -24,7 +24,7 @@ impl NodeSecret {
     }
 
     /// Returns the first frame of a link.
-    pub(crate) fn frame(&self) -> Frame {
+    pub fn frame(&self) -> Frame {
         vec![Bytes::from([&NODE_LOGIN_PREFIX[..], &self.0].concat())]
     }
 
