@@ -131,3 +131,136 @@ fn options_that_do_not_fit_the_cluster_are_refused() {
     user.done(&["dev", "down"]);
     refused(&["up", "-d", "--secure", "tls"], "was created without --secure");
 }
+
+#[test]
+fn mode_tls_says_that_resources_without_acls_are_open() {
+    let warns = |more: &[&str]| {
+        let output =
+            User::new().kr(&[&["dev", "run", "-n", "1", "--secure"], more, &["--", "true"]].concat());
+        assert!(output.status.success(), "{output:?}");
+        text(&output.stderr).contains("every resource that has no ACLs")
+    };
+    assert!(warns(&["tls"]));
+    assert!(!warns(&["tls", "--set", "allow.everyone.if.no.acl.found=false"]));
+    assert!(!warns(&["mtls"]));
+}
+
+#[test]
+fn denied_topic_is_not_reported_as_missing() {
+    let user = User::new();
+    up(&user, &["-n", "1", "--secure", "scram", "--topic", "orders"]);
+    let file = client_file(&user, "alice", "KR_JAVA_CONFIG");
+    let (code, error) = user.fails(&["produce", "orders", "--command-config", &file]);
+    assert!(code == 5 && !error.contains("kr topic create"), "{error}");
+    assert!(user.fails(&["produce", "missing"]).1.contains("kr topic create"));
+}
+
+/// Options for a cluster with Kafka's own settings, in which nobody has any right.
+const OWN_SETTINGS: [&str; 6] = [
+    "--set",
+    "listeners=SASL_PLAINTEXT://:0",
+    "--set",
+    "sasl.enabled.mechanisms=PLAIN",
+    "--set",
+    "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+];
+const OWN_USERS: &str = "listener.name.sasl_plaintext.plain.sasl.jaas.config";
+
+#[test]
+fn topics_and_leaders_need_no_credentials_with_own_settings() {
+    let user = User::new();
+    // The controller is another node, so that the broker forwards the request.
+    let users = format!("{OWN_USERS}=a.B required;");
+    let shape = ["-n", "2", "--roles", "separate", "--topic", "orders:1:1", "--set", &users];
+    up(&user, &[&OWN_SETTINGS[..], &shape].concat());
+    user.done(&["dev", "pause", "@leader:orders-0"]);
+    let nodes = user.item(&["dev", "status"])["nodes"].clone();
+    assert_eq!(nodes.as_array().unwrap().iter().filter(|node| node["state"] == "paused").count(), 1);
+}
+
+#[test]
+fn secret_of_set_is_not_on_the_command_line_and_may_be_a_reference() {
+    let user = User::new();
+    let file = user.home.path().join("password");
+    std::fs::write(&file, "from-file\r\n").unwrap();
+    let users = format!("{OWN_USERS}=a.B required user_a=\"typed-in\" user_b=\"file:{}\";", file.display());
+    let ready = up(&user, &[&OWN_SETTINGS[..], &["-n", "1", "--set", &users]].concat());
+
+    let process = ["-ww", "-o", "args=", "-p", &ready["pid"].to_string()].map(str::to_owned);
+    let arguments = text(&std::process::Command::new("ps").args(process).output().unwrap().stdout);
+    assert!(arguments.contains("supervise") && !arguments.contains("typed-in"), "{arguments}");
+    let state = Path::new(ready["data_dir"].as_str().unwrap()).join("cluster.json");
+    assert_eq!(state.metadata().unwrap().permissions().mode() & 0o077, 0);
+
+    for (name, password) in [("a", "typed-in"), ("b", "from-file")] {
+        let login = "security.protocol=SASL_PLAINTEXT\nsasl.mechanism=PLAIN";
+        let file = user.home.path().join("client.properties");
+        std::fs::write(&file, format!("{login}\nsasl.username={name}\nsasl.password={password}")).unwrap();
+        user.done(&[
+            "cluster",
+            "id",
+            "-b",
+            ready["bootstrap_servers"].as_str().unwrap(),
+            "--command-config",
+            file.to_str().unwrap(),
+        ]);
+    }
+    let output = user.kr(&[&["dev", "run", "-n", "1", "--set", &users], &["--", "true"][..]].concat());
+    assert!(text(&output.stderr).contains("on the command line"), "{output:?}");
+}
+
+#[test]
+fn relative_path_of_a_store_starts_at_the_current_directory() {
+    let user = User::new();
+    let made = up(&user, &["-n", "1", "--secure", "tls"]);
+    let own = ["--set", "listeners=SSL://:0", "--set", "ssl.keystore.location=security/broker.pem"];
+    let mut command =
+        user.command(&[&["dev", "up", "-d", "-n", "1", "--port", "0", "--name", "own"][..], &own].concat());
+    let output = command.current_dir(made["data_dir"].as_str().unwrap()).output().unwrap();
+    assert!(output.status.success(), "{output:?}");
+}
+
+/// Returns the largest resident size that a process has had, in KiB.
+#[cfg(target_os = "linux")]
+fn peak_memory(pid: &serde_json::Value) -> u64 {
+    let status = std::fs::read_to_string(format!("/proc/{pid}/status")).unwrap();
+    let line = status.lines().find_map(|line| line.strip_prefix("VmHWM:")).unwrap();
+    line.trim().trim_end_matches(" kB").parse().unwrap()
+}
+
+#[cfg(target_os = "linux")]
+#[test]
+fn thousand_connections_without_a_login_cost_bounded_memory_and_do_not_stop_clients() {
+    use std::io::Write;
+
+    use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
+
+    let limit = getrlimit(Resource::Nofile);
+    setrlimit(Resource::Nofile, Rlimit { current: limit.maximum, ..limit }).unwrap();
+    let user = User::new();
+    let listeners = "listeners=SASL_SSL://:0,SASL_PLAINTEXT://:0";
+    let ready = up(&user, &["-n", "1", "--secure", "scram", "--set", listeners, "--topic", "orders"]);
+    let state = kr_devcluster::State::read(Path::new(ready["data_dir"].as_str().unwrap())).unwrap().unwrap();
+    let (tls, plaintext) = (state.nodes[0].broker_port, state.nodes[0].listener_ports["SASL_PLAINTEXT"]);
+    user.produce("orders", 0..1);
+    let before = peak_memory(&ready["pid"]);
+
+    // A record with a part of a ClientHello of 65,000 bytes.
+    let hello = [&[0x16, 3, 1, 0x3c, 0, 1, 0, 0xfd, 0xe8][..], &[0; 0x3c00 - 4]].concat();
+    let unfinished = [&500_000_u32.to_be_bytes()[..], &[0; 100_000]].concat();
+    let oversized = [&i32::MAX.to_be_bytes()[..], &[0; 1000]].concat();
+    for (port, data) in
+        [(tls, Vec::new()), (tls, hello.repeat(4)), (plaintext, unfinished), (plaintext, oversized)]
+    {
+        let connect = |_| {
+            let mut stream = std::net::TcpStream::connect(("127.0.0.1", port)).unwrap();
+            // The broker closes the connections that exceed its limits.
+            let _ = stream.write_all(&data);
+            stream
+        };
+        let _open: Vec<_> = (0..1000).map(connect).collect();
+        assert_eq!(user.consume("orders"), [0]);
+    }
+    let grown = peak_memory(&ready["pid"]) - before;
+    assert!(grown < 40 << 10, "{grown} KiB");
+}

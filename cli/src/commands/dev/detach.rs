@@ -1,7 +1,8 @@
 //! `kr dev up -d`: runs the cluster in its own process, which continues after this one ends.
 //!
-//! The process runs the same program in a new session. Through a pipe on its standard output, it reports that the
-//! cluster is ready or why it failed. Then both processes close the pipe.
+//! The process runs the same program in a new session. It reads the properties from its standard input, because other
+//! users can see its command line. Through a pipe on its standard output, it reports that the cluster is ready or why it
+//! failed. Then both processes close the pipe.
 
 use std::fs::File;
 use std::io;
@@ -10,7 +11,7 @@ use std::time::Instant;
 
 use kr_devcluster::{ClusterDir, PROCESS_LOG, RUN_VARIABLE, check, leave_session, release_stdout};
 use serde::{Deserialize, Serialize};
-use tokio::io::{AsyncBufReadExt, AsyncReadExt, BufReader};
+use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
 use tokio::process::{Child, Command};
 
 use super::clusters::{cluster_directory, remove_leftovers, up_error};
@@ -47,7 +48,7 @@ pub(super) async fn start_supervisor(
     })?;
     let mut signals = take_signals()?;
     let word = tokio::select! {
-        word = listen(&mut child) => word,
+        word = talk_to(&mut child, args) => word,
         () = signals.next() => {
             let _ = child.kill().await;
             return Err(CliError::new(Kind::Interrupted, "interrupted before the cluster was ready"));
@@ -83,13 +84,18 @@ fn spawn(args: &UpArgs, cluster_dir: &ClusterDir, log: File, context: &Context) 
         // The cluster continues after the `kr dev run` in which it may have been started.
         .env_remove(RUN_VARIABLE)
         .current_dir(cluster_dir.root())
-        .stdin(Stdio::null())
+        .stdin(Stdio::piped())
         .stdout(Stdio::piped())
         .stderr(log)
         .spawn()
 }
 
-async fn listen(child: &mut Child) -> io::Result<SupervisorMessage> {
+/// Sends the properties, and returns the answer.
+async fn talk_to(child: &mut Child, args: &UpArgs) -> io::Result<SupervisorMessage> {
+    let mut stdin = child.stdin.take().ok_or(io::ErrorKind::BrokenPipe)?;
+    // If the process has ended, its exit status says more than this error.
+    let _ = stdin.write_all(&serde_json::to_vec(&args.shape.set)?).await;
+    drop(stdin);
     let stdout = child.stdout.take().ok_or(io::ErrorKind::BrokenPipe)?;
     let mut line = String::new();
     BufReader::new(stdout.take(MESSAGE_MAX_BYTES)).read_line(&mut line).await?;
@@ -103,10 +109,11 @@ async fn listen(child: &mut Child) -> io::Result<SupervisorMessage> {
 }
 
 /// Runs in the new process: starts the cluster and continues until it is stopped.
-pub(super) async fn supervise(args: UpArgs, context: &mut Context) -> Result<Exit, CliError> {
+pub(super) async fn supervise(mut args: UpArgs, context: &mut Context) -> Result<Exit, CliError> {
     // This fails if the process already leads a session, which is harmless.
     let _ = leave_session();
     let began = Instant::now();
+    args.shape.set = serde_json::from_str(&context.io.read_text()?).map_err(CliError::json)?;
     let mut signals = take_signals()?;
     let (word, cluster) = match start(&args, &mut signals, context, began).await {
         Ok((ready, cluster)) => (SupervisorMessage::Ready(ready), cluster),

@@ -20,6 +20,7 @@ mod renew;
 mod run;
 mod security_args;
 mod selection;
+mod set_option;
 mod status;
 mod up;
 

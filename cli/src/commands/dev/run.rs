@@ -17,6 +17,7 @@ use super::clusters::{ready_timeout, remove_leftovers, root, up_error};
 use super::env::variables;
 use super::foreground::DIRECTORY_DELETED;
 use super::security_args::{warn_of_access, warn_of_wrong_certificate};
+use super::set_option::{self, warn_of_visible_secrets};
 use super::up::{ShapeArgs, wait_until_ready};
 use crate::config::forget_dev_context;
 use crate::context::Context;
@@ -44,8 +45,10 @@ pub struct RunArgs {
 }
 
 /// Runs `kr dev run`. Returns the exit code of the command, or 128 plus the number of the signal that killed it.
-pub async fn run(args: RunArgs, context: &mut Context) -> Result<Exit, CliError> {
+pub async fn run(mut args: RunArgs, context: &mut Context) -> Result<Exit, CliError> {
     refuse_option(&args.command)?;
+    warn_of_visible_secrets(&args.shape.set, context);
+    set_option::resolve(&mut args.shape.set, context)?;
     let mut signals = CommandSignals::take()
         .map_err(|error| CliError::internal("cannot handle signals").caused_by(error))?;
     let cluster = start_temporary(&args.shape, context).await?;

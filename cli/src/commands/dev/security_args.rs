@@ -1,6 +1,8 @@
 //! Options of `kr dev up` and `kr dev run` for TLS, SASL, ACLs and quotas, and the warnings about them.
 
-use kr_devcluster::{CertificateDefect, SecureMode, Spec, State, is_localhost, requires_login};
+use kr_devcluster::{
+    CertificateDefect, SecureMode, Spec, State, is_localhost, is_open_without_acls, requires_login,
+};
 use kr_security::quota::ENFORCE_QUOTAS;
 
 use crate::commands::prelude::*;
@@ -28,7 +30,7 @@ pub struct SecurityArgs {
 /// `--secure`
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 enum SecureArg {
-    /// Encryption; clients need no credentials
+    /// Encryption only; clients need no credentials, and resources without ACLs are open
     Tls,
     /// Client certificates
     Mtls,
@@ -99,8 +101,14 @@ impl SecurityArgs {
     }
 }
 
-/// Warns if other machines can access the cluster without a login.
+/// Warns if clients can access a secured cluster without a login, or other machines can access any cluster.
 pub(super) fn warn_of_access(state: &State, context: &mut Context) {
+    if is_open_without_acls(state) && !state.learns_acls {
+        context.note(
+            "warning: clients need no certificate, and may use every resource that has no ACLs; until the cluster \
+             resource has one, they can also change ACLs and delete topics",
+        );
+    }
     if let Some(listen) = state.listen.filter(|address| !is_localhost(*address))
         && !requires_login(state)
     {

@@ -20,8 +20,8 @@ use super::detach;
 use super::foreground::{StatusLine, wait_until_stopped};
 use super::other_target::warn_of_other_target;
 use super::security_args::{SecurityArgs, warn_of_access, warn_of_wrong_certificate};
+use super::set_option::{self, Property, warn_of_visible_secrets};
 use super::status::warn_of_offline_partitions;
-use crate::commands::config::value::in_kafkas_unit;
 use crate::commands::prelude::*;
 use crate::config::{forget_dev_context, register_dev_context};
 use crate::output::json;
@@ -65,7 +65,8 @@ pub struct ShapeArgs {
     #[arg(long, value_enum, value_name = "PROFILE")]
     pub profile: Option<ProfileArg>,
 
-    /// Set a Kafka property on every node; times and sizes may have units, such as 7d or 1Gi; may be repeated
+    /// Set a Kafka property on every node; times and sizes may have units, such as 7d or 1Gi; a secret may be env:NAME or
+    /// file:PATH; may be repeated
     #[arg(long = "set", value_name = "KEY=VALUE")]
     pub set: Vec<Property>,
 
@@ -137,26 +138,6 @@ pub enum ProfileArg {
     Real,
 }
 
-/// Value of `--set`: a property with its value.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Property {
-    key: String,
-    value: String,
-}
-
-impl FromStr for Property {
-    type Err = String;
-
-    fn from_str(text: &str) -> Result<Self, String> {
-        match text.split_once('=') {
-            Some((key, value)) if !key.trim().is_empty() => {
-                Ok(Self { key: key.trim().to_owned(), value: in_kafkas_unit(key.trim(), value.trim()) })
-            }
-            _ => Err(format!("`{text}` is not KEY=VALUE")),
-        }
-    }
-}
-
 /// Value of `--topic`: original text and parsed topic.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Topic {
@@ -199,7 +180,7 @@ impl ShapeArgs {
         self.security.applied_to(spec)
     }
 
-    /// Returns the equivalent command-line arguments.
+    /// Returns the equivalent command-line arguments, except `--set`, whose values can be secrets.
     fn to_args(&self) -> Vec<String> {
         let mut args = Vec::new();
         let mut option = |name: &str, value: String| args.push(format!("--{name}={value}"));
@@ -226,9 +207,6 @@ impl ShapeArgs {
         }
         if let Some(profile) = self.profile.as_ref().and_then(ValueEnum::to_possible_value) {
             option("profile", profile.get_name().to_owned());
-        }
-        for Property { key, value } in &self.set {
-            option("set", format!("{key}={value}"));
         }
         for topic in &self.topics {
             option("topic", topic.text.clone());
@@ -346,6 +324,10 @@ published!(ReadyCluster, "dev up");
 pub async fn run(mut args: UpArgs, context: &mut Context) -> Result<Exit, CliError> {
     let began = Instant::now();
     args.wait = Some(Some(ready_timeout(args.wait.flatten(), context)));
+    if !args.detach {
+        warn_of_visible_secrets(&args.shape.set, context);
+    }
+    set_option::resolve(&mut args.shape.set, context)?;
     if args.detach {
         let ready = detach::start_supervisor(&args, context, began).await?;
         return announce(ready, &args, context).await;
@@ -563,7 +545,9 @@ mod tests {
         ];
         let args = parse(&typed);
         let again = args.to_args();
-        let again = parse(&again.iter().map(String::as_str).collect::<Vec<_>>());
+        let mut again = parse(&again.iter().map(String::as_str).collect::<Vec<_>>());
+        assert_eq!(again.shape.set, []);
+        again.shape.set.clone_from(&args.shape.set);
         assert_eq!(format!("{:?}", args.spec()), format!("{:?}", again.spec()));
         assert_eq!(args.ready_timeout(), again.ready_timeout());
         assert_eq!(args.ready_timeout(), Duration::from_secs(90));

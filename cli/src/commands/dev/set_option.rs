@@ -1,0 +1,70 @@
+//! `--set` of `kr dev up` and `kr dev run`: properties of the nodes, whose values may refer to secrets and files.
+
+use std::path::Path;
+use std::str::FromStr;
+
+use kr_client::options::secret::is_secret_name;
+use serde::{Deserialize, Serialize};
+
+use crate::commands::config::value::in_kafkas_unit;
+use crate::config::paths::PathBase;
+use crate::config::secrets::{SecretResolver, is_literal};
+use crate::context::Context;
+use crate::error::CliError;
+
+const JAAS: &str = "sasl.jaas.config";
+
+/// Value of `--set`: a property with its value.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Property {
+    pub(super) key: String,
+    pub(super) value: String,
+}
+
+impl FromStr for Property {
+    type Err = String;
+
+    fn from_str(text: &str) -> Result<Self, String> {
+        match text.split_once('=') {
+            Some((key, value)) if !key.trim().is_empty() => {
+                Ok(Self { key: key.trim().to_owned(), value: in_kafkas_unit(key.trim(), value.trim()) })
+            }
+            _ => Err(format!("`{text}` is not KEY=VALUE")),
+        }
+    }
+}
+
+/// Replaces references to secrets, such as `env:NAME`. Makes the paths of stores absolute, because a later start may
+/// happen in another directory.
+pub(super) fn resolve(properties: &mut [Property], context: &mut Context) -> Result<(), CliError> {
+    let environment = &context.environment;
+    let mut secrets = SecretResolver { environment, io: Some(&mut context.io) };
+    let absolute = |path: &str| {
+        PathBase { environment, beside: None }.locate_beside(Path::new(path)).display().to_string()
+    };
+    for Property { key, value } in properties {
+        *value = secrets.resolve(key, value, None)?;
+        if key != JAAS && key.ends_with(JAAS) {
+            // The options of an entry for one listener may refer to secrets too.
+            *value = secrets.resolve(JAAS, value, None)?;
+        } else if key.ends_with("store.location") && !value.is_empty() {
+            *value = absolute(value);
+        } else if key.ends_with("jwks.endpoint.url")
+            && let Some(path) = value.strip_prefix("file:").filter(|path| !path.starts_with('/'))
+        {
+            *value = format!("file:{}", absolute(path));
+        }
+    }
+    Ok(())
+}
+
+/// Warns of the secrets that stay on the command line of this process while it runs the cluster.
+pub(super) fn warn_of_visible_secrets(properties: &[Property], context: &mut Context) {
+    for Property { key, .. } in
+        properties.iter().filter(|set| is_secret_name(&set.key) && is_literal(&set.key, &set.value))
+    {
+        context.note(&format!(
+            "warning: other users of this machine can read {key} on the command line; use env:NAME or file:PATH as its value"
+        ));
+    }
+}
