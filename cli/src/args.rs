@@ -4,6 +4,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::{ArgAction, ArgMatches, Args};
+use kr_client::options::tunnel;
 
 use crate::spans::parse_duration;
 
@@ -50,6 +51,19 @@ pub struct GlobalArgs {
     #[arg(long = "sasl-password-stdin", global = true)]
     pub sasl_password_stdin: bool,
 
+    /// Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be
+    /// repeated
+    #[arg(long = "address-map", value_name = "FROM=TO", global = true)]
+    pub address_map: Vec<String>,
+
+    /// Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    #[arg(long = "proxy", value_name = "URL", global = true, conflicts_with = "proxy_command")]
+    pub proxy: Option<String>,
+
+    /// Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    #[arg(long = "proxy-command", value_name = "COMMAND", global = true)]
+    pub proxy_command: Option<String>,
+
     /// Maximum time to wait for the cluster, such as 30s or 2m
     #[arg(long = "timeout", value_name = "DURATION", global = true, value_parser = parse_duration)]
     pub timeout: Option<Duration>,
@@ -69,6 +83,27 @@ pub struct GlobalArgs {
     /// Disable colors
     #[arg(long = "no-color", global = true, alias = "no-colour")]
     pub no_color: bool,
+}
+
+/// Option that sets a client property of the tunnel.
+pub(crate) struct TunnelOption {
+    pub flag: &'static str,
+    pub property: &'static str,
+    pub value: String,
+}
+
+impl GlobalArgs {
+    /// Returns those of `--address-map`, `--proxy` and `--proxy-command` that are set.
+    pub(crate) fn tunnel_options(&self) -> impl Iterator<Item = TunnelOption> + use<> {
+        let map = (!self.address_map.is_empty()).then(|| self.address_map.join(","));
+        [
+            ("--address-map", tunnel::ADDRESS_MAP, map),
+            ("--proxy", tunnel::PROXY_URL, self.proxy.clone()),
+            ("--proxy-command", tunnel::PROXY_COMMAND, self.proxy_command.clone()),
+        ]
+        .into_iter()
+        .filter_map(|(flag, property, value)| Some(TunnelOption { flag, property, value: value? }))
+    }
 }
 
 /// Options of every command that changes a cluster.

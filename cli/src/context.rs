@@ -8,7 +8,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use kr_client::journal::Journal;
-use kr_client::options::Deadline;
+use kr_client::options::{Deadline, Tunnel};
 use kr_client::safety::{Guard, Operation};
 use kr_client::{Client, Options, Route};
 use kr_migrate::source::properties::Properties;
@@ -184,6 +184,11 @@ impl Context {
         Ok(options)
     }
 
+    /// Returns the address map and the proxy for servers that the command line names, such as ZooKeeper.
+    pub fn tunnel(&mut self) -> Result<Tunnel, CliError> {
+        self.config.tunnel(&mut SecretResolver { environment: &self.environment, io: Some(&mut self.io) })
+    }
+
     /// Derives client options from a configuration and prints warnings.
     fn options_of(&mut self, config: &Config) -> Result<Options, CliError> {
         let mut lookup = SecretResolver { environment: &self.environment, io: Some(&mut self.io) };
@@ -224,6 +229,9 @@ impl Context {
         }
         let source = &self.config.bootstrap.source;
         let error = CliError::from(error).hint(format!("the address was set by {source}"));
+        if let Some(advice) = self.config.proxy_advice().filter(|_| error.kind == Kind::Unreachable) {
+            return error.hint(advice);
+        }
         match &self.config.context {
             Some(context) if context.value.is_dev => error.hint(format!(
                 "if the cluster is stopped, start it with `kr dev up --name {}`",

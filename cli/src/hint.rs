@@ -27,7 +27,12 @@ pub(crate) fn cluster_options(global: &GlobalArgs) -> String {
         ("--bootstrap-controller", list(&global.bootstrap_controllers)),
         ("--command-config", global.command_config.as_ref().map(|path| path.display().to_string())),
     ];
-    given.into_iter().filter_map(|(name, value)| Some(format!(" {}", option(name, &value?)))).collect()
+    let tunnel = global.tunnel_options().map(|option| (option.flag, Some(option.value)));
+    given
+        .into_iter()
+        .chain(tunnel)
+        .filter_map(|(name, value)| Some(format!(" {}", option(name, &value?))))
+        .collect()
 }
 
 /// Adds the result of [`cluster_options`] to the commands in a text.
@@ -38,8 +43,8 @@ pub(crate) fn with_options(text: &str, options: &str) -> String {
         let (command, after) = after.split_at(words.join(" ").len());
         // Options must come before `--`.
         let own = &words[..words.iter().position(|word| *word == "--").unwrap_or(words.len())];
-        let is_complete =
-            OTHER_COMMANDS.contains(&words[0]) || own.iter().any(|word| FINAL_OPTIONS.contains(word));
+        let is_other = OTHER_COMMANDS.contains(&words[0]) && !words.starts_with(&["context", "doctor"]);
+        let is_complete = is_other || own.iter().any(|word| FINAL_OPTIONS.contains(word));
         let (start, operands) = command.split_at(own.join(" ").len());
         result.extend([before, START, start, if is_complete { "" } else { options }, operands]);
         rest = after;

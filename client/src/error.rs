@@ -302,7 +302,13 @@ impl Error {
             Self::Refused(Refusal::ReadOnly(_)) => {
                 Some("select another context, or remove read_only from this one")
             }
-            Self::NoBroker { source: Some(source), .. } => source.hint(),
+            Self::NoBroker { source: Some(source), .. } if !matches!(**source, Self::Connect { .. }) => {
+                source.hint()
+            }
+            // A refusal shows that the address can be reached.
+            Self::Connect { source, .. } if source.kind() != io::ErrorKind::ConnectionRefused => Some(
+                "the cluster advertises this address; `kr context doctor` tests all of them, and suggests a tunnel",
+            ),
             Self::NoAnswer { api: "DescribeQuorum", .. } => Some(
                 "only the active controller knows this, and there is none without a majority of the controllers",
             ),

@@ -100,6 +100,7 @@ impl Source {
         let mut hasher = DefaultHasher::new();
         (&config.bootstrap.value, config.context_name()).hash(&mut hasher);
         (&self.global.properties, &self.global.command_config).hash(&mut hasher);
+        self.global.tunnel_options().for_each(|option| option.value.hash(&mut hasher));
         let name = format!("{:016x}-{}", hasher.finish(), format!("{kind:?}").to_lowercase());
         Some(self.environment.cache_dir()?.join("complete").join(name))
     }

@@ -19,6 +19,7 @@ impl Config {
         lookup: &mut SecretResolver<'_>,
     ) -> Result<(Options, Vec<String>), CliError> {
         self.check()?;
+        self.check_proxies()?;
         let mut options = Options::default();
         let mut warnings = self.warnings.clone();
         let providers = self.providers();
@@ -37,6 +38,11 @@ impl Config {
             options.connect_timeout = options.connect_timeout.min(timeout);
         }
         self.password(&mut options, lookup)?;
+        let variables =
+            lookup.environment.variables().map(|(name, value)| (name.to_owned(), Secret::new(value)));
+        if options.security.protocol().is_sasl() {
+            options.security.sasl_mut().aws.variables = variables.collect();
+        }
         let unsupported = options.security.sasl().unsupported.iter();
         let unsupported: Vec<String> = unsupported.map(|what| format!("{what} is not supported")).collect();
         if let Err(error) = options.prepare_security() {
@@ -63,7 +69,7 @@ impl Config {
         }
     }
 
-    fn providers(&self) -> Providers<'_> {
+    pub(super) fn providers(&self) -> Providers<'_> {
         Providers::of(self.properties().map(|(key, value)| (key, value.value.as_str())))
     }
 
@@ -88,7 +94,7 @@ impl Config {
 }
 
 /// Sets one property. Returns a warning if it does not have the effect that the user may expect.
-fn set_property(
+pub(super) fn set_property(
     options: &mut Options,
     Property { key, value }: &Property,
     providers: &Providers<'_>,

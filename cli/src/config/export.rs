@@ -5,7 +5,7 @@
 
 use kr_client::options::secret::redact;
 use kr_client::options::security::{MaterialLocation, OauthOptions};
-use kr_client::options::{Options, jaas};
+use kr_client::options::{Options, aws, jaas};
 
 /// Client that the exported file is for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
@@ -24,6 +24,11 @@ pub fn write(options: &Options, format: ExportFormat, with_secrets: bool) -> Str
     page.plain("client.id", &options.client_id);
     if let Some(rack) = &options.rack {
         page.plain("client.rack", rack);
+    }
+    if !options.tunnel.is_direct() {
+        page.comment(
+            "the address map and the proxy are not exported: other clients have no properties for them",
+        );
     }
     let protocol = options.security.protocol();
     page.plain("security.protocol", protocol.name());
@@ -194,6 +199,19 @@ fn java_sasl(page: &mut Page, options: &Options) {
     let oauth = &sasl.oauth;
     let line = match mechanism {
         "PLAIN" => jaas::write(&format!("{PACKAGE}.plain.PlainLoginModule"), &login),
+        aws::MECHANISM => {
+            page.plain(
+                "sasl.client.callback.handler.class",
+                &format!("{}.IAMClientCallbackHandler", aws::PACKAGE),
+            );
+            return aws_login(page, &format!("{}.IAMLoginModule", aws::PACKAGE), &sasl.aws);
+        }
+        "OAUTHBEARER" if sasl.aws.signs_tokens => {
+            let handler = format!("{}.IAMOAuthBearerLoginCallbackHandler", aws::PACKAGE);
+            page.plain("sasl.login.callback.handler.class", &handler);
+            page.plain("sasl.client.callback.handler.class", &handler);
+            return aws_login(page, &format!("{PACKAGE}.oauthbearer.OAuthBearerLoginModule"), &sasl.aws);
+        }
         "OAUTHBEARER" => {
             if let Some(url) = &oauth.endpoint {
                 page.plain("sasl.oauthbearer.token.endpoint.url", url);
@@ -210,6 +228,17 @@ fn java_sasl(page: &mut Page, options: &Options) {
         _ => jaas::write(&format!("{PACKAGE}.scram.ScramLoginModule"), &login),
     };
     page.secret("sasl.jaas.config", &line);
+}
+
+/// Writes the login module for IAM. It is a secret only if it contains keys.
+fn aws_login(page: &mut Page, module: &str, aws: &aws::AwsOptions) {
+    let login: Vec<(&str, &str)> = aws.login.iter().map(|(name, value)| (*name, value.expose())).collect();
+    let line = jaas::write(module, &login);
+    if login.iter().any(|(name, _)| jaas::is_secret(name)) {
+        page.secret("sasl.jaas.config", &line);
+    } else {
+        page.line("sasl.jaas.config", &line);
+    }
 }
 
 /// Returns the options of Java's login module for OAUTHBEARER.
@@ -271,6 +300,11 @@ fn librdkafka_sasl(page: &mut Page, options: &Options) {
         let pairs: Vec<String> =
             oauth.extensions.iter().map(|(name, value)| format!("{name}={value}")).collect();
         page.plain("sasl.oauthbearer.extensions", &pairs.join(","));
+    }
+    if sasl.aws.signs_tokens || sasl.mechanism.as_deref() == Some(aws::MECHANISM) {
+        page.comment(
+            "librdkafka has no IAM login: use OAUTHBEARER with a token callback from AWS's signer library",
+        );
     }
     if sasl.is_delegation_token {
         page.comment("the password is a delegation token, which librdkafka does not support");

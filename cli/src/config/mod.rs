@@ -35,6 +35,7 @@ pub mod property_file;
 pub mod providers;
 pub mod secrets;
 pub mod store;
+mod tunnel;
 
 use std::fmt;
 use std::path::{Path, PathBuf};
@@ -529,7 +530,7 @@ impl Layers<'_> {
         dev_login::properties(self.environment, brokers).into_iter().map(property).collect()
     }
 
-    /// Returns the properties in the text of `--command-config`, then those of `-X`.
+    /// Returns the properties in the text of `--command-config`, then those of `-X` and of the options for tunnels.
     fn properties_of_flags(&self, text: &str, warnings: &mut Vec<String>) -> Result<Vec<Property>, CliError> {
         let mut properties = Vec::new();
         if let Some(file) = &self.global.command_config {
@@ -554,6 +555,7 @@ impl Layers<'_> {
             }
             properties.push(Property { key, value: SourcedValue { value, source: ValueSource::Flag("-X") } });
         }
+        properties.extend(tunnel::properties_of_options(self.global)?);
         Ok(properties)
     }
 }

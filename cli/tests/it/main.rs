@@ -38,6 +38,7 @@ mod streams_groups;
 mod terminal;
 mod topic_changes;
 mod topics;
+mod tunnels;
 mod usage;
 mod waiting;
 mod watch;

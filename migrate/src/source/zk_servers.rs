@@ -4,9 +4,12 @@
 //! allowed.
 
 use std::collections::BTreeMap;
-use std::io::{self, Read, Write};
-use std::net::{TcpStream, ToSocketAddrs};
+use std::io;
 use std::time::Duration;
+
+use kr_client::connection::raw::dial;
+use kr_client::options::Tunnel;
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
 /// Maximum length of a response in bytes. The response to `cons` has a line for each connection.
 const MAX_BYTES: u64 = 16 << 20;
@@ -29,11 +32,11 @@ impl ZkServer {
     ///
     /// # Errors
     /// Returns an error if the server cannot be reached or does not answer `srvr`.
-    pub fn ask(address: &str, timeout: Duration) -> io::Result<Self> {
-        let word = |word: &str| send_command(address, word, timeout);
-        let srvr = word("srvr")?;
+    pub async fn ask(address: &str, tunnel: &Tunnel, timeout: Duration) -> io::Result<Self> {
+        let word = |word: &'static str| send_command(address, word, tunnel, timeout);
+        let srvr = word("srvr").await?;
         // For words that are not allowed, the server returns a sentence, which contains no values.
-        let (mntr, cons) = (word("mntr").unwrap_or_default(), word("cons").unwrap_or_default());
+        let (mntr, cons) = (word("mntr").await.unwrap_or_default(), word("cons").await.unwrap_or_default());
         let server = Self::read(address, &srvr, &mntr, &cons);
         if server.version.is_empty() {
             let reply = srvr.lines().next().unwrap_or("nothing").to_owned();
@@ -81,22 +84,18 @@ impl ZkServer {
     }
 }
 
-fn send_command(address: &str, word: &str, timeout: Duration) -> io::Result<String> {
-    let mut last = io::Error::other("no address found");
-    for address in address.to_socket_addrs()? {
-        match TcpStream::connect_timeout(&address, timeout) {
-            Ok(mut stream) => {
-                stream.set_read_timeout(Some(timeout))?;
-                stream.set_write_timeout(Some(timeout))?;
-                stream.write_all(word.as_bytes())?;
-                let mut answer = Vec::new();
-                stream.take(MAX_BYTES).read_to_end(&mut answer)?;
-                return Ok(String::from_utf8_lossy(&answer).into_owned());
-            }
-            Err(error) => last = error,
-        }
-    }
-    Err(last)
+async fn send_command(address: &str, word: &str, tunnel: &Tunnel, timeout: Duration) -> io::Result<String> {
+    // An address without a port would get that of Kafka.
+    let parsed = address.parse().ok().filter(|_| address.contains(':'));
+    let address = parsed.ok_or_else(|| io::Error::other("the address is not HOST:PORT"))?;
+    let exchange = async {
+        let mut stream = dial(&address, tunnel).await?.stream;
+        stream.write_all(word.as_bytes()).await?;
+        let mut answer = Vec::new();
+        stream.take(MAX_BYTES).read_to_end(&mut answer).await?;
+        io::Result::Ok(String::from_utf8_lossy(&answer).into_owned())
+    };
+    tokio::time::timeout(timeout, exchange).await?
 }
 
 #[cfg(test)]

@@ -6,10 +6,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use jiff::Timestamp;
 use kr_client::Options;
 use kr_client::connection::probe::{ProbeResult, Step, probe};
-use kr_client::connection::{CertificateView, TlsView};
+use kr_client::connection::{CertificateView, SecurityError, TlsView};
 use kr_client::options::Address;
 use tokio::task::JoinSet;
 
+use super::tunnel_advice::{self, Advertised};
 use crate::commands::prelude::*;
 use crate::error::with_causes;
 
@@ -149,13 +150,14 @@ pub async fn run(args: &DoctorArgs, context: &mut Context) -> Result<Exit, CliEr
     let named: Vec<(Address, Option<i32>)> = options.bootstrap.iter().map(|a| (a.clone(), None)).collect();
     let probes = all(named, &options).await;
     let (advertised, cluster_ids) = cluster_of(&probes);
-    let mut rows: Vec<Broker> = Vec::new();
+    let (mut rows, mut reached) = (Vec::<Broker>::new(), Vec::new());
     let asked: Vec<Address> = probes.iter().map(|(address, _, _)| address.clone()).collect();
     for (address, _, probe) in probes {
         let node = advertised.iter().find(|(_, known)| **known == address).map(|(id, _)| *id);
+        reached.extend(probe.cluster.is_some().then(|| address.clone()));
         rows.push(row(&address, node, "bootstrap", probe));
     }
-    let others = advertised.into_iter().filter(|(_, address)| !asked.contains(address));
+    let others = advertised.clone().into_iter().filter(|(_, address)| !asked.contains(address));
     let others = others.take(MAX_BROKERS).map(|(id, address)| (address, Some(id))).collect();
     for (address, node, probe) in all(others, &options).await {
         let mut row = row(&address, node, "advertised", probe);
@@ -164,17 +166,19 @@ pub async fn run(args: &DoctorArgs, context: &mut Context) -> Result<Exit, CliEr
         }
         rows.push(row);
     }
-    if cluster_ids.len() > 1
-        && let Some(first) = rows.first_mut()
-    {
-        first
-            .findings
-            .push(format!("the bootstrap servers belong to different clusters: {}", cluster_ids.join(", ")));
+    if let Some(first) = rows.first_mut() {
+        if cluster_ids.len() > 1 {
+            let ids = cluster_ids.join(", ");
+            first.findings.push(format!("the bootstrap servers belong to different clusters: {ids}"));
+        }
+        first.findings.extend(tunnel_advice::shared_targets(&advertised, &options.tunnel));
     }
+    let advice = advice(&rows, &advertised, &reached, &options, context);
     let is_sick = rows.iter().any(|row| !row.findings.is_empty());
     let hints: Vec<String> = rows
         .iter()
         .flat_map(|row| row.steps.iter().filter_map(|step| step.hint.clone()))
+        .chain(advice)
         .fold(Vec::new(), |mut hints, hint| {
             if !hints.contains(&hint) {
                 hints.push(hint);
@@ -186,6 +190,38 @@ pub async fn run(args: &DoctorArgs, context: &mut Context) -> Result<Exit, CliEr
         context.warn(&format!("hint: {hint}"));
     }
     Ok(if is_sick { Exit::CONDITION } else { exit })
+}
+
+/// Suggests a tunnel if the cluster answers but its advertised addresses cannot be reached.
+fn advice(
+    rows: &[Broker],
+    advertised: &BTreeMap<i32, Address>,
+    reached: &[Address],
+    options: &Options,
+    context: &Context,
+) -> Vec<String> {
+    let failed_at = |row: &Broker, steps: &[Step]| {
+        row.steps.iter().any(|taken| !taken.ok && steps.iter().any(|step| step.name() == taken.step))
+    };
+    if let Some(advice) = context.config.proxy_advice() {
+        return Vec::from_iter(
+            rows.iter().any(|row| row.steps.iter().any(|step| !step.ok)).then_some(advice),
+        );
+    }
+    let brokers = advertised.iter().map(|(id, address)| {
+        let row = rows.iter().find(|row| row.node == Some(*id));
+        Advertised {
+            address,
+            is_unreachable: row.is_some_and(|row| failed_at(row, &[Step::Resolve, Step::Tcp])),
+        }
+    });
+    let Some(bootstrap) = reached.first() else { return Vec::new() };
+    tunnel_advice::suggest(
+        &brokers.collect::<Vec<_>>(),
+        bootstrap,
+        &options.tunnel,
+        context.config.context_name(),
+    )
 }
 
 type BrokerProbe = (Address, Option<i32>, ProbeResult);
@@ -253,6 +289,11 @@ fn row(address: &Address, node: Option<i32>, named_by: &str, probe: ProbeResult)
 }
 
 fn hint_for_step(step: Step, error: &kr_client::Error) -> Option<String> {
+    if let kr_client::Error::Security { address, source: SecurityError::WrongHost { names, .. } } = error
+        && let Some(hint) = tunnel_advice::for_forwarded_port(address, names)
+    {
+        return Some(hint);
+    }
     let general = match step {
         Step::Resolve => Some(
             "the host name cannot be resolved: check bootstrap.servers, or advertised.listeners of the broker",
@@ -262,5 +303,5 @@ fn hint_for_step(step: Step, error: &kr_client::Error) -> Option<String> {
         ),
         _ => None,
     };
-    error.hint().or(general).map(str::to_owned)
+    general.or(error.hint()).map(str::to_owned)
 }

@@ -1,10 +1,11 @@
 //! `kr context add` and `edit`: set servers, properties and safety rules of a context.
 //!
-//! Servers and properties come from the global options -b, -X and --command-config. A password is read from standard
-//! input or the terminal, and stored in its own file, to which the context refers.
+//! Servers and properties come from the global options -b, -X, --command-config and those for tunnels. A password is
+//! read from standard input or the terminal, and stored in its own file, to which the context refers.
 
 use std::path::{Path, PathBuf};
 
+use kr_client::options::tunnel::{PROXY_COMMAND, PROXY_URL};
 use toml_edit::{Array, InlineTable, Item, TableLike, Value, value};
 
 use super::by_hand;
@@ -19,6 +20,7 @@ const EXAMPLES: &str = "\
 Examples:
   kr context add prod -b kafka-1:9093,kafka-2:9093 -X security.protocol=SSL -X ssl.ca.location=/etc/ca.pem
   kr context add prod --command-config client.properties --read-only
+  kr context add prod -b kafka-1:9092 --proxy-command 'ssh -W %h:%p bastion'
   kr context edit prod --protect topic.delete --max-blast 10 --color red
   kr context edit prod";
 
@@ -183,6 +185,8 @@ impl GlobalSettings {
                 base.absolute(key, &SecretReference::with_paths(key, value, &existing)),
             ));
         }
+        pairs
+            .extend(context.global.tunnel_options().map(|option| (option.property.to_owned(), option.value)));
         let is_bootstrap = |key: &str| matches!(key, "bootstrap.servers" | "metadata.broker.list");
         if !context.global.bootstrap.is_empty() {
             servers.clone_from(&context.global.bootstrap);
@@ -207,6 +211,12 @@ pub fn enter_properties(table: &mut dyn TableLike, pairs: impl IntoIterator<Item
     for (key, text) in pairs {
         let properties = table.entry("properties").or_insert_with(|| Item::Value(InlineTable::new().into()));
         if let Some(properties) = properties.as_table_like_mut() {
+            // A context has only one proxy.
+            match key.as_str() {
+                PROXY_URL => _ = properties.remove(PROXY_COMMAND),
+                PROXY_COMMAND => _ = properties.remove(PROXY_URL),
+                _ => {}
+            }
             properties.insert(&key, Item::Value(Value::from(text)));
         }
     }

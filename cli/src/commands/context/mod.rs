@@ -11,6 +11,7 @@ mod remove;
 mod rename;
 mod show;
 mod trust;
+mod tunnel_advice;
 
 use std::path::PathBuf;
 

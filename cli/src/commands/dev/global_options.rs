@@ -19,6 +19,9 @@ pub(super) fn refuse_unused(command: &DevCommand, global: &GlobalArgs) -> Result
         let error = refused(option, "`kr dev` uses no client properties");
         return Err(error.hint("to set a broker property, use `kr dev up --set KEY=VALUE`"));
     }
+    if let Some(option) = global.tunnel_options().next() {
+        return Err(refused(option.flag, "`kr dev` reaches its clusters directly"));
+    }
     let selection = first(&[
         ("-b", !global.bootstrap.is_empty()),
         ("--bootstrap-controller", !global.bootstrap_controllers.is_empty()),

@@ -58,10 +58,11 @@ fn broker_access(files: &Files, context: &mut Context) -> BrokerAccess {
     });
     let file = global.config.iter().map(|path| format!("--config={}", path.display()));
     let properties = global.properties.iter().flat_map(|property| ["-X".to_owned(), property.clone()]);
+    let tunnel = global.tunnel_options().map(|option| format!("{}={}", option.flag, option.value));
     BrokerAccess {
         context: config.context_name().filter(|_| is_this_cluster).map(str::to_owned),
         command_config,
-        options: file.chain(properties).collect(),
+        options: file.chain(properties).chain(tunnel).collect(),
         bootstrap: if is_this_cluster { config.bootstrap.value.clone() } else { Vec::new() },
         protocol: protocols.last().map(|(_, value)| value.value.trim().to_owned()),
     }

@@ -97,7 +97,7 @@ impl Evidence {
             evidence.mounts = std::fs::read_to_string(MOUNTS).ok();
         }
         for address in &args.zk_servers {
-            evidence.zk_servers.push(ask(address.clone(), context).await);
+            evidence.zk_servers.push(ask(address.clone(), context).await?);
         }
         evidence.logs = logs(&args.logs)?;
         for path in expand(&args.scan)?.iter().filter(|path| path.is_file()) {
@@ -150,15 +150,10 @@ pub(super) fn logs(names: &[String]) -> Result<Option<Logs>, CliError> {
 }
 
 /// Queries a ZooKeeper server. If it does not respond, the result has no version.
-async fn ask(address: String, context: &mut Context) -> ZkServer {
-    let asked = address.clone();
-    let answer = tokio::task::spawn_blocking(move || ZkServer::ask(&asked, ZK_TIMEOUT)).await;
-    match answer {
-        Ok(Ok(server)) => server,
-        Ok(Err(error)) => {
-            context.warn(&format!("warning: cannot query ZooKeeper at {address}: {}", with_causes(&error)));
-            ZkServer { address, ..ZkServer::default() }
-        }
-        Err(_) => ZkServer { address, ..ZkServer::default() },
-    }
+async fn ask(address: String, context: &mut Context) -> Result<ZkServer, CliError> {
+    let answer = ZkServer::ask(&address, &context.tunnel()?, ZK_TIMEOUT).await;
+    Ok(answer.unwrap_or_else(|error| {
+        context.warn(&format!("warning: cannot query ZooKeeper at {address}: {}", with_causes(&error)));
+        ZkServer { address, ..ZkServer::default() }
+    }))
 }

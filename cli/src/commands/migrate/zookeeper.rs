@@ -120,7 +120,7 @@ impl ZooKeeperArgs {
         config: Option<&Properties>,
         context: &mut Context,
     ) -> Result<kr_client::Options, CliError> {
-        let mut options = kr_client::Options::default();
+        let mut options = kr_client::Options { tunnel: context.tunnel()?, ..Default::default() };
         let wrong = |error| CliError::new(Kind::Config, "cannot set up TLS for ZooKeeper").caused_by(error);
         let mut is_tls = false;
         for (key, value) in config.into_iter().flat_map(Properties::entries) {

@@ -155,9 +155,10 @@ impl<'a> ClusterEntry<'a> {
             "SCRAMSHA256" => "SCRAM-SHA-256",
             "SCRAMSHA512" => "SCRAM-SHA-512",
             "OAUTH" | "OAUTHBEARER" => "OAUTHBEARER",
-            other => {
+            "AWSMSKIAM" => "AWS_MSK_IAM",
+            _ => {
                 self.imported.note(format!("the SASL mechanism {named} is not supported"));
-                if other == "AWSMSKIAM" { "AWS_MSK_IAM" } else { named.as_str() }
+                named.as_str()
             }
         };
         self.imported.set("sasl.mechanism", mechanism);
