@@ -1,6 +1,7 @@
 //! Tests of complete commands with a clean environment and fake brokers: output and exit code.
 
 mod acls;
+mod can_stop;
 mod changes;
 mod config;
 mod consume_produce;

@@ -35,6 +35,11 @@ class ClusterTests:
             sum(row["leaders"] for row in balance), sum(row["leaders"] for row in self.items("broker", "list"))
         )
 
+    def test_can_stop(self):
+        self.create("stopped", 3, len(self.nodes))
+        verdict = self.kr("broker", "can-stop", *self.nodes, "-o", "jsonpath=$.items[0].partitions[*].topic", check=False)
+        self.assertEqual((3, 3), (verdict.returncode, verdict.stdout.split().count(b"stopped")))
+
     def test_pulse(self):
         pulse = self.item("pulse")
         self.assertEqual(set(self.nodes), {row["id"] for row in pulse["brokers"]})

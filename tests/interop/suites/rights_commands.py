@@ -42,6 +42,7 @@ acl can consumer read topic:orders
 acl lint
 acl list
 acl who-can read topic:orders
+broker can-stop 1
 broker config diff 1
 broker config get 1
 broker describe 1

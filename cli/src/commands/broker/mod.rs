@@ -1,5 +1,6 @@
 //! `kr broker`: one file per subcommand.
 
+mod can_stop;
 mod config;
 mod describe;
 mod list;
@@ -20,6 +21,8 @@ pub enum BrokerCommand {
     /// Show address, version, features, leaders and replicas of a broker
     #[command(alias = "get")]
     Describe(describe::DescribeArgs),
+    /// Check whether brokers or controllers can be stopped now without an outage
+    CanStop(can_stop::CanStopArgs),
     /// Get, set and compare broker configs
     #[command(subcommand, alias = "configs")]
     Config(config::ConfigCommand),
@@ -35,6 +38,7 @@ pub async fn run(command: BrokerCommand, context: &mut Context) -> Result<Exit, 
     match command {
         BrokerCommand::List(args) => list::run(&args, context).await,
         BrokerCommand::Describe(args) => describe::run(&args, context).await,
+        BrokerCommand::CanStop(args) => can_stop::run(&args, context).await,
         BrokerCommand::Config(command) => config::run(command, context).await,
         BrokerCommand::Logger(command) => logger::run(command, context).await,
         BrokerCommand::Unregister(args) => unregister::run(&args, context).await,

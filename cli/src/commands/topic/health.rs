@@ -98,7 +98,7 @@ impl HealthFacts {
 }
 
 /// Returns the failure for topics whose `min.insync.replicas` is unknown, with the cause for the first of them.
-async fn unknown_min_isr(client: &Client, topics: &[&str]) -> Option<Failure> {
+pub async fn unknown_min_isr(client: &Client, topics: &[&str]) -> Option<Failure> {
     let first = *topics.first()?;
     let targets = [ConfigTarget::Topic(first.to_owned())];
     let cause = match client.describe_all_configs(&targets, ConfigDetail::default()).await {

@@ -76,7 +76,8 @@ fn populate(state: &mut FakeState) {
     state.partition("orders", 1).leader = 3;
     let set =
         |pairs: &[(&str, &str)]| pairs.iter().map(|(k, v)| ((*k).to_owned(), (*v).to_owned())).collect();
-    state.config_defaults = set(&[("retention.ms", "604800000"), ("cleanup.policy", "delete")]);
+    state.config_defaults =
+        set(&[("retention.ms", "604800000"), ("cleanup.policy", "delete"), ("min.insync.replicas", "1")]);
     state.topics.get_mut("orders").unwrap().configs =
         set(&[("cleanup.policy", "compact,delete"), ("leader.replication.throttled.replicas", "*")]);
     let billing = state.groups.entry("billing".to_owned()).or_default();

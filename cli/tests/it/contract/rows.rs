@@ -107,6 +107,7 @@ pub const ROWS: &[Row] = &[
     row("acl list", Reads, "", "", ""),
     row("acl remove", LosesData, "--principal audit -t orders", "", ""),
     row("acl who-can", Reads, "read topic:orders", "", ""),
+    row("broker can-stop", Reads, "1 --allow-unavoidable", "", "9"),
     row("broker config diff", Reads, "1", "", ""),
     row("broker config get", Reads, "1", "", ""),
     row("broker config set", Changes, "1 log.cleaner.threads=2", "", ""),
@@ -244,6 +245,7 @@ pub const ROWS: &[Row] = &[
 pub const UNMET: &[&str] = &[
     "acl can bot write topic:orders",
     "acl can nobody read topic:orders",
+    "broker can-stop 1 2",
     "doctor --fail-on info",
     "feature check --to 4.2",
     "topic config diff orders payments",

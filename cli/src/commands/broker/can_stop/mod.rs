@@ -1,0 +1,227 @@
+//! `kr broker can-stop`: checks whether brokers or controllers can be stopped now. Changes nothing.
+//!
+//! [`evidence`] reads the state, and [`StopEffect`] has the rules. If anything is unknown, the answer is never yes.
+
+mod evidence;
+
+use std::collections::BTreeSet;
+use std::time::{Duration, Instant};
+
+use kr_client::health::StopEffect;
+use kr_wire::ids::NodeId;
+
+use crate::commands::prelude::*;
+use crate::output::page::comma_separated;
+use crate::spans::parse_duration;
+use evidence::Evidence;
+
+const EXAMPLES: &str = "\
+Nodes can be stopped if every partition, also of internal topics, keeps min.insync.replicas in-sync replicas, and the
+metadata quorum keeps its majority. The exit code is 0 for yes and 3 for no. It is 4 or 5 if the answer is unknown, because
+a node does not respond or a permission is missing.
+
+Examples:
+  kr broker can-stop 2
+  kr broker can-stop 1 4 7
+  kr broker can-stop 2 --wait 10m";
+
+/// Time between two checks of `--wait`.
+const INTERVAL: Duration = Duration::from_secs(1);
+
+/// Arguments of `kr broker can-stop`.
+#[derive(Debug, Args)]
+#[command(after_help = EXAMPLES)]
+pub struct CanStopArgs {
+    /// Ids of the brokers or controllers that would be stopped together
+    #[arg(value_name = "BROKER", required = true, value_delimiter = ',', value_parser = clap::value_parser!(i32).range(0..))]
+    nodes: Vec<i32>,
+    /// Repeat the check until the answer is yes, at most for this time
+    #[arg(long, value_name = "DURATION", value_parser = parse_duration)]
+    wait: Option<Duration>,
+    /// Accept outages of partitions and quorums that have no replica to spare even though all are in sync
+    #[arg(long)]
+    allow_unavoidable: bool,
+}
+
+/// Answer for nodes that are stopped together.
+#[derive(Debug, Serialize, JsonSchema)]
+struct StopVerdict {
+    nodes: Vec<i32>,
+    /// Null if no obstacle was found, but not everything could be read.
+    can_stop: Option<bool>,
+    /// Partitions that would be offline or reject writes with acks=all.
+    partitions: Vec<AffectedPartition>,
+    /// Null unless the metadata quorum would lose its majority.
+    quorum: Option<Shortage>,
+}
+
+#[derive(Debug, Serialize, JsonSchema)]
+struct AffectedPartition {
+    topic: String,
+    partition: i32,
+    /// `offline` or `under-min-isr`.
+    effect: &'static str,
+    replicas: Vec<i32>,
+    #[serde(flatten)]
+    shortage: Shortage,
+}
+
+/// Lack of replicas after the stop.
+#[derive(Debug, Serialize, JsonSchema)]
+struct Shortage {
+    /// In-sync replicas or healthy voters that would remain.
+    remaining: Vec<i32>,
+    /// Number that writes need: min.insync.replicas (1 if unknown), or the majority of the voters.
+    required: usize,
+    /// True if no replica can be spared even though all are in sync.
+    unavoidable: bool,
+}
+
+fn ids<'a>(nodes: impl IntoIterator<Item = &'a NodeId>) -> Vec<i32> {
+    nodes.into_iter().map(|id| id.0).collect()
+}
+
+impl From<StopEffect> for Shortage {
+    fn from(effect: StopEffect) -> Self {
+        Self {
+            remaining: ids(&effect.remaining),
+            required: effect.required,
+            unavoidable: effect.is_unavoidable,
+        }
+    }
+}
+
+impl StopVerdict {
+    fn of(evidence: &Evidence, stopped: &BTreeSet<NodeId>, allows_unavoidable: bool) -> Self {
+        let partitions = evidence.partitions.iter().filter_map(|(name, partition)| {
+            let min_isr = evidence.min_isr.get(&*name.topic).copied();
+            let effect = StopEffect::on_partition(&partition.replicas, &partition.isr, min_isr, stopped)?;
+            Some(AffectedPartition {
+                topic: name.topic.to_string(),
+                partition: name.partition.0,
+                effect: if effect.remaining.is_empty() { "offline" } else { "under-min-isr" },
+                replicas: ids(&partition.replicas),
+                shortage: effect.into(),
+            })
+        });
+        let quorum = evidence.quorum.as_ref().and_then(|quorum| {
+            let voters: Vec<NodeId> = quorum.voters.iter().map(|voter| voter.id).collect();
+            StopEffect::on_quorum(&voters, &quorum.margin(None), stopped).map(Shortage::from)
+        });
+        let verdict = Self { nodes: ids(stopped), can_stop: None, partitions: partitions.collect(), quorum };
+        let is_blocked = verdict.shortages().any(|shortage| !(shortage.unavoidable && allows_unavoidable));
+        Self { can_stop: (is_blocked || evidence.gaps.is_empty()).then_some(!is_blocked), ..verdict }
+    }
+
+    fn shortages(&self) -> impl Iterator<Item = &Shortage> {
+        self.partitions.iter().map(|partition| &partition.shortage).chain(&self.quorum)
+    }
+
+    /// Describes the answer and the effects in one line.
+    fn summary(&self) -> String {
+        let nodes = format!("{} {}", if self.nodes.len() == 1 { "node" } else { "nodes" }, self.name());
+        let mut effects = Vec::new();
+        for (effect, words) in [("offline", "be offline"), ("under-min-isr", "reject writes with acks=all")] {
+            let count = self.partitions.iter().filter(|partition| partition.effect == effect).count();
+            effects.extend((count > 0).then(|| format!("{} would {words}", counted(count, "partition"))));
+        }
+        effects.extend(self.quorum.as_ref().map(|Shortage { remaining, required, .. }| {
+            format!(
+                "the quorum would have {} but needs {required}",
+                counted(remaining.len(), "healthy voter")
+            )
+        }));
+        match (self.can_stop, effects.join("; ")) {
+            (Some(true), effects) if effects.is_empty() => format!("yes: {nodes} can be stopped"),
+            (Some(true), effects) => format!("yes: {nodes} can be stopped, although {effects}"),
+            (Some(false), effects) => format!("no: without {nodes}, {effects}"),
+            (None, _) => format!("unknown: cannot confirm that {nodes} can be stopped"),
+        }
+    }
+}
+
+impl Item for StopVerdict {
+    const KIND: &'static str = "kr.broker.can-stop/v1";
+
+    fn write(items: &[Self], page: &mut Page) {
+        for verdict in items {
+            let table = Table::of_items(
+                &verdict.partitions,
+                &[
+                    ("TOPIC", |row| Cell::text(&row.topic)),
+                    ("PARTITION", |row| Cell::number(row.partition)),
+                    ("REPLICAS", |row| Cell::text(comma_separated(&row.replicas))),
+                    ("ISR AFTER", |row| Cell::text(comma_separated(&row.shortage.remaining))),
+                    ("MIN ISR", |row| Cell::number(row.shortage.required)),
+                    ("EFFECT", |row| Cell::text(row.effect).styled(TextStyle::Bad)),
+                ],
+            );
+            if !table.is_empty() {
+                page.table(&table);
+                page.gap();
+            }
+            page.line(&verdict.summary());
+        }
+    }
+
+    fn name(&self) -> String {
+        comma_separated(&self.nodes)
+    }
+}
+
+published!(StopVerdict, "broker can-stop");
+
+/// Runs `kr broker can-stop`.
+pub async fn run(args: &CanStopArgs, context: &mut Context) -> Result<Exit, CliError> {
+    let began = Instant::now();
+    let has_time = || args.wait.is_some_and(|wait| began.elapsed() + INTERVAL <= wait);
+    loop {
+        context.start_poll();
+        let obstacle = match check(args, context).await {
+            Err(error) if error.kind == Kind::Unreachable && has_time() => error.message,
+            Err(error) => return Err(error),
+            Ok((verdict, gaps)) => {
+                let is_unavoidable =
+                    !args.allow_unavoidable && verdict.shortages().any(|lack| lack.unavoidable);
+                let is_lasting = is_unavoidable || gaps.iter().any(|gap| gap.kind == Kind::Denied);
+                if verdict.can_stop == Some(true) || is_lasting || !has_time() {
+                    return finish(verdict, gaps, is_unavoidable, context);
+                }
+                gaps.into_iter().next().map_or_else(|| verdict.summary(), |gap| gap.message)
+            }
+        };
+        context.note(&format!("waiting; {obstacle}"));
+        tokio::time::sleep(INTERVAL).await;
+    }
+}
+
+async fn check(args: &CanStopArgs, context: &mut Context) -> Result<(StopVerdict, Vec<Failure>), CliError> {
+    let stopped: BTreeSet<NodeId> = args.nodes.iter().copied().map(NodeId).collect();
+    let evidence = Evidence::gather(&context.client().await?, &stopped).await?;
+    // A mistyped id has no replicas, and would be safe to stop.
+    if let Some(id) = stopped.difference(&evidence.nodes).next().filter(|_| evidence.gaps.is_empty()) {
+        let error = CliError::failed(format!("the cluster has no broker or controller {id}"));
+        return Err(error.hint("list the nodes with `kr cluster nodes`"));
+    }
+    Ok((StopVerdict::of(&evidence, &stopped, args.allow_unavoidable), evidence.gaps))
+}
+
+fn finish(
+    verdict: StopVerdict,
+    gaps: Vec<Failure>,
+    is_unavoidable: bool,
+    context: &mut Context,
+) -> Result<Exit, CliError> {
+    let exit = match (verdict.can_stop, gaps.first()) {
+        (Some(true), _) => Exit::DONE,
+        (None, Some(gap)) => gap.kind.exit(),
+        _ => Exit::CONDITION,
+    };
+    context.show(&Report { failures: gaps, ..Report::of(vec![verdict]) })?;
+    if is_unavoidable {
+        context.note(
+            "hint: waiting does not help where no replica can be spared; add replicas or voters, or accept the outage with --allow-unavoidable",
+        );
+    }
+    Ok(exit)
+}
