@@ -23,6 +23,7 @@ use crate::hint;
 use crate::io::Io;
 use crate::output::escape::escape;
 use crate::output::items::AnyReport;
+use crate::output::metrics::Metrics;
 use crate::output::render::{self, Destination};
 use crate::output::{Failure, Format, Incomplete, Item, Report, ViewOptions};
 
@@ -246,11 +247,29 @@ impl Context {
 
     /// Prints a report in the format that the user selected. Failures are also printed to standard error and determine the exit code.
     pub fn show<T: Item>(&mut self, report: &Report<T>) -> Result<Exit, CliError> {
-        self.show_contents(report.contents())?;
+        self.show_contents(report.contents(), None)?;
         Ok(report.exit())
     }
 
-    fn show_contents(&mut self, report: AnyReport<'_>) -> Result<(), CliError> {
+    /// Like [`Context::show`], but prints the metrics instead of the items for `-o prometheus`.
+    pub fn show_with_metrics<T: Item>(
+        &mut self,
+        report: &Report<T>,
+        metrics: impl FnOnce() -> Metrics,
+    ) -> Result<Exit, CliError> {
+        let wants_metrics = self.view.format == Format::Prometheus;
+        if wants_metrics
+            && (!self.view.columns.is_empty() || self.view.sort.is_some() || self.view.no_headers)
+        {
+            return Err(CliError::usage(
+                "-o prometheus does not work with --columns, --sort-by or --no-headers",
+            ));
+        }
+        self.show_contents(report.contents(), wants_metrics.then(metrics))?;
+        Ok(report.exit())
+    }
+
+    fn show_contents(&mut self, report: AnyReport<'_>, metrics: Option<Metrics>) -> Result<(), CliError> {
         self.has_shown = true;
         self.collect_incomplete();
         let is_explained = |gap: &Incomplete| report.failures.iter().any(|f| gap.is_explained_by(&f.message));
@@ -263,8 +282,12 @@ impl Context {
             width: self.io.screen().map(|screen| screen.columns),
             cluster_options: &hint::cluster_options(&self.global),
         };
-        match &mut self.watched {
-            Some(watched) if self.view.format == Format::Jsonl => {
+        match (&mut self.watched, metrics) {
+            (_, Some(mut metrics)) => {
+                metrics.require(report.failures.is_empty() && incomplete.is_empty());
+                self.io.print(metrics.into_text())?;
+            }
+            (Some(watched), None) if self.view.format == Format::Jsonl => {
                 watched.extend(render::named_items(report.items, &self.view)?)
             }
             _ => self.io.print(render::render(report, &self.view, destination)?)?,

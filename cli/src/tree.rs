@@ -9,7 +9,8 @@ use clap::{Arg, ArgMatches, Args as _, Command, CommandFactory, FromArgMatches};
 
 use crate::args::GLOBAL;
 use crate::commands::Cli;
-use crate::output::options::{HEADING as OUTPUT, ViewArgs};
+use crate::output::metrics;
+use crate::output::options::{HEADING as OUTPUT, ViewArgs, with_metrics};
 use crate::{help, schemas, watch};
 
 /// Returns the tree for parsing and help. `-h` shows fewer options than `--help`.
@@ -162,6 +163,9 @@ fn finish(command: Command, path: &mut Vec<String>) -> Command {
         let has_own = command.get_arguments().any(|arg| arg.get_id() == "output");
         if !has_own && schemas::prints_items(&path.join(" ")) {
             command = ViewArgs::augment_args(command);
+        }
+        if metrics::COMMANDS.contains(&path.join(" ").as_str()) {
+            command = command.mut_args(|arg| if arg.get_id() == "output" { with_metrics(arg) } else { arg });
         }
         let is_watchable = watch::can_be_watched(path, &command);
         return if is_watchable { command.arg(watch::arg()) } else { command };

@@ -1,6 +1,8 @@
 //! `kr pulse`: prints the data of the first page of `kr tui`. It polls everything once, and includes the newest events
 //! if the metadata log is readable.
 
+mod metrics;
+
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
@@ -30,6 +32,7 @@ pub const EXAMPLES: &str = "Examples:
   kr pulse
   kr pulse -w
   kr pulse -o json
+  kr pulse -o prometheus
 
 While a group is rebalancing, the command watches it for up to 8 seconds.";
 
@@ -143,7 +146,8 @@ pub async fn run(context: &mut Context) -> Result<Exit, CliError> {
     let time_limit = client.options().timeout;
     let mut cluster = poll_until_complete(PollOptions::new(context.client_options()?), time_limit).await?;
     search(&client, &mut cluster).await;
-    context.show(&Report::of(vec![Pulse::of(&cluster)]))
+    let report = Report::of(vec![Pulse::of(&cluster)]);
+    context.show_with_metrics(&report, || metrics::of(&report.items[0], &cluster))
 }
 
 /// Adds the results of the searches that the screen repeats, for all partitions at once.

@@ -9,6 +9,7 @@ mod fields;
 mod incomplete;
 pub(crate) mod items;
 pub mod json;
+pub mod metrics;
 pub mod options;
 pub mod page;
 pub(crate) mod render;

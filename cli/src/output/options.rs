@@ -7,6 +7,7 @@ use clap::builder::{EnumValueParser, PossibleValue, TypedValueParser};
 use clap::{ArgMatches, Args, FromArgMatches, ValueEnum};
 use kr_text::nesting;
 
+use super::metrics;
 use crate::args::innermost;
 
 /// Maximum length of a JSONPath expression or a template. Long chains of operators are compiled recursively.
@@ -44,6 +45,9 @@ pub enum Format {
     /// Result of a Jinja template for each item
     #[value(skip)]
     Template,
+    /// Metrics in Prometheus's text format
+    #[value(skip)]
+    Prometheus,
 }
 
 impl Format {
@@ -79,7 +83,16 @@ impl FormatArg {
 
 /// Parses the value of `-o`.
 #[derive(Clone, Debug)]
-struct FormatArgParser;
+struct FormatArgParser {
+    /// True if the command supports `-o prometheus`.
+    has_metrics: bool,
+}
+
+/// Adds the format `prometheus` to the option `-o`.
+pub(crate) fn with_metrics(output: clap::Arg) -> clap::Arg {
+    let help = output.get_help().map(|help| format!("{help}, prometheus")).unwrap_or_default();
+    output.value_parser(FormatArgParser { has_metrics: true }).help(help)
+}
 
 impl TypedValueParser for FormatArgParser {
     type Value = FormatArg;
@@ -90,6 +103,14 @@ impl TypedValueParser for FormatArgParser {
         arg: Option<&clap::Arg>,
         value: &std::ffi::OsStr,
     ) -> Result<FormatArg, clap::Error> {
+        if value == "prometheus" {
+            let why =
+                format!("-o prometheus works only with these commands: {}\n", metrics::COMMANDS.join(", "));
+            return match self.has_metrics {
+                true => Ok(FormatArg { format: Format::Prometheus, text: String::new() }),
+                false => Err(clap::Error::raw(clap::error::ErrorKind::InvalidValue, why).with_cmd(command)),
+            };
+        }
         let with_text = value.to_str().and_then(|value| value.split_once('=')).and_then(|(form, text)| {
             let format = match form {
                 "jsonpath" => Format::JsonPath,
@@ -118,7 +139,8 @@ impl TypedValueParser for FormatArgParser {
             PossibleValue::new("template=").help("Result of a template such as `{{name}}` for each item"),
         ];
         let plain = Format::value_variants().iter().filter_map(ValueEnum::to_possible_value);
-        Some(Box::new(plain.chain(with_text)))
+        let metrics = PossibleValue::new("prometheus").help("Metrics in the text format of Prometheus");
+        Some(Box::new(plain.chain(with_text).chain(self.has_metrics.then_some(metrics))))
     }
 }
 
@@ -150,7 +172,7 @@ fn parse_sort(text: &str) -> Result<SortOrder, String> {
 pub(crate) struct ViewArgs {
     /// Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     #[arg(short = 'o', long = "output", alias = "format", value_name = "FORMAT", default_value = "table")]
-    #[arg(value_parser = FormatArgParser, hide_possible_values = true, help_heading = HEADING)]
+    #[arg(value_parser = FormatArgParser { has_metrics: false }, hide_possible_values = true, help_heading = HEADING)]
     output: FormatArg,
     /// Only show these columns, in this order; table headings and field names both work
     #[arg(long, value_name = "NAMES", value_delimiter = ',', help_heading = HEADING)]

@@ -58,6 +58,7 @@ pub(crate) fn render(
             let rows = ItemFields::for_csv(report.items, view)?.arrange_with_headings(report.items, view)?;
             csv(&rows, if view.format == Format::Csv { b',' } else { b'\t' }, view)
         }
+        Format::Prometheus => Err(CliError::usage("-o prometheus does not work with these options")),
         Format::Template => template(&arranged(report.items, view)?, &view.text),
         Format::Json | Format::Yaml | Format::JsonPath => {
             let items = arranged(report.items, view)?.items;

@@ -105,8 +105,8 @@ impl WatchOutput {
         let format = context.view.format;
         match format {
             Format::Jsonl => Ok(Self::Events(PreviousItems::default())),
-            Format::Csv | Format::Tsv | Format::Name => {
-                Err(CliError::usage("--watch does not work with csv, tsv or name")
+            Format::Csv | Format::Tsv | Format::Name | Format::Prometheus => {
+                Err(CliError::usage("--watch does not work with csv, tsv, name or prometheus")
                     .hint("-o jsonl prints one event for each change"))
             }
             _ if context.io.stdout_is_terminal => Ok(Self::Screen(Screen::default())),

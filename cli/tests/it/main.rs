@@ -18,6 +18,7 @@ mod generated;
 mod group_changes;
 mod groups;
 mod hostile;
+mod metrics;
 mod migrate;
 mod migrate_files;
 mod migrate_script;

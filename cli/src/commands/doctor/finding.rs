@@ -17,6 +17,17 @@ pub enum Severity {
     Error,
 }
 
+impl Severity {
+    /// Returns the name in output.
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Info => "info",
+            Self::Warning => "warning",
+            Self::Error => "error",
+        }
+    }
+}
+
 /// Check of a cluster.
 pub struct Check {
     /// Id: a letter for the category and two digits.
@@ -137,13 +148,7 @@ impl Item for CheckRow {
     const KIND: &'static str = "kr.doctor.list/v1";
     const COLUMNS: Columns<Self> = &[
         ("CHECK", |row| Cell::text(row.check)),
-        ("SEVERITY", |row| {
-            Cell::text(match row.severity {
-                Severity::Info => "info",
-                Severity::Warning => "warning",
-                Severity::Error => "error",
-            })
-        }),
+        ("SEVERITY", |row| Cell::text(row.severity.name())),
         ("WHAT", |row| Cell::text(row.title)),
     ];
 }

@@ -11,7 +11,10 @@ mod partitions;
 mod quorum;
 mod settings;
 
+use std::collections::BTreeSet;
+
 use crate::commands::prelude::*;
+use crate::output::metrics::{Metrics, lower_bound};
 
 use evidence::Evidence;
 use finding::{Check, CheckRow, Finding, Severity};
@@ -20,6 +23,7 @@ const EXAMPLES: &str = "Examples:
   kr doctor
   kr doctor --fail-on warning -o json
   kr doctor --only P01,P02,Q01
+  kr doctor -o prometheus
   kr doctor --list
 
 Checks whose data cannot be read are listed as skipped, with the missing permission, and the command fails.
@@ -73,7 +77,7 @@ pub async fn run(args: &DoctorArgs, context: &mut Context) -> Result<Exit, CliEr
     let worst = found.iter().map(|finding| finding.severity).max();
     let (skipped, failures) = evidence.gaps.skipped(&wanted);
     let report = Report { failures, ..Report::of(found) };
-    let exit = context.show(&report)?;
+    let exit = context.show_with_metrics(&report, || metrics(&client, &wanted, &report.items, &skipped))?;
     let result = match (report.items.len(), skipped.len()) {
         (0, 0) => "no problems found".to_owned(),
         (found, 0) => counted(found, "finding"),
@@ -88,6 +92,24 @@ pub async fn run(args: &DoctorArgs, context: &mut Context) -> Result<Exit, CliEr
         counted(evidence.topics.len(), "topic"),
     ));
     Ok(if worst.is_some_and(|worst| worst >= args.fail_on) { Exit::CONDITION } else { exit })
+}
+
+/// Counts the findings of each check. A check that was skipped and found nothing has no count.
+fn metrics(client: &Client, checks: &[&Check], found: &[Finding], skipped: &BTreeSet<&str>) -> Metrics {
+    let mut metrics = Metrics::new("kr_doctor", client.view().cluster_id.clone());
+    let mut findings = metrics.gauge("findings", "Findings of a check.");
+    for check in checks {
+        let count = found.iter().filter(|finding| finding.check == check.id).count();
+        findings.sample(
+            &[("check", &check.id), ("severity", &check.severity.name()), ("title", &check.title)],
+            lower_bound(count, !skipped.contains(check.id)),
+        );
+    }
+    let mut gauge = metrics.gauge("check_skipped", "1 if data for the check could not be read.");
+    for check in checks {
+        gauge.sample(&[("check", &check.id)], Some(u8::from(skipped.contains(check.id))));
+    }
+    metrics
 }
 
 #[cfg(test)]

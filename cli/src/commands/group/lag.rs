@@ -13,13 +13,15 @@ use kr_wire::ids::Offset;
 use super::positions::{self, LagFields, lag_cell};
 use super::select::{GroupSelection, Pattern};
 use crate::commands::prelude::*;
+use crate::output::metrics::{Metrics, lower_bound};
 
 const EXAMPLES: &str = "\
 Examples:
   kr group lag
   kr group lag billing --time
   kr group lag --topic orders -o json
-  kr group lag billing --partitions";
+  kr group lag billing --partitions
+  kr group lag --time -o prometheus";
 
 /// Arguments of `kr group lag`.
 #[derive(Debug, Args)]
@@ -223,7 +225,50 @@ pub async fn run(args: &LagArgs, context: &mut Context) -> Result<Exit, CliError
         let lag = group_lag(group, &positions, &times);
         report.items.push(GroupLag { shows_partitions: args.partitions, shows_time: args.time, ..lag });
     }
-    context.show(&report)
+    context.show_with_metrics(&report, || metrics(&client, &report.items, args.partitions))
+}
+
+/// Returns the metrics of each topic of a group, and those of its partitions if requested.
+fn metrics(client: &Client, groups: &[GroupLag], with_partitions: bool) -> Metrics {
+    let mut metrics = Metrics::new("kr_group_lag", client.view().cluster_id.clone());
+    let topics =
+        || groups.iter().flat_map(|group| group.topics.iter().map(move |topic| (&group.group, topic)));
+    let seconds = |ms: i64| (ms as f64 / 1000.0).to_string();
+    metrics
+        .require(topics().all(|(_, topic)| topic.partitions.iter().all(|partition| partition.end.is_some())));
+    let mut of_topics = |name: &str, help: &'static str, value: &dyn Fn(&TopicLag) -> Option<String>| {
+        let mut gauge = metrics.gauge(name, help);
+        topics().for_each(|(group, topic)| {
+            gauge.sample(&[("group", group), ("topic", &topic.topic)], value(topic))
+        });
+    };
+    of_topics("records", "Unread records in the partitions whose lag is known.", &|topic| {
+        Some(lower_bound(topic.total.lag_at_least?, topic.total.lag.is_some())?.to_string())
+    });
+    of_topics("unknown_partitions", "Partitions whose lag is unknown.", &|topic| {
+        Some(topic.total.lag_unknown_in.len().to_string())
+    });
+    of_topics("seconds", "Age of the oldest unread record.", &|topic| {
+        let is_exact = topic.total.lag.is_some() && topic.partitions.iter().all(|p| p.behind_ms.is_some());
+        lower_bound(topic.behind_ms?, is_exact).map(seconds)
+    });
+    let mut of_partitions =
+        |name: &str, help: &'static str, value: &dyn Fn(&PartitionLag) -> Option<String>| {
+            let mut gauge = metrics.gauge(name, help);
+            for (group, topic) in topics().filter(|_| with_partitions) {
+                for row in &topic.partitions {
+                    gauge.sample(
+                        &[("group", group), ("topic", &topic.topic), ("partition", &row.partition)],
+                        value(row),
+                    );
+                }
+            }
+        };
+    of_partitions("partition_records", "Unread records.", &|row| Some(row.lag?.to_string()));
+    of_partitions("partition_seconds", "Age of the oldest unread record.", &|row| row.behind_ms.map(seconds));
+    of_partitions("partition_committed_offset", "Committed offset.", &|row| Some(row.committed.to_string()));
+    of_partitions("partition_end_offset", "High watermark.", &|row| Some(row.end?.to_string()));
+    metrics
 }
 
 /// Returns the subscribed topics of the selected groups and adds failures to the report.
