@@ -107,6 +107,7 @@ impl Cluster {
     pub async fn ready(&self, timeout: Duration) -> Result<(), UpError> {
         let began = Instant::now();
         let State { name, nodes, .. } = &self.inner.state;
+        let own: Vec<i32> = nodes.iter().map(|node| node.id).collect();
         let voters: Vec<i32> =
             nodes.iter().filter(|node| node.roles.is_controller()).map(|node| node.id).collect();
         loop {
@@ -118,7 +119,7 @@ impl Cluster {
             let seen = running(&snapshots, ask_all(&snapshots).await);
             let seen = readiness::with_quorum(seen, &voters)
                 .map_err(|reason| UpError::NoQuorum { name: name.clone(), reason })?;
-            let missing = readiness::missing(&seen).or_else(|| readiness::pending_elections(&seen));
+            let missing = readiness::missing(&seen).or_else(|| readiness::pending_elections(&seen, &own));
             let Some(reason) = missing else { return Ok(()) };
             if began.elapsed() >= timeout {
                 return Err(UpError::NotReady { name: name.clone(), waited: timeout, reason });

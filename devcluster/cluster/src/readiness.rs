@@ -82,8 +82,9 @@ pub fn missing(running: &[Seen]) -> Option<String> {
 }
 
 /// Describes the elections that are still to come, or returns `None` if there are none. The metadata can still name a
-/// stopped node as the leader for a moment.
-pub fn pending_elections(running: &[Seen]) -> Option<String> {
+/// stopped node as the leader for a moment. `own` are all nodes of the cluster; other leaders are brokers of Apache Kafka
+/// that have joined it.
+pub fn pending_elections(running: &[Seen], own: &[i32]) -> Option<String> {
     let Some(cluster) = controller_status(running) else { return Some("no controller is active".to_owned()) };
     let brokers = || {
         running
@@ -95,7 +96,8 @@ pub fn pending_elections(running: &[Seen]) -> Option<String> {
     if let Some((id, _)) = brokers().find(|(id, broker)| cluster.unfenced.get(id) != broker.epoch.as_ref()) {
         return Some(format!("broker {id} is fenced"));
     }
-    if let Some(id) = cluster.leaders.iter().find(|leader| brokers().all(|(id, _)| id != **leader)) {
+    let mut leaders = cluster.leaders.iter().filter(|leader| own.contains(&leader.0));
+    if let Some(id) = leaders.find(|leader| brokers().all(|(id, _)| id != **leader)) {
         return Some(format!("broker {id} leads partitions but is not running"));
     }
     (cluster.recovering > 0)
@@ -192,14 +194,15 @@ mod tests {
             change(
                 nodes[0].status.as_mut().and_then(|status| status.controller.as_mut()).expect("it is active"),
             );
-            pending_elections(&nodes)
+            pending_elections(&nodes, &[1, 2, 3])
         };
         assert_eq!(pending(|_| ()), None);
         assert_eq!(pending(|cluster| cluster.offline = 1), None);
         assert!(pending(|cluster| cluster.recovering = 1).is_some());
         assert_eq!(pending(|cluster| cluster.unfenced.clear()).as_deref(), Some("broker 1 is fenced"));
-        let stopped = pending_elections(&[node(1), node(2)]);
+        let stopped = pending_elections(&[node(1), node(2)], &[1, 2, 3]);
         assert_eq!(stopped.as_deref(), Some("broker 3 leads partitions but is not running"));
+        assert_eq!(pending_elections(&[node(1), node(2)], &[1, 2]), None, "broker 3 has joined from outside");
     }
 
     #[test]

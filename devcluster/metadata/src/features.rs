@@ -100,6 +100,8 @@ pub mod gate {
     pub const DIRECTORIES: i16 = 17;
     /// ELR fields of partition records (KIP-966).
     pub const ELR: i16 = 23;
+    /// Cordoned log directories (KIP-1066).
+    pub const CORDONED_DIRECTORIES: i16 = 30;
     /// UnregisterControllerRecord.
     pub const CONTROLLER_UNREGISTRATION: i16 = 33;
 }

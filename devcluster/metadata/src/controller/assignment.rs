@@ -16,11 +16,15 @@ fn invalid(message: String) -> Refusal {
 }
 
 impl Controller {
-    /// Returns a placer for all brokers that are not shutting down.
+    /// Returns a placer for all brokers that are neither shutting down nor cordoned.
     pub(super) fn placer(&mut self) -> Placer {
         let usable = |b: &Broker| UsableBroker { id: b.id, rack: b.rack.clone(), fenced: b.fenced };
-        let brokers: Vec<UsableBroker> =
-            self.image.brokers().filter(|b| !b.in_controlled_shutdown).map(usable).collect();
+        let brokers: Vec<UsableBroker> = self
+            .image
+            .brokers()
+            .filter(|b| !b.in_controlled_shutdown && !b.is_cordoned())
+            .map(usable)
+            .collect();
         Placer::new(brokers, &mut self.rng)
     }
 

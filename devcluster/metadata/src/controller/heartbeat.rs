@@ -11,8 +11,8 @@
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::{BrokerEpoch, DirectoryId, NodeId, Offset};
 use kr_wire::messages::{BrokerHeartbeatRequest, BrokerHeartbeatResponse};
+use kr_wire::metadata_records::{BrokerRegistrationChangeRecord, MetadataRecord};
 
-use super::liveness::session_end;
 use super::{Call, Controller, Outcome};
 use crate::features::gate;
 use crate::image::Broker;
@@ -38,7 +38,7 @@ impl Controller {
             return Outcome::unchanged(BrokerHeartbeatResponse::default().with_error_code(code));
         };
         let broker = broker.clone();
-        let ends = session_end(call.now.mono, self.config.session_timeout);
+        let ends = call.now.mono + self.config.session_of(&broker);
         self.liveness.renew(id, epoch, ends, request.current_metadata_offset);
 
         let mut records = Vec::new();
@@ -60,6 +60,7 @@ impl Controller {
                 State::Fenced | State::ShutdownNow => self.fence(id, epoch),
             };
         }
+        records.extend(self.cordon(&broker, request));
         if next == State::ControlledShutdown {
             let last = Offset(call.next_offset.0 + records.len() as i64 - 1);
             self.liveness.set_shutdown_offset(id, last);
@@ -69,6 +70,24 @@ impl Controller {
             .with_is_fenced(matches!(next, State::Fenced | State::ShutdownNow))
             .with_should_shut_down(next == State::ShutdownNow);
         Outcome::split(records, response)
+    }
+
+    /// Returns the record that stores the cordoned log directories of a heartbeat, if they have changed (KIP-1066).
+    fn cordon(&self, broker: &Broker, request: &BrokerHeartbeatRequest) -> Option<MetadataRecord> {
+        let reported = request.cordoned_log_dirs.as_ref()?;
+        let mut cordoned: Vec<DirectoryId> = reported.iter().copied().map(DirectoryId).collect();
+        cordoned.sort_unstable();
+        if self.metadata_version() < gate::CORDONED_DIRECTORIES || broker.cordoned.as_ref() == Some(&cordoned)
+        {
+            return None;
+        }
+        let change = BrokerRegistrationChangeRecord {
+            broker_id: broker.id,
+            broker_epoch: broker.epoch,
+            cordoned_log_dirs: Some(cordoned),
+            ..BrokerRegistrationChangeRecord::default()
+        };
+        Some(change.into())
     }
 
     fn next_state(

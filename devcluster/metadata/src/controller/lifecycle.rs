@@ -11,10 +11,9 @@ use kr_wire::metadata_records::{
 };
 use kr_wire::time::{Mono, Now};
 
-use super::liveness::session_end;
 use super::{Call, Controller, Outcome};
 use crate::features::{ELR_VERSION, METADATA_VERSION, gate};
-use crate::image::Image;
+use crate::image::{Broker, Image};
 
 /// Times of the next periodic tasks.
 #[derive(Clone, Copy, Debug)]
@@ -33,7 +32,7 @@ impl Controller {
     /// or a record that aborts the open transaction. Otherwise returns no records.
     pub fn activate(&mut self, bootstrap: &[MetadataRecord], call: Call) -> Outcome<()> {
         let now = call.now.mono;
-        self.liveness.restart(&self.image, session_end(now, self.config.session_timeout));
+        self.liveness.restart(&self.image, |broker| now + self.config.session_of(broker));
         self.recoveries.restart(&self.image);
         self.schedule = Some(Schedule {
             no_op: self.config.max_idle.map(|idle| now + idle),
@@ -83,14 +82,16 @@ impl Controller {
 
     /// Handles the closed connection of a broker. Its session ends after the grace period unless a heartbeat follows.
     pub fn broker_lost(&mut self, broker: NodeId, now: Now) {
-        if let Some(grace) = self.config.lost_grace {
+        // Apache Kafka connects again only for its next regular heartbeat.
+        let reconnects_at_once = !self.image.broker(broker).is_some_and(Broker::is_apache_kafka);
+        if let Some(grace) = self.config.lost_grace.filter(|_| reconnects_at_once) {
             self.liveness.shorten(broker, now.mono + grace);
         }
     }
 
     /// Extends the session of a broker whose heartbeat waits for a response from this controller.
     pub fn broker_waits(&mut self, broker: NodeId, epoch: BrokerEpoch, now: Now) {
-        self.liveness.extend(broker, epoch, session_end(now.mono, self.config.session_timeout));
+        self.liveness.extend(broker, epoch, now.mono + self.config.session_timeout);
     }
 
     /// Returns the time at which [`tick`](Self::tick) must be called next, or `None` if the controller is inactive.

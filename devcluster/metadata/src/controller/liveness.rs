@@ -3,7 +3,6 @@
 //! Only the active controller has this state. It is not recorded, and restarts with each activation.
 
 use std::collections::BTreeMap;
-use std::time::Duration;
 
 use kr_wire::ids::{BrokerEpoch, NodeId, Offset};
 use kr_wire::time::Mono;
@@ -30,9 +29,10 @@ pub(super) struct Liveness {
 
 impl Liveness {
     /// Starts a new session for every registered broker.
-    pub fn restart(&mut self, image: &Image, ends: Mono) {
-        let session =
-            |b: &Broker| (b.id, Session { epoch: b.epoch, ends, metadata_offset: -1, shutdown_offset: None });
+    pub fn restart(&mut self, image: &Image, ends: impl Fn(&Broker) -> Mono) {
+        let session = |b: &Broker| {
+            (b.id, Session { epoch: b.epoch, ends: ends(b), metadata_offset: -1, shutdown_offset: None })
+        };
         self.sessions = image.brokers().map(session).collect();
     }
 
@@ -124,9 +124,4 @@ impl Liveness {
             .filter(|b| b.is_active())
             .all(|b| self.sessions.get(&b.id).is_some_and(|s| s.metadata_offset >= offset.0))
     }
-}
-
-/// Returns the end of a session that is renewed now.
-pub(super) fn session_end(now: Mono, timeout: Duration) -> Mono {
-    now + timeout
 }

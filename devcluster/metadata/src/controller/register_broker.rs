@@ -92,7 +92,7 @@ impl Controller {
             fenced: same.is_none_or(|b| b.fenced),
             in_controlled_shutdown: same.is_some_and(|b| b.in_controlled_shutdown),
             log_dirs,
-            cordoned_log_dirs: None,
+            cordoned_log_dirs: same.and_then(|b| b.cordoned.clone()),
         };
         if same.is_none() {
             self.liveness.remove(id);

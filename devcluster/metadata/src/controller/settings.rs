@@ -5,6 +5,11 @@ use std::time::Duration;
 
 use kr_wire::ids::NodeId;
 
+use crate::image::Broker;
+
+/// Kafka's default of `broker.session.timeout.ms`.
+const DEFAULT_SESSION_TIMEOUT: Duration = Duration::from_secs(9);
+
 /// Configuration of a [`Controller`](super::Controller).
 #[derive(Clone, Debug)]
 pub struct ControllerConfig {
@@ -28,12 +33,24 @@ pub struct ControllerConfig {
     pub mutants: Mutants,
 }
 
+impl ControllerConfig {
+    /// Returns the session timeout of a broker. The short sessions that go with `lost_grace` would end between two
+    /// heartbeats of Apache Kafka, so its brokers get at least their default.
+    pub(super) fn session_of(&self, broker: &Broker) -> Duration {
+        if self.lost_grace.is_some() && broker.is_apache_kafka() {
+            self.session_timeout.max(DEFAULT_SESSION_TIMEOUT)
+        } else {
+            self.session_timeout
+        }
+    }
+}
+
 impl Default for ControllerConfig {
     fn default() -> Self {
         Self {
             node_id: NodeId(0),
             cluster_id: String::new(),
-            session_timeout: Duration::from_secs(9),
+            session_timeout: DEFAULT_SESSION_TIMEOUT,
             lost_grace: None,
             max_idle: Some(Duration::from_millis(500)),
             quorum: Vec::new(),

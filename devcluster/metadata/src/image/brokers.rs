@@ -12,6 +12,7 @@ use kr_wire::metadata_records::{
 };
 
 use super::ReplayError;
+use crate::features::KRAFT_VERSION;
 
 /// Registration of a broker (Kafka: `BrokerRegistration`).
 #[derive(Clone, Debug, PartialEq)]
@@ -34,6 +35,8 @@ pub struct Broker {
     pub in_controlled_shutdown: bool,
     /// Ids of the online log directories, in ascending order. Empty before metadata.version 3.7-IV2.
     pub directories: Vec<DirectoryId>,
+    /// Log directories that get no new replicas (KIP-1066). `None` until the broker has reported them.
+    pub cordoned: Option<Vec<DirectoryId>>,
     /// True if a ZooKeeper broker registered during a migration. Always false since Kafka 4.0.
     pub is_migrating_zk_broker: bool,
 }
@@ -42,6 +45,17 @@ impl Broker {
     /// Returns true if the broker can lead partitions and be in an ISR: it is neither fenced nor shutting down.
     pub fn is_active(&self) -> bool {
         !self.fenced && !self.in_controlled_shutdown
+    }
+
+    /// Returns true if all log directories are cordoned, so that the broker gets no new replicas.
+    pub fn is_cordoned(&self) -> bool {
+        let cordoned = self.cordoned.as_deref().unwrap_or_default();
+        !self.directories.is_empty() && self.directories.iter().all(|directory| cordoned.contains(directory))
+    }
+
+    /// Returns true if the broker runs Apache Kafka 3.9 or newer, which supports dynamic quorums, unlike this program.
+    pub fn is_apache_kafka(&self) -> bool {
+        self.features.contains_key(KRAFT_VERSION)
     }
 
     /// Returns the listener with this name.
@@ -121,6 +135,7 @@ impl Registrations {
             fenced: record.fenced,
             in_controlled_shutdown: record.in_controlled_shutdown,
             directories: record.log_dirs.clone(),
+            cordoned: record.cordoned_log_dirs.clone(),
             is_migrating_zk_broker: record.is_migrating_zk_broker,
         };
         Arc::make_mut(&mut self.brokers).insert(broker.id, Arc::new(broker));
@@ -155,6 +170,9 @@ impl Registrations {
         broker.in_controlled_shutdown |= record.in_controlled_shutdown;
         if !record.log_dirs.is_empty() {
             broker.directories.clone_from(&record.log_dirs);
+        }
+        if record.cordoned_log_dirs.is_some() {
+            broker.cordoned.clone_from(&record.cordoned_log_dirs);
         }
         Ok(())
     }
@@ -200,8 +218,7 @@ impl Broker {
             fenced: self.fenced,
             in_controlled_shutdown: self.in_controlled_shutdown,
             log_dirs: self.directories.clone(),
-            // This field requires a higher metadata.version than the latest supported one.
-            cordoned_log_dirs: None,
+            cordoned_log_dirs: self.cordoned.clone(),
         }
     }
 }

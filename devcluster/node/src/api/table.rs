@@ -140,8 +140,7 @@ static TABLE: &[Api] = table! {
 
     // Nodes and their requests to the active controller.
     BrokerRegistration => none, controller(Controller::register_broker), [OnlyNodes];
-    // Version 2 contains cordoned log directories (KIP-1066), which the metadata does not support.
-    BrokerHeartbeat (max_version = 1) => none, controller(Controller::heartbeat), [OnlyNodes];
+    BrokerHeartbeat => none, controller(Controller::heartbeat), [OnlyNodes];
     ControllerRegistration => none, controller(Controller::register_controller), [OnlyNodes];
     UnregisterBroker => forward, controller(Controller::unregister_broker), [OnCluster(Alter)];
     UnregisterController => forward, controller(Controller::unregister_controller), [OnCluster(Alter)];

@@ -171,6 +171,7 @@ mod tests {
             fenced: false,
             in_controlled_shutdown: false,
             directories: Vec::new(),
+            cordoned: None,
             is_migrating_zk_broker: false,
         };
         let given = |found: &Broker, dialled: &str| {

@@ -1,5 +1,6 @@
 //! Test fixture and tests of the controller, with one file per subject.
 
+mod apache_brokers;
 mod brokers;
 mod configs;
 mod elections;
