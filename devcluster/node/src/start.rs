@@ -303,8 +303,17 @@ fn controller_config(config: &NodeConfig, settings: &Settings) -> ControllerConf
 /// Time that a broker has to send a new heartbeat after its connection closed (profile `fast`).
 const LOST_GRACE: std::time::Duration = std::time::Duration::from_millis(20);
 
+/// Reads the first records for an empty metadata log. Kafka 4.4 stores them as the snapshot at offset 0, and earlier
+/// releases in `bootstrap.checkpoint`. Both files are optional (Kafka: `BootstrapMetadata.fromDirectory`).
 fn read_bootstrap(config: &NodeConfig, disk: &dyn Disk) -> Result<Vec<MetadataRecord>, StartError> {
-    let path = config.log_dir.join(layout::BOOTSTRAP_CHECKPOINT);
+    let first_snapshot = layout::snapshot_file(Offset::ZERO, kr_wire::ids::LeaderEpoch(0));
+    let paths = [
+        config.log_dir.join(layout::BOOTSTRAP_CHECKPOINT),
+        config.log_dir.join(layout::METADATA_DIR).join(first_snapshot),
+    ];
+    let Some(path) = paths.into_iter().find(|path| disk.exists(path)) else {
+        return Ok(bootstrap::records(kr_metadata::features::LATEST_METADATA_VERSION));
+    };
     let unreadable = |reason: String| StartError::Bootstrap { path: path.clone(), reason };
     let bytes = disk.read(&path).map_err(|error| unreadable(error.to_string()))?;
     snapshot::read(&bytes).map_err(|error| unreadable(error.to_string()))
