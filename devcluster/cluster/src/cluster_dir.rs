@@ -67,6 +67,11 @@ impl ClusterDir {
         Self { root: root.to_owned(), dir: root.join("clusters").join(name) }
     }
 
+    /// Returns a directory outside the user's data directory, for the files of an exported cluster.
+    pub(crate) fn exported(dir: &Path) -> Self {
+        Self { root: dir.to_owned(), dir: dir.to_owned() }
+    }
+
     /// Returns all directories that contain a cluster, ordered by name.
     pub fn all(root: &Path) -> Vec<Self> {
         Self::all_directories(root).into_iter().filter(Self::holds_state).collect()
@@ -174,7 +179,12 @@ impl ClusterDir {
 
     /// Deletes everything except the lock, which the caller holds, and the file that a background process writes to.
     pub fn wipe(&self) -> io::Result<()> {
-        remove_all_but(&self.dir, &[LOCK, LOGS])?;
+        self.wipe_except(&[])
+    }
+
+    /// Like [`ClusterDir::wipe`], but also keeps the entries with these names.
+    pub(crate) fn wipe_except(&self, kept: &[&str]) -> io::Result<()> {
+        remove_all_but(&self.dir, &[&[LOCK, LOGS], kept].concat())?;
         remove_all_but(&self.logs(), &[PROCESS_LOG])?;
         let _ = fs::remove_file(self.control_socket());
         Ok(())

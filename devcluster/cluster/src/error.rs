@@ -66,6 +66,18 @@ pub enum UpError {
         /// Name of the cluster.
         name: String,
     },
+    /// An import would replace a cluster, and the user has not asked for that.
+    #[error("cluster \"{name}\" exists")]
+    Exists {
+        /// Name of the cluster.
+        name: String,
+    },
+    /// The data of a cluster cannot be copied or replaced while it runs.
+    #[error("cluster \"{name}\" is running")]
+    InUse {
+        /// Name of the cluster.
+        name: String,
+    },
     /// A node ended while the cluster was starting.
     #[error("node {node} {reason}")]
     NodeEnded {
@@ -158,6 +170,8 @@ impl UpError {
             Self::Snapshot { .. } => "--metadata needs a snapshot, such as `kr migrate dry-run --out` writes",
             Self::Foreign { .. } => "choose another --name or KR_DATA_DIR, or remove the directory yourself",
             Self::Busy { name } => return Some(format!("check it with `kr dev status --name {name}`")),
+            Self::Exists { .. } => "choose another --name, or delete its data with --replace",
+            Self::InUse { name } => return Some(format!("run `kr dev down --name {name}` first")),
             Self::NoQuorum { name, .. } => {
                 return Some(format!("undo the faults with `kr dev heal --name {name}`"));
             }

@@ -1,6 +1,5 @@
 //! Node of a running cluster: its ports, its thread and its state.
 
-use std::collections::BTreeMap;
 use std::fmt;
 use std::io;
 use std::path::Path;
@@ -16,6 +15,7 @@ use crate::cluster_dir::ClusterDir;
 use crate::logs;
 use crate::open_files::Shares;
 use crate::ports::Port;
+use crate::properties::{import_defaults, replication_defaults};
 use crate::secure::NodeSettings;
 use crate::state_file::{NodeState, State};
 
@@ -46,7 +46,8 @@ impl Site {
             host: HOST.to_owned(),
             port: other.controller_port,
         });
-        let mut properties = self.defaults();
+        let mut properties = replication_defaults(&self.state);
+        properties.extend(import_defaults(&self.state));
         properties.extend(self.settings.properties.clone());
         let names = node.log_dir_names(self.state.log_dirs);
         let mut log_dirs = names.iter().map(|name| self.cluster_dir.dir().join(name));
@@ -68,23 +69,6 @@ impl Site {
             check_stores: Some(kr_server::check_tls),
             ..NodeConfig::new(NodeId(node.id), self.state.cluster_id.clone(), node.roles, first)
         }
-    }
-
-    /// Returns defaults for replication as in production, as far as there are enough brokers.
-    fn defaults(&self) -> BTreeMap<String, String> {
-        let brokers = self.state.nodes.iter().filter(|node| node.roles.is_broker()).count();
-        let replicas = brokers.min(3);
-        let in_sync = if replicas == 3 { 2 } else { 1 };
-        let defaults = [
-            ("default.replication.factor", replicas),
-            ("min.insync.replicas", in_sync),
-            ("offsets.topic.replication.factor", replicas),
-            ("transaction.state.log.replication.factor", replicas),
-            ("transaction.state.log.min.isr", in_sync),
-            ("share.coordinator.state.topic.replication.factor", replicas),
-            ("share.coordinator.state.topic.min.isr", in_sync),
-        ];
-        defaults.into_iter().map(|(name, value)| (name.to_owned(), value.to_string())).collect()
     }
 }
 

@@ -5,12 +5,14 @@
 //! keeps its identity, ports and data under its name. It listens only on this machine unless [`Spec::listen`] is set.
 //! The behaviour of the nodes is defined in `kr_node`.
 
+mod adoption;
 mod cluster;
 mod cluster_dir;
 mod control;
 mod detach;
 mod dispatcher;
 mod error;
+mod handover;
 #[cfg(all(target_os = "linux", target_env = "gnu"))]
 mod heap;
 mod holder;
@@ -37,12 +39,14 @@ mod up;
 
 pub use kr_node::Profile;
 
+pub use crate::adoption::{AdoptedNode, AdoptedNodes, Adoption};
 pub use crate::cluster::{Cluster, End};
 pub use crate::cluster_dir::{ClusterDir, PROCESS_LOG};
 pub use crate::control::{Remote, RemoteError, Reply, Request};
 pub use crate::detach::{leave_session, release_stdout};
 pub use crate::dispatcher::Notice;
 pub use crate::error::UpError;
+pub use crate::handover::hand_over;
 pub use crate::leftovers::{RUN_PREFIX, RUN_VARIABLE, remove_leftovers};
 pub use crate::listen::{AdvertisedAddress, BadAddress, is_localhost};
 pub use crate::logs::{LogLine, Reader as LogReader, SUPERVISOR, node_log};

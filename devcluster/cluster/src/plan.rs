@@ -380,6 +380,10 @@ fn plan_existing(spec: &Spec, observed: &State) -> Result<Plan, PlanError> {
     let last_port = brokers.iter().map(|node| node.broker_port).max().unwrap_or(BROKER_PORT);
     for index in brokers.len() as u32..wanted {
         let mut added = broker(spec, index, Roles::Broker, None);
+        // The ids of a cluster that began as a copy need not start at 1.
+        while nodes.iter().any(|planned| planned.node.id == added.node.id) {
+            added.node.id += 1;
+        }
         added.broker_port = Some(last_port.checked_add(1).map_or(PortRule::Any, PortRule::From));
         nodes.push(added);
     }
@@ -586,6 +590,15 @@ mod tests {
         let plan = plan(&more, None, Some(&state), &BTreeSet::new(), String::new()).expect("a plan");
         assert_eq!(shape(&plan)[3..], [(4, "broker"), (5, "broker")]);
         assert_eq!(plan.nodes[3].broker_port, Some(PortRule::From(9095)));
+    }
+
+    #[test]
+    fn added_broker_gets_an_id_that_no_node_has() {
+        let mut state = state_after(fresh(&spec()).expect("a plan"));
+        state.nodes.iter_mut().for_each(|node| node.id += 2);
+        let more = Spec { nodes: Some(4), ..spec() };
+        let plan = plan(&more, None, Some(&state), &BTreeSet::new(), String::new()).expect("a plan");
+        assert_eq!(shape(&plan)[3], (6, "broker"));
     }
 
     #[test]

@@ -1,4 +1,4 @@
-//! Checks the Kafka properties that a user sets for a cluster.
+//! Checks the Kafka properties that a user sets for a cluster, and has the defaults that depend on the cluster.
 //!
 //! The check is pure and runs before anything is changed, so that a mistyped property cannot cause `--fresh` to delete
 //! data. The node defines the effect of each property.
@@ -8,6 +8,7 @@ use std::collections::BTreeMap;
 use kr_node::Listeners;
 
 use crate::plan::PlanError;
+use crate::state_file::State;
 
 /// Properties that the cluster sets for each node itself, each with the option that influences it.
 const OWN: [(&str, &str); 9] = [
@@ -46,6 +47,37 @@ pub(crate) fn listeners(properties: &BTreeMap<String, String>) -> Result<Listene
 pub fn without_effect(properties: &BTreeMap<String, String>) -> impl Iterator<Item = &str> {
     let inert = |(name, value): &(&String, &String)| kr_node::check_property(name, value) == Ok(false);
     properties.iter().filter(inert).map(|(name, _)| name.as_str())
+}
+
+/// Returns defaults for replication as in production, as far as there are enough brokers.
+pub(crate) fn replication_defaults(state: &State) -> BTreeMap<String, String> {
+    let brokers = state.nodes.iter().filter(|node| node.roles.is_broker()).count();
+    let replicas = brokers.min(3);
+    let in_sync = if replicas == 3 { 2 } else { 1 };
+    let defaults = [
+        ("default.replication.factor", replicas),
+        ("min.insync.replicas", in_sync),
+        ("offsets.topic.replication.factor", replicas),
+        ("transaction.state.log.replication.factor", replicas),
+        ("transaction.state.log.min.isr", in_sync),
+        ("share.coordinator.state.topic.replication.factor", replicas),
+        ("share.coordinator.state.topic.min.isr", in_sync),
+    ];
+    defaults.into_iter().map(|(name, value)| (name.to_owned(), value.to_string())).collect()
+}
+
+/// Returns the defaults that pause retention in an imported cluster. Its data can be weeks old, and the original may
+/// have kept it longer than Kafka's defaults do.
+pub(crate) fn import_defaults(state: &State) -> BTreeMap<String, String> {
+    const TEN_YEARS_MS: &str = "315360000000";
+    const LONGEST_INT: &str = "2147483647";
+    let defaults = [
+        ("log.retention.check.interval.ms", TEN_YEARS_MS),
+        ("offsets.retention.check.interval.ms", TEN_YEARS_MS),
+        ("transaction.remove.expired.transaction.cleanup.interval.ms", LONGEST_INT),
+    ];
+    let defaults = defaults.into_iter().filter(|_| state.is_imported);
+    defaults.map(|(name, value)| (name.to_owned(), value.to_owned())).collect()
 }
 
 #[cfg(test)]

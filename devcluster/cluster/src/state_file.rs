@@ -31,6 +31,9 @@ pub struct State {
     /// True if the id is that of another cluster, of which this one is a copy.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_copy: bool,
+    /// True if the data comes from a cluster whose settings are unknown. Retention is then paused.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_imported: bool,
     /// True if the data is deleted when the cluster ends.
     pub ephemeral: bool,
     /// Profile, which selects the timeouts.
@@ -137,6 +140,7 @@ impl State {
             name,
             cluster_id,
             is_copy: false,
+            is_imported: false,
             ephemeral,
             profile,
             properties: BTreeMap::new(),
@@ -177,6 +181,11 @@ impl State {
         // Not synced, because a sync would take half of the start-up time. If a power failure damages the file, `up`
         // explains the error.
         write_private_unsynced(&dir.join(FILE_NAME), &text)
+    }
+
+    /// Returns the state without the deliberate defects and the learning of ACLs, which apply to one run only.
+    pub(crate) fn lasting(&self) -> Self {
+        Self { wrong_certificate: None, learns_acls: false, ..self.clone() }
     }
 
     fn brokers(&self) -> impl Iterator<Item = &NodeState> {

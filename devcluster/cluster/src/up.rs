@@ -134,7 +134,7 @@ async fn plan_and_start(
 }
 
 /// Creates the directory and takes its lock. Returns `None` if another process holds the lock and responds.
-async fn lock(cluster_dir: &ClusterDir, name: &str) -> Result<Option<ClusterLock>, UpError> {
+pub(crate) async fn lock(cluster_dir: &ClusterDir, name: &str) -> Result<Option<ClusterLock>, UpError> {
     let began = Instant::now();
     let remote = Remote::new(cluster_dir.control_socket());
     loop {
@@ -189,7 +189,7 @@ fn existing_state(cluster_dir: &ClusterDir, spec: &Spec) -> Result<Option<State>
 }
 
 /// Returns the ports that are reserved for other clusters, with the names of these clusters.
-fn ports_of_other_clusters(root: &Path, name: &str) -> BTreeMap<u16, String> {
+pub(crate) fn ports_of_other_clusters(root: &Path, name: &str) -> BTreeMap<u16, String> {
     let states = ClusterDir::all(root).into_iter().filter_map(|cluster_dir| {
         let state = cluster_dir.state().ok()??;
         // An ephemeral cluster that is not running keeps no ports.
@@ -291,7 +291,10 @@ fn check_identity(
 
 /// Reserves the ports of all nodes. Waits for a port that another `kr` uses, because that process may be about to end
 /// after its directory was deleted. While it ends, the port has no visible owner.
-async fn reserve_ports_with_retry(plan: &Plan, others: &BTreeMap<u16, String>) -> Result<Vec<Host>, UpError> {
+pub(crate) async fn reserve_ports_with_retry(
+    plan: &Plan,
+    others: &BTreeMap<u16, String>,
+) -> Result<Vec<Host>, UpError> {
     let began = Instant::now();
     loop {
         match reserve_ports(plan, others) {

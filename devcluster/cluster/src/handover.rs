@@ -1,0 +1,56 @@
+//! Settings and security files of a cluster for brokers that run elsewhere.
+
+use std::collections::BTreeMap;
+use std::fs::{self, DirBuilder};
+use std::io;
+use std::os::unix::fs::DirBuilderExt;
+use std::path::Path;
+
+use crate::cluster_dir::ClusterDir;
+use crate::error::UpError;
+use crate::properties::replication_defaults;
+use crate::secure::{self, SecurityDir};
+use crate::state_file::State;
+
+/// Keys that sign certificates and tokens. Brokers and clients do not need them.
+const SIGNING_KEYS: [&str; 2] = ["ca.key", "token.key"];
+
+/// Returns the properties that all nodes of a cluster have, without the timers of its profile. For a secured cluster,
+/// also writes certificates and client files to the directory `security` in `target`, to which the properties refer.
+///
+/// # Errors
+/// Fails if a file cannot be read or written.
+pub fn hand_over(
+    cluster_dir: &ClusterDir,
+    state: &State,
+    target: &Path,
+) -> Result<BTreeMap<String, String>, UpError> {
+    let target = ClusterDir::exported(target);
+    let security = SecurityDir::of(&target);
+    if state.secure.is_some() {
+        let source = SecurityDir::of(cluster_dir);
+        copy(source.path(), security.path()).map_err(|error| UpError::disk("copy", source.path(), error))?;
+    }
+    let lasting = state.lasting();
+    let mut properties = replication_defaults(state);
+    properties.extend(secure::prepare(&target, &lasting)?.properties);
+    for path in SIGNING_KEYS.map(|name| security.path().join(name)).iter().filter(|path| path.exists()) {
+        fs::remove_file(path).map_err(|error| UpError::disk("delete", path, error))?;
+    }
+    Ok(properties)
+}
+
+/// Copies a directory. Files keep their permissions.
+fn copy(from: &Path, to: &Path) -> io::Result<()> {
+    DirBuilder::new().mode(0o700).create(to)?;
+    for entry in fs::read_dir(from)? {
+        let entry = entry?;
+        let target = to.join(entry.file_name());
+        if entry.file_type()?.is_dir() {
+            copy(&entry.path(), &target)?;
+        } else {
+            fs::copy(entry.path(), target)?;
+        }
+    }
+    Ok(())
+}
