@@ -1,0 +1,188 @@
+//! Copies log directories without their metadata log. All new files are private, because logs contain credentials.
+//!
+//! Links are followed, so that no file of a copy leads to the original.
+
+use std::fs::{self, DirBuilder, File, OpenOptions};
+use std::io::{self, Read, Write};
+use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt};
+use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+
+use kr_log::layout::{self, DirState, FileKind};
+use kr_log::meta_properties::MetaProperties;
+use kr_log::{RealDisk, checkpoint};
+use kr_wire::ids::{DirectoryId, Uuid};
+
+use crate::error::InterchangeError;
+
+/// Number of bytes between two checks for an interruption.
+const CHUNK_BYTES: u64 = 16 << 20;
+
+/// Files of a log directory that belong to all its partitions.
+const SHARED_FILES: [&str; 6] = [
+    layout::META_PROPERTIES,
+    layout::CLEAN_SHUTDOWN,
+    layout::RECOVERY_POINT_CHECKPOINT,
+    layout::LOG_START_CHECKPOINT,
+    layout::HIGH_WATERMARK_CHECKPOINT,
+    layout::CLEANER_CHECKPOINT,
+];
+
+/// Progress of a copy, which another thread can watch and interrupt.
+#[derive(Debug, Default)]
+pub struct Transfer {
+    done: AtomicU64,
+    total: AtomicU64,
+    is_interrupted: AtomicBool,
+}
+
+impl Transfer {
+    /// Returns the number of bytes that were copied, and their total.
+    pub fn bytes(&self) -> (u64, u64) {
+        (self.done.load(Ordering::Relaxed), self.total.load(Ordering::Relaxed))
+    }
+
+    /// Makes the copy fail with [`InterchangeError::Interrupted`].
+    pub fn interrupt(&self) {
+        self.is_interrupted.store(true, Ordering::Relaxed);
+    }
+
+    fn advance(&self, bytes: u64) -> Result<(), InterchangeError> {
+        self.done.fetch_add(bytes, Ordering::Relaxed);
+        if self.is_interrupted.load(Ordering::Relaxed) { Err(InterchangeError::Interrupted) } else { Ok(()) }
+    }
+}
+
+/// Files of a log directory that a copy needs.
+#[derive(Debug)]
+pub(crate) struct LogDir {
+    pub(crate) path: PathBuf,
+    /// Names of the directories of partitions.
+    pub(crate) partitions: Vec<String>,
+    /// Paths within the directory, with their sizes in bytes.
+    pub(crate) files: Vec<(PathBuf, u64)>,
+}
+
+impl LogDir {
+    /// Lists a log directory. Leaves out the metadata log, deleted partitions, and files that are not Kafka's.
+    pub(crate) fn list(path: &Path) -> Result<Self, InterchangeError> {
+        let mut dir = Self { path: path.to_owned(), partitions: Vec::new(), files: Vec::new() };
+        for (name, metadata) in entries(path)? {
+            let partition = layout::parse_partition_dir(&name).filter(|_| name != layout::METADATA_DIR);
+            if metadata.is_dir() && partition.is_some_and(|partition| partition.state != DirState::Deleted) {
+                let files =
+                    entries(&path.join(&name))?.into_iter().filter(|(_, metadata)| metadata.is_file());
+                dir.files.extend(files.map(|(file, metadata)| (Path::new(&name).join(file), metadata.len())));
+                dir.partitions.push(name);
+            } else if metadata.is_file() && SHARED_FILES.contains(&name.as_str()) {
+                dir.files.push((name.into(), metadata.len()));
+            }
+        }
+        Ok(dir)
+    }
+
+    fn copy(&self, target: &Path, transfer: &Transfer) -> Result<(), InterchangeError> {
+        create_dir(target)?;
+        self.partitions.iter().try_for_each(|name| create_dir(&target.join(name)))?;
+        for (name, _) in &self.files {
+            copy_file(&self.path.join(name), &target.join(name), transfer)?;
+        }
+        let disk = RealDisk::default();
+        // Releases before 3.7 wrote no id. Later ones add it at their first start.
+        if let Some(meta) = MetaProperties::read(&disk, target)?.filter(|meta| meta.directory_id.is_none()) {
+            MetaProperties { directory_id: Some(random_directory_id()), ..meta }.write(&disk, target)?;
+        }
+        trust_compacted_segments(&disk, target)
+    }
+}
+
+/// Copies each log directory to its target.
+pub(crate) fn copy_log_dirs(
+    pairs: &[(&LogDir, PathBuf)],
+    transfer: &Transfer,
+) -> Result<(), InterchangeError> {
+    let sizes = pairs.iter().flat_map(|(dir, _)| &dir.files).map(|(_, size)| size);
+    transfer.total.store(sizes.sum(), Ordering::Relaxed);
+    pairs.iter().try_for_each(|(dir, target)| dir.copy(target, transfer))
+}
+
+/// Moves the recovery points of a crashed broker past the segments that its cleaner has written and flushed. Apache
+/// Kafka's cleaner can leave a gap at the end of a segment, which recovery would take for lost records.
+fn trust_compacted_segments(disk: &RealDisk, dir: &Path) -> Result<(), InterchangeError> {
+    let read = |name| checkpoint::read_offsets(disk, &dir.join(name)).unwrap_or_default();
+    let cleaned = read(layout::CLEANER_CHECKPOINT);
+    if cleaned.is_empty() || dir.join(layout::CLEAN_SHUTDOWN).exists() {
+        return Ok(());
+    }
+    let mut points = read(layout::RECOVERY_POINT_CHECKPOINT);
+    for (partition, first_dirty) in cleaned {
+        // Recovery begins with the last segment that starts below the recovery point.
+        let point = points.entry(partition).or_default();
+        *point = (*point).max(first_dirty + 1);
+    }
+    Ok(checkpoint::write_offsets(disk, &dir.join(layout::RECOVERY_POINT_CHECKPOINT), &points)?)
+}
+
+fn copy_file(from: &Path, to: &Path, transfer: &Transfer) -> Result<(), InterchangeError> {
+    let failed = InterchangeError::at("copy", from);
+    let mut source = File::open(from).map_err(&failed)?;
+    let metadata = source.metadata().map_err(&failed)?;
+    let mut target = create_file(to)?;
+    let kind =
+        from.file_name().and_then(|name| layout::parse_offset_file(name.to_str()?)).map(|file| file.kind);
+    if matches!(kind, Some(FileKind::OffsetIndex | FileKind::TimeIndex)) {
+        copy_sparse(&mut source, &mut target).map_err(&failed)?;
+        transfer.advance(metadata.len())?;
+    } else {
+        let mut copied = CHUNK_BYTES;
+        while copied == CHUNK_BYTES {
+            copied = io::copy(&mut (&source).take(CHUNK_BYTES), &mut target).map_err(&failed)?;
+            transfer.advance(copied)?;
+        }
+    }
+    // Retention uses this time for segments without timestamps.
+    metadata.modified().and_then(|time| target.set_modified(time)).map_err(failed)
+}
+
+/// Copies a file without writing the zeros at its end. Apache Kafka preallocates 20 MiB of indexes per partition.
+fn copy_sparse(source: &mut File, target: &mut File) -> io::Result<()> {
+    const ZEROS: [u8; 4096] = [0; 4096];
+    let mut bytes = Vec::new();
+    source.read_to_end(&mut bytes)?;
+    let blocks = bytes.chunks(ZEROS.len()).rposition(|block| block != &ZEROS[..block.len()]);
+    let used = blocks.map_or(0, |last| bytes.len().min((last + 1) * ZEROS.len()));
+    target.write_all(&bytes[..used])?;
+    target.set_len(bytes.len() as u64)
+}
+
+/// Returns the entries of a directory, ordered by name. Broken links are errors, because data may be missing.
+pub(crate) fn entries(dir: &Path) -> Result<Vec<(String, fs::Metadata)>, InterchangeError> {
+    let mut found = Vec::new();
+    for entry in fs::read_dir(dir).map_err(InterchangeError::at("read", dir))? {
+        let path = entry.map_err(InterchangeError::at("read", dir))?.path();
+        let metadata = fs::metadata(&path).map_err(InterchangeError::at("read", &path))?;
+        found.extend(path.file_name().and_then(|name| name.to_str()).map(|name| (name.to_owned(), metadata)));
+    }
+    found.sort_by(|a, b| a.0.cmp(&b.0));
+    Ok(found)
+}
+
+pub(crate) fn random_directory_id() -> DirectoryId {
+    DirectoryId(Uuid::new_v4())
+}
+
+/// Creates a private directory with its parents.
+pub(crate) fn create_dir(path: &Path) -> Result<(), InterchangeError> {
+    DirBuilder::new().recursive(true).mode(0o700).create(path).map_err(InterchangeError::at("create", path))
+}
+
+/// Creates a private file, which must not exist.
+pub(crate) fn create_file(path: &Path) -> Result<File, InterchangeError> {
+    let file = OpenOptions::new().write(true).create_new(true).mode(0o600).open(path);
+    file.map_err(InterchangeError::at("create", path))
+}
+
+/// Writes a private file, which must not exist.
+pub(crate) fn write_file(path: &Path, content: impl AsRef<[u8]>) -> Result<(), InterchangeError> {
+    create_file(path)?.write_all(content.as_ref()).map_err(InterchangeError::at("write", path))
+}

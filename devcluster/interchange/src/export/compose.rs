@@ -1,0 +1,131 @@
+//! Export as a Compose file with one container of Apache Kafka's image for each node.
+//!
+//! Properties and certificates are inline configs, because the user of a container cannot read private files of the
+//! host. The containers run Kafka's own scripts: those of the image support neither PEM stores nor first users.
+
+use std::collections::BTreeMap;
+use std::path::Path;
+
+use kr_devcluster::NodeState;
+use kr_metadata::features;
+use serde_json::{Map, Value, json};
+
+use super::cluster_file;
+use super::nodes::{KEY_SET_URL, Network, NodeSettings, java_option, to_text};
+use super::source::{Exported, Settings, Source, word};
+use crate::error::InterchangeError;
+
+const IMAGE: &str = "apache/kafka:4.4.0";
+/// Directories of the image for scripts, data and secrets.
+const SCRIPTS: &str = "/opt/kafka/bin";
+const DATA: &str = "/var/lib/kafka/data";
+const SECRETS: &str = "/etc/kafka/secrets";
+/// Name of the config with the options of `kafka-storage.sh format`, which contain passwords.
+const FORMAT_OPTIONS: &str = "format-options";
+
+/// Writes the export.
+pub(super) fn write(source: &Source<'_>) -> Result<Exported, InterchangeError> {
+    let mut exported = source.begin();
+    let passwords = source.scram_passwords()?;
+    let warning = source.unknown_passwords(&passwords);
+    exported
+        .warnings
+        .extend(warning.map(|warning| format!("{warning}; `kr apply` needs the password itself")));
+    let settings = NodeSettings::new(source, Network::Containers, false);
+    let (mut services, mut volumes, mut configs) = (Map::new(), Map::new(), Map::new());
+    configs.insert(FORMAT_OPTIONS.to_owned(), inline(&format_options(source, &passwords)));
+    for node in &source.state.nodes {
+        let count = node.log_dir_names(source.state.log_dirs).len();
+        let log_dirs: Vec<String> = (1..=count).map(|number| format!("{DATA}/{number}")).collect();
+        services.insert(node.dir_name(), service(source, node, settings.of(node, &log_dirs), &mut configs)?);
+        volumes.insert(node.dir_name(), json!({}));
+    }
+    let name = source.state.name.to_ascii_lowercase().replace('.', "-");
+    let name = format!("kafka-{name}");
+    let document = json!({ "name": name, "services": services, "volumes": volumes, "configs": configs });
+    let path = source.target.join("compose.yaml");
+    exported.commands.push(format!("docker compose -f {} up -d", word(&path)));
+    // This writer keeps the lines of a config readable.
+    exported.write(path, serde_norway::to_string(&document).expect("YAML can hold every JSON document"))?;
+    let file = cluster_file::write(source, &mut exported)?;
+    exported.commands.push(source.apply_command(&file));
+    Ok(exported)
+}
+
+/// Returns the service of a node, and adds the configs that it uses.
+fn service(
+    source: &Source<'_>,
+    node: &NodeState,
+    mut settings: Settings,
+    configs: &mut Map<String, Value>,
+) -> Result<Value, InterchangeError> {
+    let properties = format!("{}.properties", node.dir_name());
+    let mut names = vec![properties.clone(), FORMAT_OPTIONS.to_owned()];
+    let mut mounts = vec![json!(format!("{}:{DATA}", node.dir_name()))];
+    let names_file = |key: &str| key.ends_with("store.location") || key.ends_with(KEY_SET_URL);
+    for (_, value) in settings.iter_mut().filter(|(key, _)| names_file(key)) {
+        let path = value.strip_prefix("file://").or(value.strip_prefix("file:")).unwrap_or(value).to_owned();
+        let Ok(name) = Path::new(&path).strip_prefix(source.security()) else {
+            let path = literal(&path);
+            let mount = json!({ "type": "bind", "source": path, "target": path, "read_only": true });
+            mounts.extend((!mounts.contains(&mount)).then_some(mount));
+            continue;
+        };
+        let name = name.to_string_lossy().replace('/', "-");
+        let content =
+            kr_text::file::read(Path::new(&path)).map_err(InterchangeError::at("read", Path::new(&path)))?;
+        configs.insert(name.clone(), inline(&content));
+        *value = value.replace(&path, &format!("{SECRETS}/{name}"));
+        names.extend((!names.contains(&name)).then_some(name));
+    }
+    configs.insert(properties.clone(), inline(&to_text(&settings)));
+    let script = format!(
+        "{SCRIPTS}/kafka-storage.sh format --ignore-formatted --config {SECRETS}/{properties} @{SECRETS}/{FORMAT_OPTIONS} \
+         && exec {SCRIPTS}/kafka-server-start.sh {SECRETS}/{properties}"
+    );
+    let ports = node.listener_ports.values().chain([&node.broker_port]).filter(|port| **port != 0);
+    let ports: Vec<String> = ports.map(|port| format!("127.0.0.1:{port}:{port}")).collect();
+    let files = names.iter().map(|name| json!({ "source": name, "target": format!("{SECRETS}/{name}") }));
+    let mut service = json!({ "image": IMAGE, "command": ["sh", "-c", script] });
+    if let Some(option) = java_option(&settings) {
+        service["environment"] = json!({ "KAFKA_OPTS": literal(&option) });
+    }
+    if !ports.is_empty() {
+        service["ports"] = json!(ports);
+    }
+    service["volumes"] = json!(mounts);
+    service["configs"] = files.collect();
+    Ok(service)
+}
+
+/// Returns the cluster id, feature levels and first users as options of `kafka-storage.sh format`, one in each line.
+fn format_options(source: &Source<'_>, passwords: &BTreeMap<String, String>) -> String {
+    let image = source.image();
+    let version = image.metadata_version().unwrap_or_default();
+    let mut options = vec![format!("--cluster-id={}", source.state.cluster_id)];
+    options.extend(features::version_name(version).map(|name| format!("--release-version={name}")));
+    for feature in features::FEATURES {
+        let level = image.feature_level(feature.name);
+        if level != feature.default_level(version) {
+            options.push(format!("--feature={}={level}", feature.name));
+        }
+    }
+    for (mechanism, user) in image.scram().keys() {
+        let mechanism = cluster_file::mechanism(*mechanism).name();
+        options.extend(
+            passwords
+                .get(user)
+                .map(|password| format!("--add-scram={mechanism}=[name={user},password={password}]")),
+        );
+    }
+    options.into_iter().map(|option| option + "\n").collect()
+}
+
+fn inline(content: &str) -> Value {
+    json!({ "content": literal(content) })
+}
+
+/// Escapes a text so that Compose replaces no variables in it.
+fn literal(text: &str) -> String {
+    text.replace('$', "$$")
+}

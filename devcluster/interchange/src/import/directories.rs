@@ -1,0 +1,134 @@
+//! Finds the log directories that a user means, and groups them by node.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fs::File;
+use std::path::{Path, PathBuf};
+
+use kr_log::meta_properties::MetaProperties;
+use kr_log::{RealDisk, layout};
+use kr_wire::ids::{DirectoryId, NodeId};
+use rustix::process::{Flock, FlockType, fcntl_getlk};
+
+use crate::copy::LogDir;
+use crate::error::InterchangeError;
+
+/// Number of levels below a given directory in which log directories are searched, as in `cluster/node-1/data`.
+const SEARCH_DEPTH: usize = 2;
+
+/// Log directory of an original node.
+#[derive(Debug)]
+pub(super) struct SourceDir {
+    pub(super) content: LogDir,
+    pub(super) id: Option<DirectoryId>,
+}
+
+/// Log directories of one cluster.
+#[derive(Debug, Default)]
+pub(super) struct Directories {
+    pub(super) cluster_id: String,
+    pub(super) by_node: BTreeMap<NodeId, Vec<SourceDir>>,
+}
+
+impl Directories {
+    /// Reads the log directories at or below these paths.
+    pub(super) fn find(paths: &[PathBuf]) -> Result<Self, InterchangeError> {
+        let mut found = BTreeSet::new();
+        for path in paths {
+            let below = search(path, SEARCH_DEPTH)?;
+            if below.is_empty() {
+                return Err(InterchangeError::refused(
+                    format!(
+                        "{} is not a log directory: it has no {}",
+                        path.display(),
+                        layout::META_PROPERTIES
+                    ),
+                    "name the directories in log.dirs and metadata.log.dir of each node",
+                ));
+            }
+            found.extend(below);
+        }
+        let mut directories = Self::default();
+        found.iter().try_for_each(|path| directories.add(path))?;
+        Ok(directories)
+    }
+
+    /// Returns all directories.
+    pub(super) fn all(&self) -> impl Iterator<Item = &LogDir> {
+        self.by_node.values().flatten().map(|dir| &dir.content)
+    }
+
+    fn add(&mut self, path: &Path) -> Result<(), InterchangeError> {
+        let shown = path.display();
+        if is_locked(path) {
+            return Err(InterchangeError::refused(
+                format!("{shown} is in use by a running node"),
+                "stop the node, or import a snapshot of its file system",
+            ));
+        }
+        let meta = MetaProperties::read(&RealDisk::default(), path)?;
+        let Some(MetaProperties {
+            version: 1,
+            cluster_id: Some(cluster_id),
+            node_id: Some(node),
+            directory_id: id,
+        }) = meta
+        else {
+            return Err(InterchangeError::refused(
+                format!("{shown} belongs to a broker that keeps its metadata in ZooKeeper"),
+                "`kr migrate rehearse` starts a cluster with the topics of a ZooKeeper cluster, without their records",
+            ));
+        };
+        if let Some(first) = self.all().next().filter(|_| cluster_id != self.cluster_id) {
+            return Err(InterchangeError::refused(
+                format!(
+                    "{shown} belongs to cluster {cluster_id}, but {} to {}",
+                    first.path.display(),
+                    self.cluster_id
+                ),
+                "import the directories of one cluster at a time",
+            ));
+        }
+        self.cluster_id = cluster_id;
+        let has_metadata = |dir: &Path| dir.join(layout::METADATA_DIR).exists();
+        let is_same = |other: &&SourceDir| {
+            (id.is_some() && other.id == id) || (has_metadata(path) && has_metadata(&other.content.path))
+        };
+        let own = self.by_node.entry(node).or_default();
+        if let Some(other) = own.iter().find(is_same) {
+            return Err(InterchangeError::refused(
+                format!(
+                    "{shown} and {} are versions of one directory of node {node}",
+                    other.content.path.display()
+                ),
+                "leave out one of them",
+            ));
+        }
+        own.push(SourceDir { content: LogDir::list(path)?, id });
+        Ok(())
+    }
+}
+
+/// Returns the real paths of the log directories at or below a path.
+fn search(path: &Path, depth: usize) -> Result<Vec<PathBuf>, InterchangeError> {
+    let failed = InterchangeError::at("read", path);
+    if path.join(layout::META_PROPERTIES).try_exists().map_err(&failed)? {
+        return Ok(vec![path.canonicalize().map_err(failed)?]);
+    }
+    let mut found = Vec::new();
+    if depth > 0 {
+        for entry in path.read_dir().map_err(&failed)? {
+            let below = entry.map_err(&failed)?.path();
+            // Only its owner can read this directory of a file system.
+            if below.is_dir() && !below.ends_with("lost+found") {
+                found.extend(search(&below, depth - 1)?);
+            }
+        }
+    }
+    Ok(found)
+}
+
+/// Returns true if another process holds Kafka's lock of a log directory. The test takes no lock itself.
+fn is_locked(dir: &Path) -> bool {
+    let Ok(file) = File::open(dir.join(layout::LOCK)) else { return false };
+    matches!(fcntl_getlk(&file, &Flock::from(FlockType::WriteLock)), Ok(Some(_)))
+}
