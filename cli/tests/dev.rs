@@ -4,6 +4,8 @@
 mod acls;
 #[path = "dev/documents.rs"]
 mod documents;
+#[path = "dev/interchange.rs"]
+mod interchange;
 #[path = "dev/partial_rights.rs"]
 mod partial_rights;
 #[path = "dev/recovery.rs"]

@@ -13,7 +13,7 @@ use crate::config::{Config, ValueSource, forget_dev_context};
 pub const READY_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Name of a cluster that may not exist yet.
-#[derive(Clone, Debug, Args)]
+#[derive(Clone, Debug, Default, Args)]
 pub struct NameArgs {
     /// Name of the cluster [default: $KR_DEV_NAME, or dev]
     #[arg(long, value_name = "NAME")]

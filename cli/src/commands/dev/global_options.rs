@@ -31,15 +31,19 @@ pub(super) fn refuse_unused(command: &DevCommand, global: &GlobalArgs) -> Result
         (DevCommand::Run(_), Some(option)) => {
             Err(refused(option, "`kr dev run` creates a cluster of its own"))
         }
+        (DevCommand::Import(_), Some(option)) => Err(refused(option, "name the new cluster with --name")),
         (DevCommand::List, Some(option)) => Err(refused(option, "`kr dev list` lists all local clusters")),
         (DevCommand::Down(args), Some(option)) if args.all => {
             Err(refused(option, "--all selects all local clusters"))
         }
-        (DevCommand::List | DevCommand::Env(_) | DevCommand::Logs(_) | DevCommand::Acls(_), _)
-            if global.timeout.is_some() =>
-        {
-            Err(refused("--timeout", "the command only reads files"))
-        }
+        (
+            DevCommand::List
+            | DevCommand::Env(_)
+            | DevCommand::Logs(_)
+            | DevCommand::Acls(_)
+            | DevCommand::Export(_),
+            _,
+        ) if global.timeout.is_some() => Err(refused("--timeout", "the command only reads files")),
         _ => Ok(()),
     }
 }

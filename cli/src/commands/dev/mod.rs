@@ -9,9 +9,11 @@ mod clusters;
 mod detach;
 mod down;
 mod env;
+mod export;
 mod fault;
 mod foreground;
 mod global_options;
+mod import;
 mod list;
 mod logs;
 mod other_target;
@@ -22,6 +24,7 @@ mod security_args;
 mod selection;
 mod set_option;
 mod status;
+mod transfer;
 mod up;
 
 use std::path::PathBuf;
@@ -57,6 +60,10 @@ pub enum DevCommand {
     AddUser(add_user::AddUserArgs),
     /// Replace the certificate of the brokers without a restart
     Renew(renew::RenewArgs),
+    /// Write a cluster for Apache Kafka: as properties, a Compose file or Strimzi resources
+    Export(export::ExportArgs),
+    /// Start a cluster on copies of Apache Kafka's log directories
+    Import(import::ImportArgs),
     /// List local clusters
     List,
     /// Kill nodes without a clean shutdown
@@ -125,6 +132,8 @@ pub async fn run(command: DevCommand, context: &mut Context) -> Result<Exit, Cli
         DevCommand::Acls(args) => acls::run(&args, context),
         DevCommand::AddUser(args) => add_user::run(args, context).await,
         DevCommand::Renew(args) => renew::run(args, context).await,
+        DevCommand::Export(args) => export::run(args, context).await,
+        DevCommand::Import(args) => import::run(args, context).await,
         DevCommand::List => list::run(context),
         DevCommand::Kill(args) => fault::run(Action::Kill, args, context).await,
         DevCommand::Stop(args) => fault::run(Action::Stop, args, context).await,

@@ -79,7 +79,7 @@ pub struct ShapeArgs {
 }
 
 /// Arguments of `kr dev up`.
-#[derive(Clone, Debug, Args)]
+#[derive(Clone, Debug, Default, Args)]
 pub struct UpArgs {
     #[command(flatten)]
     pub name: NameArgs,
@@ -318,7 +318,7 @@ impl Item for ReadyCluster {
     }
 }
 
-published!(ReadyCluster, "dev up");
+published!(ReadyCluster, "dev up", "dev import");
 
 /// Runs `kr dev up`.
 pub async fn run(mut args: UpArgs, context: &mut Context) -> Result<Exit, CliError> {

@@ -1,0 +1,96 @@
+//! `kr dev import`: creates a cluster from copies of Apache Kafka's log directories, and starts it like `kr dev up`.
+
+use std::path::PathBuf;
+use std::time::Duration;
+
+use kr_devcluster::Spec;
+use kr_interchange::Import;
+
+use super::clusters::{NameArgs, remove_leftovers, root};
+use super::security_args::SecurityArgs;
+use super::transfer::{interchange_error, with_progress};
+use super::up::{self, ProfileArg, Property, ShapeArgs, UpArgs};
+use crate::commands::prelude::*;
+use crate::spans::parse_duration;
+
+/// Property that an imported cluster sets to a long time, so that it keeps old records.
+const RETENTION_CHECK: &str = "log.retention.check.interval.ms";
+
+const EXAMPLES: &str = "\
+Examples:
+  kr dev import -d --name incident broker-1/data broker-2/data broker-3/data
+  kr dev import -d --name incident --force broker-2/data
+  kr dev import -d --replace dev-properties
+
+The directories are only read, and the copy never connects to the original nodes.";
+
+/// Arguments of `kr dev import`.
+#[derive(Debug, Args)]
+#[command(after_help = EXAMPLES)]
+pub struct ImportArgs {
+    /// Log directories of stopped brokers and controllers, or directories that contain them
+    #[arg(value_name = "DIR", required = true)]
+    directories: Vec<PathBuf>,
+
+    #[command(flatten)]
+    name: NameArgs,
+
+    /// Import even if the copy differs from the original, for example because nodes are missing
+    #[arg(long)]
+    force: bool,
+
+    /// Delete the data of a stopped cluster with this name. If it has the same cluster id, it keeps its ports,
+    /// settings, certificates and users
+    #[arg(long)]
+    replace: bool,
+
+    /// Port of the first broker; the others follow; 0 selects free ports [default: 9092]
+    #[arg(long, value_name = "PORT")]
+    port: Option<u16>,
+
+    /// Timers: `fast` reacts to failures within milliseconds, `real` uses Kafka's defaults [default: fast]
+    #[arg(long, value_enum, value_name = "PROFILE")]
+    profile: Option<ProfileArg>,
+
+    /// Set a Kafka property on every node, as in the server.properties of the original; may be repeated
+    #[arg(long = "set", value_name = "KEY=VALUE")]
+    set: Vec<Property>,
+
+    #[command(flatten)]
+    security: SecurityArgs,
+
+    /// Run the cluster in the background
+    #[arg(short = 'd', long)]
+    detach: bool,
+
+    /// Maximum time to wait until the cluster is ready, after the copy [default: 60s]
+    #[arg(long, value_name = "DURATION", value_parser = parse_duration)]
+    wait: Option<Duration>,
+}
+
+/// Runs `kr dev import`.
+pub async fn run(mut args: ImportArgs, context: &mut Context) -> Result<Exit, CliError> {
+    args.name.resolve(context)?;
+    let shape =
+        ShapeArgs { profile: args.profile, set: args.set, security: args.security, ..ShapeArgs::default() };
+    let spec = Spec { port: args.port, fresh: args.replace, ..shape.spec(args.name.as_str()) };
+    remove_leftovers(context).await?;
+    let import = Import::check(&args.directories, &root(context)?, &spec, args.force).await;
+    let import = import.map_err(interchange_error)?;
+    let pauses_retention = import.pauses_retention() && !spec.properties.contains_key(RETENTION_CHECK);
+    for warning in with_progress(context, |transfer| import.run(transfer)).await? {
+        context.warn(&format!("warning: {warning}"));
+    }
+    if pauses_retention {
+        context.note(&format!("retention is paused; to resume it, use --set {RETENTION_CHECK}=5m"));
+    }
+    let start = UpArgs {
+        name: args.name,
+        shape,
+        port: args.port,
+        detach: args.detach,
+        wait: args.wait.map(Some),
+        ..UpArgs::default()
+    };
+    up::run(start, context).await
+}
