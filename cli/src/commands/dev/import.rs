@@ -8,8 +8,9 @@ use kr_interchange::Import;
 
 use super::clusters::{NameArgs, remove_leftovers, root};
 use super::security_args::SecurityArgs;
+use super::set_option::{self, Property, warn_of_visible_secrets};
 use super::transfer::{interchange_error, with_progress};
-use super::up::{self, ProfileArg, Property, ShapeArgs, UpArgs};
+use super::up::{self, ProfileArg, ShapeArgs, UpArgs};
 use crate::commands::prelude::*;
 use crate::spans::parse_duration;
 
@@ -71,6 +72,10 @@ pub struct ImportArgs {
 /// Runs `kr dev import`.
 pub async fn run(mut args: ImportArgs, context: &mut Context) -> Result<Exit, CliError> {
     args.name.resolve(context)?;
+    if !args.detach {
+        warn_of_visible_secrets(&args.set, context);
+    }
+    set_option::resolve(&mut args.set, context)?;
     let shape =
         ShapeArgs { profile: args.profile, set: args.set, security: args.security, ..ShapeArgs::default() };
     let spec = Spec { port: args.port, fresh: args.replace, ..shape.spec(args.name.as_str()) };
@@ -84,10 +89,11 @@ pub async fn run(mut args: ImportArgs, context: &mut Context) -> Result<Exit, Cl
     if pauses_retention {
         context.note(&format!("retention is paused; to resume it, use --set {RETENTION_CHECK}=5m"));
     }
+    shape.note_unused_properties(context);
+    // The cluster has stored its port and its properties.
     let start = UpArgs {
         name: args.name,
-        shape,
-        port: args.port,
+        shape: ShapeArgs { set: Vec::new(), ..shape },
         detach: args.detach,
         wait: args.wait.map(Some),
         ..UpArgs::default()
