@@ -1,16 +1,20 @@
 //! Dialog of a change: enter missing values, do a dry run, show the result, ask for confirmation and run the command.
 //!
 //! ```text
-//!  draft ──► trying (L2, L3) ──► asking ──► doing ──► done
-//!                                  ▲──────────┘ the context requires another text
+//!  form ──► trying ──► asking ──► doing ──► done
+//!   ▲─────────┘ refused  ▲──────────┘ the context requires another text
 //! ```
+//! A change that is refused returns to its form with the typed text, and so does tab.
 //! Closing the dialog before `doing` changes nothing. Closing it later does not stop the running command; a notice
 //! shows its result. Only esc closes the dialog. Names can still be typed after a failed dry run, because their letters
 //! would otherwise run as commands.
 
-use crate::act::dialog::{ActionEntry, ChangeProgress, Dialog, IncompleteChange, NextDialog};
+use std::sync::Arc;
+
+use crate::act::dialog::{ActionEntry, ChangeProgress, Dialog, NextDialog};
+use crate::act::form::{Form, FormKind};
 use crate::act::{ChangeRequest, CommandResult, RiskLevel, menu};
-use crate::model::{Model, Overlay, words};
+use crate::model::{Model, Overlay};
 use crate::msg::{Cmd, DataRequest, Key, KeyCode, PollerCommand, RunningCommand};
 use crate::text_input::edit;
 
@@ -50,53 +54,66 @@ fn choose(model: &mut Model, offer: ActionEntry) -> Vec<Cmd> {
     }
     match offer.begins {
         NextDialog::Change(change) => begin(model, change),
-        NextDialog::IncompleteChange(draft) => {
-            let input = initial_input(model, &draft);
-            model.open(Overlay::IncompleteChange { draft, input, error: None })
-        }
+        NextDialog::Form(kind) => open_form(model, kind),
     }
 }
 
-/// Returns the initial input for a missing value.
-fn initial_input(model: &Model, draft: &IncompleteChange) -> String {
-    match draft {
-        IncompleteChange::Reset(_) => String::new(),
-        IncompleteChange::Replicas(partition) => model
-            .cluster_state()
-            .partition(partition)
-            .map_or(String::new(), |found| words::ids(found.replicas)),
+/// Opens the form for a change, if such changes are allowed.
+pub fn open_form(model: &mut Model, kind: FormKind) -> Vec<Cmd> {
+    match menu::forbidden(model, kind.level()) {
+        Some(obstacle) => model.notify(obstacle),
+        None => model.open(Overlay::Form(Form::new(kind, model.cluster_state()))),
     }
 }
 
-/// Handles a key while the user types a missing value.
-pub fn draft_key(model: &mut Model, key: Key, draft: IncompleteChange, mut input: String) -> Vec<Cmd> {
-    let mut error = None;
+/// Opens the form for a change of the selected topic.
+pub fn open_topic_form(model: &mut Model, kind: fn(Arc<str>) -> FormKind) -> Vec<Cmd> {
+    model.subject_topic().cloned().map_or(Vec::new(), |topic| open_form(model, kind(topic)))
+}
+
+/// Handles a key while a form is open.
+pub fn form_key(model: &mut Model, key: Key, mut form: Form) -> Vec<Cmd> {
+    let cluster = model.shared_cluster_state();
+    let (fields, is_choosing) = (form.values.len(), form.is_choosing());
     match key.code {
         KeyCode::Esc => return model.notify("nothing was changed"),
-        KeyCode::Enter => match draft.finish(&input) {
-            Ok(change) => return begin(model, change),
-            Err(wrong) => error = Some(wrong),
+        KeyCode::Up if is_choosing => form.choice = form.choice.saturating_sub(1),
+        KeyCode::Down if is_choosing => {
+            form.choice = (form.choice + 1).min(form.suggestions(&cluster).len().saturating_sub(1));
+        }
+        KeyCode::Enter | KeyCode::Tab | KeyCode::Char('=') if is_choosing => form.choose(&cluster),
+        KeyCode::Tab | KeyCode::Down => form.focus = (form.focus + 1) % fields,
+        KeyCode::BackTab | KeyCode::Up => form.focus = (form.focus + fields - 1) % fields,
+        KeyCode::Enter => match (form.finish(&cluster), menu::forbidden(model, form.kind.level())) {
+            (Some(change), None) => return confirm(model, change, Some(Form { error: None, ..form })),
+            (Some(_), obstacle) => form.error = obstacle,
+            (None, _) => {}
         },
-        _ => _ = edit(&mut input, key),
+        _ => {
+            edit(form.input(), key);
+            form.choice = 0;
+        }
     }
-    model.open(Overlay::IncompleteChange { draft, input, error })
+    model.open(Overlay::Form(form))
 }
 
 /// Starts a change: opens its dialog, or runs it at once if its level allows that.
 pub fn begin(model: &mut Model, change: ChangeRequest) -> Vec<Cmd> {
-    if let Some(obstacle) = menu::forbidden(model, change.level()) {
-        return model.notify(obstacle);
+    match menu::forbidden(model, change.level()) {
+        Some(obstacle) => model.notify(obstacle),
+        None if change.level() == RiskLevel::Lab => send(model, &change, String::new(), false),
+        None => confirm(model, change, None),
     }
-    let progress = match change.level() {
-        RiskLevel::Lab => return send(model, &change, String::new(), false),
-        RiskLevel::Reversible => ChangeProgress::Asking,
-        RiskLevel::Risky | RiskLevel::Destroys => ChangeProgress::Trying,
+}
+
+/// Opens the dialog of a change, and starts its dry run if it has one.
+fn confirm(model: &mut Model, change: ChangeRequest, form: Option<Form>) -> Vec<Cmd> {
+    let (progress, wanted) = match change.has_dry_run() {
+        true => (ChangeProgress::Trying, send(model, &change, String::new(), true)),
+        false => (ChangeProgress::Asking, Vec::new()),
     };
-    let dialog = Dialog { word: change.word(), change, progress, tried: None, typed: String::new(), top: 0 };
-    let wanted = match dialog.progress {
-        ChangeProgress::Trying => send(model, &dialog.change, String::new(), true),
-        _ => Vec::new(),
-    };
+    let word = change.word();
+    let dialog = Dialog { change, form, progress, tried: None, word, typed: String::new(), top: 0 };
     model.overlay = Some(Overlay::Change(Box::new(dialog)));
     wanted
 }
@@ -128,6 +145,12 @@ pub fn key(model: &mut Model, key: Key, mut dialog: Box<Dialog>) -> Vec<Cmd> {
         (ChangeProgress::Trying | ChangeProgress::Asking, KeyCode::Esc) => {
             return model.notify("nothing was changed");
         }
+        (ChangeProgress::Asking, KeyCode::Tab) if dialog.form.is_some() => {
+            model.overlay = dialog.form.map(Overlay::Form);
+            return Vec::new();
+        }
+        // The rest of a word that began during the dry run must not confirm.
+        (ChangeProgress::Trying, _) if dialog.word.is_none() => _ = edit(&mut dialog.typed, key),
         (ChangeProgress::Asking, code) => return agree(model, key, code, dialog),
         (ChangeProgress::Trying | ChangeProgress::Doing | ChangeProgress::Done(_), _) => {}
     }
@@ -199,10 +222,18 @@ fn continue_change(model: &mut Model, mut dialog: Box<Dialog>, mut ran: CommandR
         dialog.typed.clear();
         dialog.progress = ChangeProgress::Asking;
     } else if is_trial && ran.code == 0 {
+        // A `y` that came before the preview confirms nothing, but must not block the next one.
+        if dialog.typed.eq_ignore_ascii_case("y") {
+            dialog.typed.clear();
+        }
         dialog.tried = Some(ran);
         dialog.progress = ChangeProgress::Asking;
-    } else if !is_trial && ran.code == 0 && dialog.change.level() == RiskLevel::Reversible {
+    } else if !is_trial && ran.code == 0 && !dialog.change.has_dry_run() {
         model.show_notice(format!("done: {}", dialog.change.request()));
+        return;
+    } else if let Some(form) = dialog.form.take_if(|_| ran.code != 0) {
+        let error = Some(format!("{}{}", ran.output, ran.said).trim().to_owned());
+        model.overlay = Some(Overlay::Form(Form { error, ..form }));
         return;
     } else {
         dialog.progress = ChangeProgress::Done(ran);

@@ -5,7 +5,7 @@ use kr_text::shell::{self, operand};
 
 use crate::model::health::Health;
 use crate::model::scope::Scope;
-use crate::model::table::Entity;
+use crate::model::table::{Entity, TransactionKey};
 use crate::model::{Model, Page, Screen};
 
 /// Returns the command line for the page.
@@ -33,6 +33,13 @@ fn command_of_page(model: &Model) -> String {
         Page::Detail(Entity::Voter(_)) => "quorum status".to_owned(),
         Page::Detail(Entity::Group(id)) => format!("group describe {}", operand(id)),
         Page::Detail(Entity::Topic(name)) => format!("topic describe {}", operand(name)),
+        Page::Detail(Entity::Transaction(TransactionKey::Id(id))) => format!("txn describe {}", operand(id)),
+        Page::Detail(Entity::Transaction(TransactionKey::Blocking(partition, _))) => {
+            format!("txn hung {}", shell::option("--topic", &partition.topic))
+        }
+        Page::Detail(Entity::Acl(acl)) => {
+            format!("acl list {}", shell::option("--principal", &acl.principal))
+        }
         Page::Detail(Entity::Event(_)) => "watch --since-start --all".to_owned(),
         Page::Detail(Entity::Records(topic_partition)) => with_operand(
             "consume",
@@ -50,6 +57,8 @@ fn list_command(model: &Model, screen: Screen, scope: Option<&Scope>) -> String 
         Screen::Topics => "topic list --internal".to_owned(),
         Screen::Partitions => "partition list --internal".to_owned(),
         Screen::Groups => "group list".to_owned(),
+        Screen::Transactions => "txn list".to_owned(),
+        Screen::Acls => "acl list".to_owned(),
         Screen::Events => {
             let narrowed = match scope {
                 Some(Scope::Topic(name)) => format!(" {}", shell::option("--topic", name)),

@@ -76,6 +76,14 @@ pub enum CommandAction {
     BringBack,
     /// Starts or stops the probe.
     Probe,
+    /// Opens the page of the selected topic.
+    DescribeTopic,
+    /// Opens the form for a new topic.
+    CreateTopic,
+    /// Opens the form for more partitions of the selected topic.
+    AddPartitions,
+    /// Opens the form for a config of the selected topic.
+    EditConfig,
     /// Elects preferred leaders.
     ElectPreferred,
     /// Polls everything now.
@@ -156,6 +164,16 @@ const fn open_screen(
     title: &'static str,
 ) -> Command {
     command(CommandAction::Go(screen), name, keys, OPEN, title)
+}
+
+/// Creates a command that opens the form for a change.
+const fn open_form(
+    what: CommandAction,
+    name: &'static str,
+    keys: &'static [&'static str],
+    title: &'static str,
+) -> Command {
+    Command { danger: CommandRisk::Asks, ..command(what, name, keys, CHANGE, title) }
 }
 
 /// Creates a command of the Lab that injects or undoes a fault.
@@ -243,6 +261,17 @@ pub static COMMANDS: &[Command] = &[
         "the lab: inject faults into a development cluster and watch the effects",
     )
     .when(|model| model.settings.has_lab),
+    open_screen(Screen::Transactions, "transactions", &["9"], "transactions (txn): open, hanging, abort"),
+    open_screen(Screen::Acls, "acls", &["0"], "ACLs: the permissions of each principal"),
+    command(
+        CommandAction::DescribeTopic,
+        "describe-topic",
+        &["d"],
+        OPEN,
+        "the topic's throughput, groups and configs",
+    )
+    .hint("topic")
+    .when(|model| model.subject_topic().is_some() && !matches!(model.page(), Page::Detail(Entity::Topic(_)))),
     command(CommandAction::Previous, "previous", &["-"], OPEN, "previous page")
         .when(|m| m.previous.is_some()),
     command(
@@ -394,8 +423,15 @@ pub static COMMANDS: &[Command] = &[
             "actions for the selected row, with their risk",
         )
         .hint("act")
-        .when(|model| model.subject().is_some_and(|entity| !matches!(entity, Entity::Event(_))))
+        .when(|model| {
+            model.subject().is_some_and(|entity| !matches!(entity, Entity::Event(_) | Entity::Acl(_)))
+        })
     },
+    open_form(CommandAction::CreateTopic, "create-topic", &["n"], "create a new topic"),
+    open_form(CommandAction::AddPartitions, "add-partitions", &["a"], "add partitions to the topic")
+        .when(|model| model.subject_topic().is_some()),
+    open_form(CommandAction::EditConfig, "edit-config", &["="], "set or remove a config of the topic")
+        .when(|model| model.subject_topic().is_some()),
     inject_fault(Fault::Kill, "kill", &["K"], "kill", "kill the node (SIGKILL)"),
     inject_fault(Fault::Pause, "freeze", &["P"], "pause", "pause the node (SIGSTOP)"),
     inject_fault(Fault::Partition, "cut-off", &["C"], "isolate", "isolate the node from all other nodes"),
@@ -450,7 +486,7 @@ pub fn scope_of(model: &Model) -> Option<crate::model::scope::Scope> {
         Entity::Partition(partition) | Entity::Records(partition) => {
             Some(Scope::Partition(partition.clone()))
         }
-        Entity::Group(_) | Entity::Event(_) => None,
+        Entity::Group(_) | Entity::Event(_) | Entity::Transaction(_) | Entity::Acl(_) => None,
     }
 }
 
@@ -460,6 +496,7 @@ fn can_open(model: &Model) -> bool {
         Page::Detail(Entity::Event(number)) => {
             model.cluster_state().event(*number).is_some_and(|event| Page::of_change(&event.change).is_some())
         }
+        Page::Detail(Entity::Topic(_)) => true,
         Page::Detail(_) => false,
     }
 }

@@ -23,4 +23,26 @@ pub struct DisplayedContent {
     pub alarms: bool,
     /// True if the nodes of the development cluster are displayed.
     pub lab: bool,
+    /// Topics whose record counts and rates are displayed. Requires their offsets and sizes.
+    pub measured: Vec<Arc<str>>,
+    /// True if the order or the filter of the list depends on the record counts or rates of all topics.
+    pub measures_all: bool,
+    /// Topic whose configs are all displayed.
+    pub configured: Option<Arc<str>>,
+    /// True if the groups of a topic are displayed. Requires the committed offsets of all groups.
+    pub readers: bool,
+    /// True if the list of transactions is shown.
+    pub transactions: bool,
+    /// Selected transactional id.
+    pub transaction: Option<Arc<str>>,
+    /// True if the list of ACLs is shown.
+    pub acls: bool,
+}
+
+impl DisplayedContent {
+    /// Returns true if other objects are displayed, so that their polls must restart.
+    pub fn has_other_objects_than(&self, other: &Self) -> bool {
+        (&self.topics, &self.partitions, &self.groups, &self.configured)
+            != (&other.topics, &other.partitions, &other.groups, &other.configured)
+    }
 }

@@ -23,6 +23,7 @@ pub mod model;
 pub mod msg;
 pub mod observe;
 pub mod overlay;
+mod page_needs;
 pub mod poll_schedule;
 pub mod poller;
 pub mod probe;

@@ -25,6 +25,7 @@ use crate::model::cluster_state::ClusterState;
 use crate::model::lab::Node;
 use crate::model::playback::{PlaybackPosition, Recording};
 use crate::model::records::Records;
+use crate::model::unrecorded::UnrecordedObservation;
 use crate::probe::report::Report;
 use crate::requests::{Failure, TrafficSummary};
 use crate::snapshot::{Observation, Time};
@@ -72,6 +73,8 @@ pub enum Msg {
     Probe(Box<Report>),
     /// Records were read.
     Records(Records),
+    /// Data that recordings do not contain was observed at this time.
+    Unrecorded(Time, UnrecordedObservation),
     /// The program should end because of SIGTERM or SIGHUP.
     Stop,
 }

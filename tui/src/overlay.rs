@@ -51,9 +51,7 @@ pub fn key(model: &mut Model, key: Key) -> Vec<Cmd> {
         Overlay::Recording if key.code == KeyCode::Esc => {}
         Overlay::Recording => model.overlay = Some(Overlay::Recording),
         Overlay::Actions { offers, cursor } => return change_dialog::menu_key(model, key, offers, cursor),
-        Overlay::IncompleteChange { draft, input, .. } => {
-            return change_dialog::draft_key(model, key, draft, input);
-        }
+        Overlay::Form(form) => return change_dialog::form_key(model, key, form),
         Overlay::Change(dialog) => return change_dialog::key(model, key, dialog),
     }
     Vec::new()
@@ -64,11 +62,8 @@ pub fn paste(model: &mut Model, text: &str) {
     let text: String = text.chars().filter(|c| !c.is_control()).take(text_input::INPUT_MAX).collect();
     // Confirmations must be typed, because pasting is too easy.
     let input = match &mut model.overlay {
-        Some(
-            Overlay::Palette { input, .. }
-            | Overlay::Filter { input, .. }
-            | Overlay::IncompleteChange { input, .. },
-        ) => input,
+        Some(Overlay::Palette { input, .. } | Overlay::Filter { input, .. }) => input,
+        Some(Overlay::Form(form)) => form.input(),
         Some(Overlay::Change(_)) => {
             return model.show_notice("pasted text confirms nothing: please type it");
         }

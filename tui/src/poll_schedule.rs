@@ -14,6 +14,10 @@
 //!  5     FocusTopics, Ends             1 s, while rows are shown
 //!  6     Elr, Moves                    5 s, while rows are shown
 //!  6     Configs                       10 s while rows are shown; 5 min while the metadata log is followed
+//!  6     EffectiveConfigs, Acls        10 s, while they are shown
+//!  6     TransactionList               5 s, while it is shown
+//!  7     Throughput                    2 s, for up to 2,500 displayed partitions
+//!  7     Readers                       15 s (small cluster), 60 s (large), while a topic is shown
 //!  7     GroupDetails, GroupList       5 s, 10 s
 //!  7     Transactions                  10 s, for the next 5,000 partitions
 //!  7     Rebalances                    10 s (small cluster), 60 s (large)
@@ -74,6 +78,16 @@ pub enum PollTask {
     Rebalances,
     /// Check for topics and groups that are hidden from the user.
     Hidden,
+    /// Offsets and sizes of the displayed topics.
+    Throughput,
+    /// All configs of one topic.
+    EffectiveConfigs,
+    /// Groups of all topics.
+    Readers,
+    /// List of all transactional ids.
+    TransactionList,
+    /// List of all ACLs.
+    Acls,
 }
 
 impl PollTask {
@@ -88,13 +102,24 @@ impl PollTask {
             Self::FocusTopics | Self::Ends => 5,
             Self::Elr | Self::Moves | Self::Configs => 6,
             Self::GroupDetails | Self::GroupList | Self::Transactions | Self::Rebalances | Self::Hidden => 7,
+            Self::EffectiveConfigs | Self::TransactionList | Self::Acls => 6,
+            Self::Throughput | Self::Readers => 7,
             Self::Disks(_) => 8,
         }
     }
 
     /// Returns true if the poll depends on the displayed content, so that it must restart when that changes.
     pub fn follows_the_screen(self) -> bool {
-        matches!(self, Self::FocusTopics | Self::Ends | Self::Elr | Self::Configs | Self::GroupDetails)
+        matches!(
+            self,
+            Self::FocusTopics
+                | Self::Ends
+                | Self::Elr
+                | Self::Configs
+                | Self::GroupDetails
+                | Self::Throughput
+                | Self::EffectiveConfigs
+        )
     }
 
     fn pace(self, state: &PollPace) -> Duration {
@@ -107,6 +132,11 @@ impl PollTask {
             Self::Disks(_) | Self::Rebalances | Self::Hidden => 60,
             Self::Configs if state.is_exact => 300,
             Self::Configs => 10,
+            Self::Throughput => 2,
+            Self::TransactionList => 5,
+            Self::EffectiveConfigs | Self::Acls => 10,
+            Self::Readers if state.partitions <= SMALL => 15,
+            Self::Readers => 60,
             Self::Once(_) => return Duration::MAX,
             // The log reports all changes, so polls only verify the state from time to time.
             Self::Full if state.is_exact => 60,

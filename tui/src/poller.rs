@@ -14,13 +14,17 @@
 pub mod convert;
 pub mod diagnosis;
 mod exact;
+pub mod hedge;
 pub mod observer;
 mod polls;
 mod records;
 pub mod requests;
 mod results;
+mod throughput;
+mod throughput_scan;
 mod topic_configs;
 mod traffic;
+mod unrecorded;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
@@ -39,14 +43,17 @@ use crate::displayed::DisplayedContent;
 use crate::event::Event;
 use crate::event_detector::EventDetector;
 use crate::model::records::Records;
+use crate::model::unrecorded::UnrecordedObservation;
 use crate::msg::{DataRequest, Msg, PollerCommand};
 use crate::poll_schedule::{Budget, IdleLogRate, PollInstruction, PollSchedule, PollTask};
 use crate::requests::{CallLine, Failure, Purpose, TrafficSummary};
 use crate::snapshot::{Cluster, Known, Observation, Time, TopicConfig, UnknownReason};
 use diagnosis::TransactionScan;
+use hedge::Hedges;
 use observer::NonTopicState;
 use polls::PollInput;
 use requests::EndOffsetsRequest;
+use throughput_scan::{ThroughputRequest, ThroughputScan, TopicLogs};
 use topic_configs::TopicConfigs;
 use traffic::{RequestMeter, RequestTotals};
 
@@ -184,6 +191,9 @@ enum PollResult {
     Records(Records),
     /// Configs of topics for which only the minimum was requested.
     Minimums(Vec<TopicConfig>),
+    /// Logs of the measured topics, with the time of the request.
+    Throughput(Time, ThroughputRequest, Vec<Known<TopicLogs>>),
+    Unrecorded(UnrecordedObservation),
 }
 
 struct Poller {
@@ -213,6 +223,8 @@ struct Poller {
     led_count: usize,
     configs: TopicConfigs,
     scan: TransactionScan,
+    throughput: ThroughputScan,
+    hedges: Hedges,
     needs_log: bool,
     is_exact: bool,
     from_log: Option<NonTopicState>,
@@ -259,6 +271,8 @@ impl Poller {
             led_count: 0,
             configs: TopicConfigs::default(),
             scan: TransactionScan::default(),
+            throughput: ThroughputScan::default(),
+            hedges: Hedges::default(),
             needs_log: options.needs_log,
             is_exact: false,
             from_log: None,
@@ -338,6 +352,11 @@ impl Poller {
             }
             _ => Vec::new(),
         };
+        let now = self.now();
+        let measured = match poll_task {
+            PollTask::Throughput => self.throughput.next(&self.infer.known_state().topics, &self.focus, now),
+            _ => ThroughputRequest::default(),
+        };
         PollInput {
             client: self.client.clone(),
             healthy: self.healthy.iter().copied().collect(),
@@ -347,6 +366,8 @@ impl Poller {
             silent: self.silent.clone(),
             with_start,
             searched,
+            measured,
+            hedges: self.hedges.clone(),
             job,
             led,
             latest,
@@ -413,7 +434,9 @@ impl Poller {
     fn requests_of(&self, poll_task: PollTask) -> u32 {
         let brokers = u32::try_from(self.healthy.len()).unwrap_or(1).max(1);
         match poll_task {
-            PollTask::Ends => brokers.saturating_mul(2).min(20),
+            PollTask::Ends | PollTask::Throughput | PollTask::Readers | PollTask::TransactionList => {
+                brokers.saturating_mul(2).min(20)
+            }
             PollTask::GroupList => brokers.min(20),
             PollTask::GroupDetails => 3,
             PollTask::Shape => 2,
@@ -438,6 +461,11 @@ impl Poller {
         want(PollTask::Transactions, focus.alarms && self.infer.known_state().has_all_topics);
         want(PollTask::Rebalances, focus.alarms && !ids.is_empty());
         want(PollTask::Hidden, true);
+        want(PollTask::Throughput, !focus.measured.is_empty() || focus.measures_all);
+        want(PollTask::EffectiveConfigs, focus.configured.is_some());
+        want(PollTask::Readers, focus.readers && !ids.is_empty());
+        want(PollTask::TransactionList, focus.transactions && !ids.is_empty());
+        want(PollTask::Acls, focus.acls);
         if focus.sizes {
             wanted.extend(ids.iter().copied().map(PollTask::Disks));
         }
@@ -455,8 +483,7 @@ impl Poller {
                 if focus == self.focus {
                     return true;
                 }
-                let moved = (&focus.topics, &focus.partitions, &focus.groups)
-                    != (&self.focus.topics, &self.focus.partitions, &self.focus.groups);
+                let moved = focus.has_other_objects_than(&self.focus);
                 self.focus = focus;
                 self.starts_at = None;
                 if moved {
@@ -541,6 +568,8 @@ fn contains_failure(learned: &PollResult) -> bool {
             Observation::OngoingReassignment(seen) => seen.value.is_err(),
             _ => false,
         }),
+        PollResult::Unrecorded(seen) => matches!(seen, UnrecordedObservation::Acls(Err(_))),
+        PollResult::Throughput(..) => false,
         PollResult::Topics(..) | PollResult::Records(_) | PollResult::Minimums(_) => false,
     }
 }

@@ -7,6 +7,7 @@ use std::sync::Arc;
 use kr_client::admin::TopicPartition;
 use kr_wire::ids::NodeId;
 
+use crate::act::form::FormKind;
 use crate::act::{ChangeRequest, Fault, RiskLevel, menu};
 use crate::commands::{self, CommandAction};
 use crate::displayed::DisplayedContent;
@@ -18,7 +19,7 @@ use crate::model::table::{Column, Entity};
 use crate::model::{Model, Overlay, Page, Screen, events};
 use crate::msg::{Cmd, DataRequest, Key, KeyCode, Mouse, MouseAction, Msg, PollerCommand};
 use crate::snapshot::{Observation, Time};
-use crate::{change_dialog, cli_equivalent, overlay, time_travel};
+use crate::{change_dialog, cli_equivalent, overlay, page_needs, time_travel};
 
 /// Maximum number of partitions whose end offsets are requested at once.
 const FOCUS_MAX: usize = 200;
@@ -81,6 +82,10 @@ pub fn fold(model: &mut Model, msg: Msg) -> Vec<Cmd> {
             }
         }
         Msg::Records(records) => live_state(model).records = Some(records),
+        Msg::Unrecorded(at, seen) => {
+            model.is_stale |= matches!(model.screen(), Screen::Topics | Screen::Transactions | Screen::Acls);
+            live_state(model).unrecorded.observe(at, seen);
+        }
         Msg::Stop => return vec![Cmd::Quit],
     }
     Vec::new()
@@ -228,7 +233,11 @@ pub fn run(model: &mut Model, what: CommandAction) -> Vec<Cmd> {
         CommandAction::EventsOf => events_of(model),
         CommandAction::Records => return newest_records(model),
         CommandAction::OlderRecords => return older_records(model),
+        CommandAction::DescribeTopic => return describe_topic(model),
         CommandAction::ElectPreferred
+        | CommandAction::CreateTopic
+        | CommandAction::AddPartitions
+        | CommandAction::EditConfig
         | CommandAction::Actions
         | CommandAction::InjectFault(_)
         | CommandAction::BringBack
@@ -303,6 +312,9 @@ fn run_change_command(model: &mut Model, what: CommandAction) -> Vec<Cmd> {
         CommandAction::ElectPreferred => {
             change_dialog::begin(model, ChangeRequest::ElectPreferred(model.electable()))
         }
+        CommandAction::CreateTopic => change_dialog::open_form(model, FormKind::CreateTopic),
+        CommandAction::AddPartitions => change_dialog::open_topic_form(model, FormKind::AddPartitions),
+        CommandAction::EditConfig => change_dialog::open_topic_form(model, FormKind::EditConfig),
         CommandAction::Actions => change_dialog::open_menu(model),
         CommandAction::InjectFault(Fault::Heal) => {
             change_dialog::begin(model, ChangeRequest::Lab(Fault::Heal, None))
@@ -350,6 +362,7 @@ fn open_selected(model: &mut Model) -> Vec<Cmd> {
         Page::Detail(Entity::Event(number)) => {
             model.cluster_state().event(*number).and_then(|event| Page::of_change(&event.change))
         }
+        Page::Detail(Entity::Topic(name)) => Some(Page::partitions_of(name)),
         Page::Detail(_) => None,
         Page::List { .. } => match model.list().cursor.clone() {
             Some(Entity::Topic(name)) => Some(Page::partitions_of(&name)),
@@ -396,6 +409,11 @@ fn open_partition(model: &mut Model) -> Vec<Cmd> {
         Some(partition) => open_subpage(model, Page::Detail(Entity::Partition(partition))),
         None => Vec::new(),
     }
+}
+
+fn describe_topic(model: &mut Model) -> Vec<Cmd> {
+    let page = model.subject_topic().cloned().map(|topic| Page::Detail(Entity::Topic(topic)));
+    page.map_or(Vec::new(), |page| open_subpage(model, page))
 }
 
 fn history(model: &mut Model) -> Vec<Cmd> {
@@ -459,6 +477,8 @@ fn copy_name(model: &mut Model) -> Vec<Cmd> {
         Some(Entity::Topic(name) | Entity::Group(name)) => name.to_string(),
         Some(Entity::Partition(partition) | Entity::Records(partition)) => partition.to_string(),
         Some(Entity::Broker(id) | Entity::Voter(id)) => id.to_string(),
+        Some(Entity::Transaction(key)) => key.to_string(),
+        Some(Entity::Acl(acl)) => acl.to_string(),
         Some(Entity::Event(number)) => match model.cluster_state().event(*number) {
             Some(event) => crate::line::describe_change(&event.change),
             None => return Vec::new(),
@@ -606,6 +626,7 @@ fn displayed_content(model: &Model) -> DisplayedContent {
             Entity::Topic(name) => focus.topics.push(name),
             Entity::Group(id) => focus.groups.push(id),
             Entity::Broker(_) | Entity::Voter(_) | Entity::Event(_) | Entity::Records(_) => {}
+            Entity::Transaction(_) | Entity::Acl(_) => {}
         }
     }
     focus.topics.sort();
@@ -631,5 +652,6 @@ fn displayed_content(model: &Model) -> DisplayedContent {
     focus.moves = true;
     focus.alarms = true;
     focus.lab = screen == Screen::Lab;
+    page_needs::add(model, &layout, &mut focus);
     focus
 }

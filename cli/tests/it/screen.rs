@@ -230,7 +230,7 @@ async fn lost_controller_is_shown_with_the_epoch_of_its_successor() {
 async fn deletion_of_a_topic_is_journalled() {
     let home = tempfile::tempdir().expect("a temporary directory can be created");
     let (cluster, mut screen) = start(home.path()).await;
-    screen.press("4 / o r d e r s enter ! enter");
+    screen.press("4 / o r d e r s enter ! G enter");
     screen.shows("type orders to confirm").await;
     screen.write("orders");
     screen.press("enter");
@@ -240,6 +240,42 @@ async fn deletion_of_a_topic_is_journalled() {
     let journal = home.path().join(".local/state/kr/journal.jsonl");
     let journal = std::fs::read_to_string(journal).expect("the journal exists");
     assert!(journal.contains("topic.delete") && journal.contains("\"orders\""), "{journal}");
+    cluster.down().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn topic_is_created_grown_and_configured_through_forms() {
+    let home = tempfile::tempdir().expect("a temporary directory can be created");
+    let (cluster, mut screen) = start(home.path()).await;
+    screen.press("n e v e n t s tab 2 tab 9 enter");
+    screen.shows("INVALID_REPLICATION_FACTOR").await;
+    screen.press("backspace 3 enter");
+    screen.shows("y sends it").await;
+    screen.press("y");
+    screen.shows("kr undo apply").await;
+    screen.until("the topic", |screen| screen.cluster_state().topic("events").is_some()).await;
+    screen.press("esc 4 / e v e n t s enter d");
+    for (key, text, result) in [("a", "+3", "partitions 5"), ("=", "retention.ms=2h", "7200000 (2h)")] {
+        screen.press(key);
+        screen.write(text);
+        screen.press("enter");
+        screen.shows("type events to confirm").await;
+        screen.write("events");
+        screen.press("enter");
+        screen.shows(" Done ").await;
+        screen.press("esc");
+        screen.shows(result).await;
+    }
+    screen.shows("Bytes/s 0 B").await;
+    let journal = home.path().join(".local/state/kr/journal.jsonl");
+    let journal = std::fs::read_to_string(journal).expect("the journal exists");
+    for operation in ["topic.create", "topic.add-partitions", "retention.ms"] {
+        assert!(journal.contains(operation), "{operation}: {journal}");
+    }
+    screen.press("9");
+    screen.shows("no transactional ids").await;
+    screen.press("0");
+    screen.shows("it has no authorizer").await;
     cluster.down().await;
 }
 

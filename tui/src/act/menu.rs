@@ -2,23 +2,29 @@
 
 use std::sync::Arc;
 
-use kr_client::admin::TopicPartition;
+use kr_client::admin::{TopicPartition, is_open_transaction};
 use kr_wire::ids::NodeId;
 
 use crate::model::Model;
-use crate::model::table::Entity;
+use crate::model::table::{Entity, TransactionKey};
+use crate::model::transactions::Transaction;
 
-use super::dialog::{ActionEntry, IncompleteChange, NextDialog};
+use super::dialog::{ActionEntry, NextDialog};
+use super::form::FormKind;
 use super::{ChangeRequest, Fault, RiskLevel};
 
 /// Returns the actions for the selected row, least risky first.
 pub fn offers(model: &Model) -> Vec<ActionEntry> {
     let mut offers = Vec::new();
     if let Some(partition) = model.subject_partition() {
-        of_partition(model, partition, &mut offers);
+        if !matches!(model.subject(), Some(Entity::Transaction(_))) {
+            of_partition(model, partition, &mut offers);
+        }
+        offers.extend(abort(model, partition));
     }
     match model.subject() {
-        Some(Entity::Topic(topic)) => offers.push(delete_topic(topic)),
+        Some(Entity::Topic(topic)) => of_topic(topic, &mut offers),
+        Some(Entity::Transaction(key)) => offers.extend(terminate(model, key)),
         Some(Entity::Group(group)) => of_group(group, &mut offers),
         Some(Entity::Broker(id) | Entity::Voter(id)) => of_node(model, *id, &mut offers),
         _ => {}
@@ -61,9 +67,8 @@ fn offer(title: impl Into<String>, change: ChangeRequest) -> ActionEntry {
     }
 }
 
-fn draft(title: String, draft: IncompleteChange) -> ActionEntry {
-    let begins = NextDialog::IncompleteChange(draft);
-    ActionEntry { title, level: RiskLevel::Risky, begins, obstacle: None }
+fn draft(title: String, kind: FormKind) -> ActionEntry {
+    ActionEntry { title, level: kind.level(), begins: NextDialog::Form(kind), obstacle: None }
 }
 
 fn of_partition(model: &Model, topic_partition: &TopicPartition, offers: &mut Vec<ActionEntry>) {
@@ -76,7 +81,7 @@ fn of_partition(model: &Model, topic_partition: &TopicPartition, offers: &mut Ve
     offers.push(ActionEntry { obstacle, ..offer(title, ChangeRequest::ElectPreferred(partitions)) });
     offers.push(draft(
         format!("move the replicas of {topic_partition}"),
-        IncompleteChange::Replicas(topic_partition.clone()),
+        FormKind::Replicas(topic_partition.clone()),
     ));
     let has_leader =
         model.cluster_state().partition(topic_partition).is_none_or(|partition| partition.leader.is_some());
@@ -90,12 +95,39 @@ fn of_partition(model: &Model, topic_partition: &TopicPartition, offers: &mut Ve
     offers.push(delete_topic(&topic_partition.topic));
 }
 
+/// Returns the abort of the transaction that holds back the last stable offset of a partition, if there is one.
+fn abort(model: &Model, partition: &TopicPartition) -> Option<ActionEntry> {
+    let mut blocking = model.cluster_state().diagnosis.transactions.found.iter();
+    let found = blocking.find(|found| found.topic_partition == *partition)?;
+    let title = format!("abort the transaction at offset {} of {partition}", found.last_stable_offset);
+    let change = ChangeRequest::AbortTransaction(partition.clone(), found.last_stable_offset);
+    let obstacle = found.doubt.as_ref().map(|why| format!("it may be alive: {why}"));
+    Some(ActionEntry { obstacle, ..offer(title, change) })
+}
+
+fn terminate(model: &Model, key: &TransactionKey) -> Option<ActionEntry> {
+    let TransactionKey::Id(id) = key else { return None };
+    let is_open = is_open_transaction(Transaction::find(model.cluster_state(), key)?.state());
+    let title = format!("terminate the transaction of {id}");
+    let obstacle = (!is_open).then(|| "no transaction is open".to_owned());
+    Some(ActionEntry { obstacle, ..offer(title, ChangeRequest::TerminateTransaction(id.clone())) })
+}
+
+fn of_topic(topic: &Arc<str>, offers: &mut Vec<ActionEntry>) {
+    offers.extend([
+        draft("create a topic".to_owned(), FormKind::CreateTopic),
+        draft(format!("edit a config of {topic}"), FormKind::EditConfig(topic.clone())),
+        draft(format!("add partitions to {topic}"), FormKind::AddPartitions(topic.clone())),
+        delete_topic(topic),
+    ]);
+}
+
 fn delete_topic(topic: &Arc<str>) -> ActionEntry {
     offer(format!("delete topic {topic}"), ChangeRequest::DeleteTopic(topic.clone()))
 }
 
 fn of_group(group: &Arc<str>, offers: &mut Vec<ActionEntry>) {
-    offers.push(draft(format!("reset the offsets of {group}"), IncompleteChange::Reset(group.clone())));
+    offers.push(draft(format!("reset the offsets of {group}"), FormKind::Reset(group.clone())));
     offers.push(offer(format!("delete group {group}"), ChangeRequest::DeleteGroup(group.clone())));
 }
 

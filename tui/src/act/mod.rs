@@ -2,13 +2,14 @@
 //! The command is responsible for questions, safety rules, the journal and undo.
 //!
 //! ```text
-//!  safe          one confirmation that shows the request and its effect
+//!  safe          one confirmation that shows the request and its effect or dry run
 //!  careful       a dry run, then the name of the resource must be typed
 //!  destructive   the same, and only if the context allows it
 //! ```
 //! Faults are injected into a development cluster without confirmation.
 
 pub mod dialog;
+pub mod form;
 pub mod menu;
 mod warnings;
 
@@ -70,6 +71,29 @@ impl Fault {
     }
 }
 
+/// Topic to create. The cluster decides the numbers that are absent.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct TopicDraft {
+    /// Name.
+    pub name: String,
+    /// Number of partitions.
+    pub partitions: Option<u32>,
+    /// Replication factor.
+    pub replicas: Option<u32>,
+    /// Configs as `KEY=VALUE`.
+    pub configs: Vec<String>,
+}
+
+impl TopicDraft {
+    /// Returns the options of `kr topic create`.
+    fn options(&self) -> Vec<String> {
+        let numbers = [("-p", self.partitions), ("-r", self.replicas)];
+        let numbers = numbers.into_iter().filter_map(|(option, number)| Some((option, number?.to_string())));
+        let configs = self.configs.iter().map(|pair| ("-C", pair.clone()));
+        numbers.chain(configs).flat_map(|(option, value)| [option.to_owned(), value]).collect()
+    }
+}
+
 /// Change with all its arguments.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ChangeRequest {
@@ -83,6 +107,23 @@ pub enum ChangeRequest {
     Drain(NodeId),
     /// Resets the committed offsets of a group to a position such as `earliest`, `-1h` or an offset.
     ResetOffsets(Arc<str>, String),
+    /// Creates a topic.
+    CreateTopic(TopicDraft),
+    /// Raises the number of partitions of a topic to this total.
+    AddPartitions(Arc<str>, u32),
+    /// Sets a config of a topic, or removes it.
+    EditConfig {
+        /// Topic name.
+        topic: Arc<str>,
+        /// Name of the config.
+        key: String,
+        /// New value; `None` restores the default.
+        value: Option<String>,
+    },
+    /// Aborts the hanging transaction that starts at this offset of a partition.
+    AbortTransaction(TopicPartition, i64),
+    /// Aborts the open transaction of a transactional id and fences its producer.
+    TerminateTransaction(Arc<str>),
     /// Deletes a topic with its records.
     DeleteTopic(Arc<str>),
     /// Deletes a group with its offsets.
@@ -130,12 +171,22 @@ impl ChangeRequest {
     pub fn level(&self) -> RiskLevel {
         match self {
             Self::Lab(..) => RiskLevel::Lab,
-            Self::ElectPreferred(_) => RiskLevel::Reversible,
-            Self::ElectUnclean(_) | Self::Reassign(..) | Self::Drain(_) | Self::ResetOffsets(..) => {
-                RiskLevel::Risky
-            }
+            Self::ElectPreferred(_) | Self::CreateTopic(_) => RiskLevel::Reversible,
+            Self::ElectUnclean(_)
+            | Self::Reassign(..)
+            | Self::Drain(_)
+            | Self::ResetOffsets(..)
+            | Self::AddPartitions(..)
+            | Self::EditConfig { .. }
+            | Self::AbortTransaction(..)
+            | Self::TerminateTransaction(_) => RiskLevel::Risky,
             Self::DeleteTopic(_) | Self::DeleteGroup(_) => RiskLevel::Destroys,
         }
+    }
+
+    /// Returns true if the confirmation shows a dry run of the command.
+    pub fn has_dry_run(&self) -> bool {
+        !matches!(self, Self::ElectPreferred(_) | Self::Lab(..))
     }
 
     /// Returns the question of the confirmation.
@@ -149,6 +200,14 @@ impl ChangeRequest {
             Self::Reassign(partition, _) => format!("Move the replicas of {partition}?"),
             Self::Drain(broker) => format!("Move all replicas away from broker {broker}?"),
             Self::ResetOffsets(group, _) => format!("Reset the offsets of group {group}?"),
+            Self::CreateTopic(topic) => format!("Create topic {}?", topic.name),
+            Self::AddPartitions(topic, total) => format!("Grow topic {topic} to {total} partitions?"),
+            Self::EditConfig { topic, key, value: Some(_) } => format!("Set {key} of topic {topic}?"),
+            Self::EditConfig { topic, key, value: None } => {
+                format!("Restore the default {key} of topic {topic}?")
+            }
+            Self::AbortTransaction(partition, _) => format!("Abort the hanging transaction in {partition}?"),
+            Self::TerminateTransaction(id) => format!("Terminate the transaction of {id}?"),
             Self::DeleteTopic(topic) => format!("Delete topic {topic} with its records?"),
             Self::DeleteGroup(group) => format!("Delete group {group} with its offsets?"),
             Self::Lab(fault, _) => format!("{}?", fault.verb()),
@@ -168,6 +227,11 @@ impl ChangeRequest {
             Self::Reassign(partition, to) => format!("AlterPartitionReassignments {partition}: {}", ids(to)),
             Self::Drain(_) => "AlterPartitionReassignments for each move below".to_owned(),
             Self::ResetOffsets(group, _) => format!("OffsetCommit of group {group} for each line below"),
+            Self::CreateTopic(topic) => format!("CreateTopics {}", topic.name),
+            Self::AddPartitions(topic, _) => format!("CreatePartitions {topic}"),
+            Self::EditConfig { topic, .. } => format!("IncrementalAlterConfigs {topic}"),
+            Self::AbortTransaction(partition, _) => format!("WriteTxnMarkers ABORT for {partition}"),
+            Self::TerminateTransaction(id) => format!("InitProducerId {id}"),
             Self::DeleteTopic(topic) => format!("DeleteTopics {topic}"),
             Self::DeleteGroup(group) => format!("DeleteGroups {group}"),
             Self::Lab(..) => "none: the process of the development cluster does it".to_owned(),
@@ -177,14 +241,17 @@ impl ChangeRequest {
     /// Text to type as confirmation.
     pub fn word(&self) -> Option<String> {
         Some(match self {
-            Self::ElectPreferred(_) | Self::Lab(..) => return None,
+            Self::ElectPreferred(_) | Self::CreateTopic(_) | Self::Lab(..) => return None,
             // Commands ask for the same names in protected contexts.
             Self::ElectUnclean(partition) => partition.topic.to_string(),
-            Self::Reassign(partition, _) => partition.to_string(),
+            Self::Reassign(partition, _) | Self::AbortTransaction(partition, _) => partition.to_string(),
             Self::Drain(broker) => broker.to_string(),
-            Self::ResetOffsets(name, _) | Self::DeleteTopic(name) | Self::DeleteGroup(name) => {
-                name.to_string()
-            }
+            Self::ResetOffsets(name, _)
+            | Self::AddPartitions(name, _)
+            | Self::EditConfig { topic: name, .. }
+            | Self::TerminateTransaction(name)
+            | Self::DeleteTopic(name)
+            | Self::DeleteGroup(name) => name.to_string(),
         })
     }
 
@@ -221,6 +288,22 @@ impl ChangeRequest {
                 command.words.insert(2, format!("--to={to}"));
                 command
             }
+            Self::CreateTopic(topic) => {
+                let mut command = words("topic create", std::slice::from_ref(&topic.name));
+                command.words.splice(2..2, topic.options());
+                command
+            }
+            Self::AddPartitions(topic, total) => {
+                words("topic add-partitions", &[topic.to_string(), total.to_string()])
+            }
+            Self::EditConfig { topic, key, value } => match value {
+                Some(value) => words("topic config set", &[topic.to_string(), format!("{key}={value}")]),
+                None => words("topic config unset", &[topic.to_string(), key.clone()]),
+            },
+            Self::AbortTransaction(partition, offset) => {
+                words(&format!("txn abort --start-offset {offset}"), &[partition.to_string()])
+            }
+            Self::TerminateTransaction(id) => words("txn terminate", &name(id)),
             Self::DeleteTopic(topic) => words("topic delete", &name(topic)),
             Self::DeleteGroup(group) => words("group delete", &name(group)),
             Self::Lab(fault, node) => {

@@ -26,6 +26,17 @@ impl ChangeRequest {
                 vec!["its consumers will start at auto.offset.reset, not where they stopped".to_owned()]
             }
             Self::ResetOffsets(..) => vec!["its consumers will read records again, or skip some".to_owned()],
+            Self::AddPartitions(..) => vec!["partitions cannot be removed again".to_owned()],
+            Self::AbortTransaction(..) => {
+                vec![
+                    "consumers with read_committed will never see the records of this transaction".to_owned(),
+                ]
+            }
+            Self::TerminateTransaction(_) => {
+                vec!["its open records are aborted, and the next request of its producer fails".to_owned()]
+            }
+            // The dry runs of these commands print their own warnings.
+            Self::CreateTopic(_) | Self::EditConfig { .. } => Vec::new(),
             Self::ElectPreferred(_) | Self::Drain(_) | Self::Lab(..) => Vec::new(),
         }
     }

@@ -24,6 +24,7 @@ fn raw(field: &Field<'_>) -> String {
         Field::Text(text) => text.to_string(),
         Field::Ranked(_, word) => (*word).to_owned(),
         Field::Number(number) => number.to_string(),
+        Field::Rate(rate) => format!("{rate:.3}"),
         Field::Bytes(bytes) => bytes.to_string(),
         Field::Span(span) => format!("{:.3}", span.as_secs_f64()),
         Field::Nodes(nodes) => nodes.iter().map(ToString::to_string).collect::<Vec<_>>().join(" "),
@@ -77,7 +78,7 @@ fn value(field: &Field<'_>) -> String {
         }
         Field::Text(_) | Field::Ranked(..) => quoted(&raw(field)),
         Field::Missing(_) => "null".to_owned(),
-        Field::Number(_) | Field::Bytes(_) | Field::Span(_) => raw(field),
+        Field::Number(_) | Field::Rate(_) | Field::Bytes(_) | Field::Span(_) => raw(field),
     }
 }
 

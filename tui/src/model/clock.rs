@@ -118,6 +118,11 @@ pub fn bytes(bytes: u64) -> String {
     format!("{value:.1} {}", UNITS[unit])
 }
 
+/// Formats a number per second: `0`, `0.3`, `12`, `1,204`.
+pub fn per_second(rate: f64) -> String {
+    if rate > 0.0 && rate < 9.95 { format!("{:.1}", rate.max(0.1)) } else { count(rate.round() as i64) }
+}
+
 /// Formats a rate with its sign: `+2.0`, `+1,204`, `-3.1`.
 pub fn rate(rate: f64) -> String {
     if rate.abs() >= 100.0 {

@@ -34,6 +34,7 @@ use super::samples::Samples;
 use super::scope::Scope;
 use super::shared::Shared;
 use super::topic_summary::{BrokerLoad, TopicEntry, TopicSummary};
+use super::unrecorded::Unrecorded;
 
 /// Maximum number of stored events. An hour of serious problems in a large cluster causes about 27,000.
 pub const EVENTS_MAX: usize = 50_000;
@@ -168,6 +169,9 @@ pub struct ClusterState {
     /// Problems that the metadata does not show.
     #[serde(skip)]
     pub diagnosis: Shared<Diagnosis>,
+    /// Data that recordings do not contain.
+    #[serde(skip)]
+    pub unrecorded: Unrecorded,
 }
 
 impl ClusterState {

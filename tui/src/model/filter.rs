@@ -88,6 +88,11 @@ impl Filter {
         self.terms.is_empty()
     }
 
+    /// Returns true if a term compares the column with this id.
+    pub fn compares(&self, id: &str) -> bool {
+        self.terms.iter().any(|term| matches!(term.what, Condition::Compare { field, .. } if field == id))
+    }
+
     /// Returns true if every row that matches this filter also matches `before`.
     pub fn narrows(&self, before: &Self) -> bool {
         let is_in = |(now, old): (&Term, &Term)| {

@@ -1,5 +1,6 @@
 //! Model of the terminal UI: the state of the cluster and of the user interface. Pure data that only `update` changes.
 
+pub mod acls;
 pub mod alarms;
 pub mod brokers;
 pub mod clock;
@@ -25,8 +26,11 @@ pub mod samples;
 pub mod scope;
 pub mod shared;
 pub mod table;
+pub mod throughput;
 pub mod topic_summary;
 pub mod topics;
+pub mod transactions;
+pub mod unrecorded;
 pub mod words;
 
 use std::collections::BTreeMap;
@@ -35,7 +39,8 @@ use std::sync::Arc;
 use kr_client::admin::TopicPartition;
 use kr_wire::ids::NodeId;
 
-use crate::act::dialog::{ActionEntry, Dialog, IncompleteChange};
+use crate::act::dialog::{ActionEntry, Dialog};
+use crate::act::form::Form;
 use crate::displayed::DisplayedContent;
 use crate::event::Change;
 use crate::model::scope::Scope;
@@ -47,7 +52,7 @@ use cluster_state::ClusterState;
 use list::List;
 use playback::Playback;
 use serde::{Deserialize, Serialize};
-use table::{Entity, RowId, Table};
+use table::{Entity, RowId, Table, TransactionKey};
 
 kr_text::named_enum! {
     /// Screens in the order of their number keys.
@@ -69,6 +74,10 @@ kr_text::named_enum! {
         Events = "Events",
         /// Faults of the development cluster and their effects.
         Lab = "Lab",
+        /// Table of transactions.
+        Transactions = "Transactions",
+        /// Table of ACLs.
+        Acls = "ACLs",
     }
 
     /// Returns the name of the screen.
@@ -86,6 +95,8 @@ impl Screen {
             Self::Groups => &groups::GROUPS,
             Self::Events => &events::EVENTS,
             Self::Lab => &lab_table::LAB,
+            Self::Transactions => &transactions::TRANSACTIONS,
+            Self::Acls => &acls::ACLS,
         }
     }
 
@@ -201,15 +212,8 @@ pub enum Overlay {
         /// Index of the selected action.
         cursor: usize,
     },
-    /// Input of a missing value for a change.
-    IncompleteChange {
-        /// Change that lacks the value.
-        draft: IncompleteChange,
-        /// Typed text.
-        input: String,
-        /// Error in the typed text.
-        error: Option<String>,
-    },
+    /// Input of the values for a change.
+    Form(Form),
     /// Dialog of a change.
     Change(Box<Dialog>),
 }
@@ -375,8 +379,17 @@ impl Model {
     pub fn subject_partition(&self) -> Option<&TopicPartition> {
         match self.subject()? {
             Entity::Partition(partition) | Entity::Records(partition) => Some(partition),
+            Entity::Transaction(TransactionKey::Blocking(partition, _)) => Some(partition),
             Entity::Event(number) => self.cluster_state().event(*number)?.change.topic_partition(),
             _ => None,
+        }
+    }
+
+    /// Returns the topic of the page's object, if it has one.
+    pub fn subject_topic(&self) -> Option<&Arc<str>> {
+        match self.subject()? {
+            Entity::Topic(name) => Some(name),
+            _ => self.subject_partition().map(|partition| &partition.topic),
         }
     }
 

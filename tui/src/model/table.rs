@@ -7,10 +7,11 @@
 use crate::theme::Tone;
 use std::borrow::Cow;
 use std::collections::BTreeSet;
+use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 
-use kr_client::admin::TopicPartition;
+use kr_client::admin::{Acl, TopicPartition};
 use kr_wire::ids::NodeId;
 
 use super::cluster_state::ClusterState;
@@ -37,6 +38,28 @@ pub enum Entity {
     Voter(NodeId),
     /// Records of a partition.
     Records(TopicPartition),
+    /// Transaction.
+    Transaction(TransactionKey),
+    /// ACL.
+    Acl(Arc<Acl>),
+}
+
+/// Identity of a transaction.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum TransactionKey {
+    /// Transaction of a producer that hangs, or may hang, in a partition.
+    Blocking(TopicPartition, i64),
+    /// Current transaction of a transactional id.
+    Id(Arc<str>),
+}
+
+impl fmt::Display for TransactionKey {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Blocking(partition, producer_id) => write!(f, "producer {producer_id} in {partition}"),
+            Self::Id(id) => f.write_str(id),
+        }
+    }
 }
 
 /// Value of a column in a row.
@@ -46,6 +69,8 @@ pub enum Field<'a> {
     Text(Cow<'a, str>),
     /// Plain number.
     Number(i64),
+    /// Number per second.
+    Rate(f64),
     /// Size in bytes.
     Bytes(u64),
     /// Duration.
@@ -63,6 +88,7 @@ impl Field<'_> {
     pub fn number(&self) -> Option<f64> {
         match self {
             Self::Number(number) => Some(*number as f64),
+            Self::Rate(rate) => Some(*rate),
             Self::Bytes(bytes) => Some(*bytes as f64),
             Self::Span(span) => Some(span.as_secs_f64()),
             Self::Nodes(nodes) => Some(nodes.len() as f64),

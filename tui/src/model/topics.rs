@@ -1,14 +1,15 @@
 //! Table of topics. A row is the index of the topic.
 
-use super::topic_summary::TopicEntry;
-use crate::theme::Tone;
 use std::borrow::Cow;
 
 use super::cluster_state::ClusterState;
 use super::health::Health;
 use super::measure::Measure;
 use super::table::{Column, Entity, Field, RowId, Table};
-use super::topic_summary::TopicSummary;
+use super::throughput::{Throughput, WriteUnit};
+use super::topic_summary::{TopicEntry, TopicSummary};
+use crate::snapshot::{Known, UnknownReason};
+use crate::theme::Tone;
 
 /// Table of topics.
 pub static TOPICS: Table = Table {
@@ -24,6 +25,9 @@ pub static TOPICS: Table = Table {
     fold: None,
     sort: None,
 };
+
+/// Columns that are known only for the topics that the poller measures.
+pub const MEASURED: [&str; 3] = ["records", "rate", "bytes"];
 
 const COLUMNS: &[Column] = &[
     Column::text("topic", "TOPIC", 20, |cluster_state, row| {
@@ -42,12 +46,12 @@ const COLUMNS: &[Column] = &[
         let replicas = topic_of(cluster_state, row).and_then(|topic| topic.columns.partitions().next());
         Field::maybe(replicas.map(|(_, partition)| partition.replicas.len() as i64), "-")
     })
-    .ranked(2)
+    .ranked(3)
     .about("replication factor of its first partition"),
     Column::number("min", "MIN", 4, |cluster_state, row| {
         Field::maybe(summary(cluster_state, row).and_then(|summary| summary.min_isr()).map(i64::from), "?")
     })
-    .ranked(3)
+    .ranked(7)
     .about("min.insync.replicas"),
     Column::number("urp", "URP", 6, |cluster_state, row| {
         count(cluster_state, row, |summary| summary.counts.under_replicated)
@@ -55,9 +59,11 @@ const COLUMNS: &[Column] = &[
     .toned(|cluster_state, row| {
         tone_if_any(&count(cluster_state, row, |summary| summary.counts.under_replicated), Tone::Warn)
     })
+    .ranked(4)
     .about("under-replicated partitions"),
     Column::number("under-min", "<MIN", 5, |cluster_state, row| count(cluster_state, row, under_min))
         .toned(|cluster_state, row| tone_if_any(&count(cluster_state, row, under_min), Tone::Bad))
+        .ranked(6)
         .about("partitions below min.insync.replicas, or offline"),
     Column::number("offline", "OFFLINE", 7, |cluster_state, row| {
         count(cluster_state, row, |summary| summary.counts.offline)
@@ -65,17 +71,18 @@ const COLUMNS: &[Column] = &[
     .toned(|cluster_state, row| {
         tone_if_any(&count(cluster_state, row, |summary| summary.counts.offline), Tone::Bad)
     })
+    .ranked(6)
     .about("partitions without a leader"),
     Column::number("moved", "NOT-PREF", 8, |cluster_state, row| {
         count(cluster_state, row, |summary| summary.counts.not_preferred)
     })
-    .ranked(1)
+    .ranked(8)
     .about("partitions that are not on their preferred leader"),
     Column::number("epoch", "MAX-EPOCH", 9, |cluster_state, row| {
         let highest = |topic: &TopicEntry| topic.columns.partitions().filter_map(|(_, p)| p.epoch).max();
         Field::maybe(topic_of(cluster_state, row).and_then(highest).map(|epoch| epoch.0.into()), "?")
     })
-    .ranked(4)
+    .ranked(9)
     .about("highest leader epoch of its partitions"),
     Column::number("size", "SIZE", 9, |cluster_state, row| {
         let bytes =
@@ -93,7 +100,48 @@ const COLUMNS: &[Column] = &[
     .with_words(&Health::WORDS)
     .formerly(&Health::FORMER_WORDS)
     .about("state of its worst partition"),
+    Column::number("records", "RECORDS", 7, |cluster_state, row| {
+        measured(cluster_state, row, |found| found.latest.records.clone().map(Field::Number))
+    })
+    .ranked(2)
+    .about("end offsets minus start offsets; compaction and transactions leave fewer records"),
+    Column::number("rate", "REC/S", 6, |cluster_state, row| {
+        measured(cluster_state, row, |found| found.rate(WriteUnit::Records).map(Field::Rate))
+    })
+    .toned(activity)
+    .about("records written per second"),
+    Column::number("bytes", "BYTES/S", 8, |cluster_state, row| {
+        measured(cluster_state, row, |found| {
+            found.rate(WriteUnit::Bytes).map(|rate| Field::Bytes(rate as u64))
+        })
+    })
+    .measured(Measure::Bytes)
+    .toned(activity)
+    .ranked(1)
+    .about("bytes written per second, after compression and without replication"),
 ];
+
+fn throughput(cluster_state: &ClusterState, row: RowId) -> Option<&Throughput> {
+    cluster_state.unrecorded.throughput(&topic_of(cluster_state, row)?.columns.name, cluster_state.now)
+}
+
+/// Returns a measured value: `-` if it has not been measured, and `?` if that failed.
+fn measured(
+    cluster_state: &ClusterState,
+    row: RowId,
+    of: fn(&Throughput) -> Known<Field<'static>>,
+) -> Field<'static> {
+    match throughput(cluster_state, row).map(of) {
+        Some(Ok(field)) => field,
+        None | Some(Err(UnknownReason::NotAsked)) => Field::Missing("-"),
+        Some(Err(_)) => Field::Missing("?"),
+    }
+}
+
+fn activity(cluster_state: &ClusterState, row: RowId) -> Tone {
+    let rate = throughput(cluster_state, row).and_then(|found| found.rate(WriteUnit::Records).ok());
+    if rate.is_some_and(|rate| rate > 0.0) { Tone::Plain } else { Tone::Dim }
+}
 
 fn topic_of(cluster_state: &ClusterState, row: RowId) -> Option<&TopicEntry> {
     cluster_state.topics.get(row.0 as usize)

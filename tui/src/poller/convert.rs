@@ -1,14 +1,15 @@
 //! Converts responses of the client to observations. Pure.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use kr_client::admin::{
-    ConfigEntry, ConfigSource, GroupDescription, GroupListing, LogDir, Position, QuorumReplica as Replica,
-    QuorumStatus, TopicPartition,
+    ConfigEntry, ConfigSource, FoundOffset, GroupDescription, GroupListing, LogDir, Position,
+    QuorumReplica as Replica, QuorumStatus, TopicPartition,
 };
 use kr_client::{Error, ErrorClass};
 use kr_wire::error_code::ErrorCode;
-use kr_wire::ids::{LeaderEpoch, NodeId, TopicId};
+use kr_wire::ids::{LeaderEpoch, NodeId, Offset, TopicId};
 use kr_wire::messages::metadata_response::{MetadataResponse, MetadataResponseTopic};
 
 use crate::snapshot::{
@@ -36,6 +37,22 @@ pub fn gap(error: &Error) -> UnknownReason {
             ErrorClass::Caller | ErrorClass::Peer | ErrorClass::Temporary => UnknownReason::Failed(text),
         },
     }
+}
+
+/// Returns the reason for data that a silent broker has.
+pub fn no_answer(broker: NodeId) -> UnknownReason {
+    UnknownReason::Unreachable(format!("broker {broker} does not answer").into())
+}
+
+/// Converts the results of offset lookups.
+pub fn offsets(
+    found: BTreeMap<TopicPartition, Result<FoundOffset, Error>>,
+) -> BTreeMap<TopicPartition, Known<Offset>> {
+    let known = |result: Result<FoundOffset, Error>| match result {
+        Ok(found) => found.offset.ok_or_else(|| UnknownReason::Failed("the broker reports no offset".into())),
+        Err(error) => Err(gap(&error)),
+    };
+    found.into_iter().map(|(partition, result)| (partition, known(result))).collect()
 }
 
 /// Returns the topics of a Metadata response. `asked` contains the requested names, or `None` for all topics. Unchanged

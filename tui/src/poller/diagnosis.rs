@@ -5,11 +5,11 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use kr_client::Client;
-use kr_client::admin::{Listing, TopicPartition};
+use kr_client::admin::{GroupListing, Listing, TopicPartition};
 use kr_client::health::{StuckRebalance, Survey};
 use kr_wire::ids::NodeId;
 
-use super::convert;
+use super::convert::{self, no_answer};
 use crate::clock::system_time;
 use crate::snapshot::{
     Broker, HiddenLists, Observation, ObservedValue, Search, Source, TopicColumns, TopicList, UnknownReason,
@@ -69,12 +69,21 @@ pub async fn transactions(
     Observation::Transactions(ObservedValue::new(found, system_time(), Source::ListOffsets))
 }
 
-/// Searches for rebalances that make no progress. Brokers that are `silent` are not asked.
-pub async fn rebalances(client: &Client, brokers: &[Broker], silent: &BTreeSet<NodeId>) -> Observation {
+/// Returns the groups of the brokers that are not `silent`, and the reason why some may be missing.
+pub(super) async fn listed_groups(
+    client: &Client,
+    brokers: &[Broker],
+    silent: &BTreeSet<NodeId>,
+) -> (Vec<GroupListing>, Option<UnknownReason>) {
     let in_service = brokers.iter().filter(|broker| !broker.is_fenced).map(|broker| broker.id);
     let (skipped, asked): (Vec<NodeId>, Vec<NodeId>) = in_service.partition(|id| silent.contains(id));
     let (listed, failed) = client.list_groups_on(asked).await;
-    let gap = skipped.first().copied().map(no_answer).or_else(|| Some(convert::gap(&failed.first()?.1)));
+    (listed, skipped.first().copied().map(no_answer).or_else(|| Some(convert::gap(&failed.first()?.1))))
+}
+
+/// Searches for rebalances that make no progress. Brokers that are `silent` are not asked.
+pub async fn rebalances(client: &Client, brokers: &[Broker], silent: &BTreeSet<NodeId>) -> Observation {
+    let (listed, gap) = listed_groups(client, brokers, silent).await;
     let found = search(client.stuck_rebalances(&listed, StuckRebalance::AFTER).await, gap);
     Observation::Rebalances(ObservedValue::new(found, system_time(), Source::Groups))
 }
@@ -88,10 +97,6 @@ pub async fn hidden(client: &Client) -> Observation {
 
 fn search<T>(survey: Survey<T>, gap: Option<UnknownReason>) -> Search<T> {
     Search { found: survey.found, gap: gap.or_else(|| Some(convert::gap(&survey.unread.first()?.1))) }
-}
-
-fn no_answer(broker: NodeId) -> UnknownReason {
-    UnknownReason::Unreachable(format!("broker {broker} does not answer").into())
 }
 
 #[cfg(test)]

@@ -7,10 +7,13 @@ use std::time::Duration;
 use kr_client::{Address, Client, Error};
 use kr_wire::ids::{LeaderEpoch, NodeId};
 
+use super::hedge::Hedges;
 use super::requests::{self, EndOffsetsRequest};
-use super::{PollResult, convert, diagnosis, is_lasting, records};
+use super::throughput_scan::ThroughputRequest;
+use super::{PollResult, convert, diagnosis, is_lasting, records, throughput, unrecorded};
 use crate::clock::system_time;
 use crate::displayed::DisplayedContent;
+use crate::model::unrecorded::UnrecordedObservation;
 use crate::msg::DataRequest;
 use crate::poll_schedule::PollTask;
 use crate::snapshot::{Broker, MIN_ISR, Observation, ObservedValue, Source, TopicColumns, TopicList};
@@ -30,6 +33,8 @@ pub(super) struct PollInput {
     pub(super) silent: BTreeSet<NodeId>,
     pub(super) with_start: bool,
     pub(super) searched: Vec<Arc<TopicColumns>>,
+    pub(super) measured: ThroughputRequest,
+    pub(super) hedges: Hedges,
     pub(super) job: Option<DataRequest>,
     pub(super) led: BTreeMap<LeaderEpoch, Option<NodeId>>,
     pub(super) latest: Option<LeaderEpoch>,
@@ -42,7 +47,8 @@ impl PollInput {
         let seen = |observation| Ok(PollResult::Observations(vec![observation]));
         match poll_task {
             PollTask::Quorum => {
-                Ok(PollResult::Quorum(Box::new(requests::quorum(&self.client, &self.healthy).await?)))
+                let quorum = requests::quorum(&self.client, &self.healthy, &self.hedges.quorum).await?;
+                Ok(PollResult::Quorum(Box::new(quorum)))
             }
             PollTask::Pulse(id) => {
                 let pulse = requests::pulse(&self.client, id).await;
@@ -52,12 +58,8 @@ impl PollInput {
                 let cluster = requests::cluster(&self.client, &self.known).await?;
                 seen(Observation::Cluster(ObservedValue::new(cluster, system_time(), Source::Cluster)))
             }
-            PollTask::Full | PollTask::FocusTopics => {
-                let names = (poll_task == PollTask::FocusTopics).then_some(self.focus.topics.as_slice());
-                let (topics, bytes) =
-                    requests::topics(&self.client, &self.healthy, names, self.topics).await?;
-                Ok(PollResult::Topics(topics, bytes))
-            }
+            PollTask::Full => self.topics(None).await,
+            PollTask::FocusTopics => self.topics(Some(&self.focus.topics)).await,
             PollTask::Ends => {
                 let ends = requests::ends(&self.client, &self.ends, &self.silent, self.with_start).await;
                 seen(Observation::Ends(ObservedValue::new(ends, system_time(), Source::ListOffsets)))
@@ -66,18 +68,7 @@ impl PollInput {
                 let elr = requests::elr(&self.client, &self.focus.partitions).await?;
                 seen(Observation::Elr(ObservedValue::new(elr, system_time(), Source::TopicPartitions)))
             }
-            PollTask::Moves => {
-                let moving = match requests::moves(&self.client).await {
-                    Ok(moving) => Ok(moving),
-                    Err(error) if is_lasting(&error) => Err(convert::gap(&error)),
-                    Err(error) => return Err(error),
-                };
-                seen(Observation::OngoingReassignment(ObservedValue::new(
-                    moving,
-                    system_time(),
-                    Source::Reassignments,
-                )))
-            }
+            PollTask::Moves => seen(moves(&self.client).await?),
             PollTask::Configs => {
                 let configs = requests::configs(&self.client, &self.focus.topics, None).await?;
                 seen(Observation::Configs(ObservedValue::new(configs, system_time(), Source::Configs)))
@@ -102,8 +93,52 @@ impl PollInput {
                 Some(job) => run_job(&self.client, job, &self.known, self.latest, &self.led).await,
                 None => Ok(PollResult::Observations(Vec::new())),
             },
+            PollTask::Throughput
+            | PollTask::EffectiveConfigs
+            | PollTask::Readers
+            | PollTask::TransactionList
+            | PollTask::Acls => Ok(self.ask_unrecorded(poll_task).await),
         }
     }
+
+    /// Runs a poll whose result recordings do not contain.
+    async fn ask_unrecorded(self, poll_task: PollTask) -> PollResult {
+        let Self { client, focus, known, silent, measured, .. } = self;
+        PollResult::Unrecorded(match (poll_task, focus.configured) {
+            (PollTask::Throughput, _) => {
+                let (at, logs) = (system_time(), throughput::logs(&client, &measured, &silent).await);
+                return PollResult::Throughput(at, measured, logs);
+            }
+            (PollTask::EffectiveConfigs, Some(topic)) => {
+                UnrecordedObservation::Configs(unrecorded::configs(&client, topic).await)
+            }
+            (PollTask::Readers, _) => {
+                UnrecordedObservation::Readers(unrecorded::readers(&client, &known, &silent).await)
+            }
+            (PollTask::TransactionList, _) => UnrecordedObservation::Transactions(
+                unrecorded::transactions(&client, focus.transaction.as_deref()).await,
+            ),
+            (PollTask::Acls, _) => UnrecordedObservation::Acls(unrecorded::acls(&client).await),
+            _ => return PollResult::Observations(Vec::new()),
+        })
+    }
+
+    /// Requests the metadata of these topics, or of all.
+    async fn topics(&self, names: Option<&[Arc<str>]>) -> Result<PollResult, Error> {
+        let hedge = if names.is_some() { &self.hedges.shown_topics } else { &self.hedges.all_topics };
+        let (topics, bytes) =
+            requests::topics(&self.client, &self.healthy, hedge, names, self.topics.clone()).await?;
+        Ok(PollResult::Topics(topics, bytes))
+    }
+}
+
+async fn moves(client: &Client) -> Result<Observation, Error> {
+    let moving = match requests::moves(client).await {
+        Ok(moving) => Ok(moving),
+        Err(error) if is_lasting(&error) => Err(convert::gap(&error)),
+        Err(error) => return Err(error),
+    };
+    Ok(Observation::OngoingReassignment(ObservedValue::new(moving, system_time(), Source::Reassignments)))
 }
 
 async fn group_details(client: &Client, ids: &[Arc<str>]) -> PollResult {

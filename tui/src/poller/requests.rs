@@ -2,7 +2,6 @@
 //! retries, because polls are repeated anyway.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::future::Future;
 use std::io;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -19,13 +18,11 @@ use tokio::task::JoinSet;
 use tokio::time::timeout;
 
 use super::convert;
+use super::hedge::Hedge;
 use crate::snapshot::{
     Broker, BrokerDisks, BrokerPulse, Cluster, EpochHistory, EpochStart, Known, Mode, OngoingReassignment,
     PartitionElr, PartitionEnds, Reachability, Source, Time, TopicList, UnknownReason,
 };
-
-/// Time without a response after which a second broker is asked as well.
-const HEDGE: Duration = Duration::from_millis(700);
 
 /// Maximum time for single brokers to return the offsets of a screen.
 const ENDS_WAIT: Duration = Duration::from_millis(1500);
@@ -42,44 +39,13 @@ const NO_QUORUM: &str = "the cluster stores its metadata in ZooKeeper: there is 
 /// Brokers that responded recently, best first.
 pub type HealthyBrokers = Arc<[NodeId]>;
 
-/// Sends a request to the best broker, and also to the next one if there is no quick response. Returns the first
-/// response.
-pub async fn hedged<'a, T, F>(healthy: &'a [NodeId], ask: impl Fn(Route<'a>) -> F) -> Result<T, Error>
-where
-    F: Future<Output = Result<T, Error>>,
-{
-    let route = |index: usize| healthy.get(index).map_or(Route::Any, |id| Route::Broker(*id));
-    let first = ask(route(0));
-    tokio::pin!(first);
-    match timeout(HEDGE, &mut first).await {
-        Ok(Ok(answer)) => return Ok(answer),
-        // If a broker rejects the request, the others would reject it as well.
-        Ok(Err(error)) if error.code().is_some() || matches!(error, Error::Unsupported { .. }) => {
-            return Err(error);
-        }
-        Ok(Err(_)) => return ask(route(1)).await,
-        Err(_) => {}
-    }
-    let second = ask(route(1));
-    tokio::pin!(second);
-    tokio::select! {
-        answer = &mut first => match answer {
-            Ok(answer) => Ok(answer),
-            Err(_) => second.await,
-        },
-        answer = &mut second => match answer {
-            Ok(answer) => Ok(answer),
-            Err(_) => first.await,
-        },
-    }
-}
-
 /// Returns the state of the quorum, or the reason why there is none.
 pub async fn quorum(
     client: &Client,
     healthy: &[NodeId],
+    hedge: &Hedge,
 ) -> Result<Known<kr_client::admin::QuorumStatus>, Error> {
-    match hedged(healthy, |route| client.describe_quorum_now(route)).await {
+    match hedge.ask(healthy, |route| client.describe_quorum_now(route)).await {
         Ok(status) => Ok(Ok(status)),
         Err(Error::Unsupported { .. }) => Ok(Err(UnknownReason::Unsupported(NO_QUORUM.into()))),
         Err(error) if matches!(convert::gap(&error), UnknownReason::Denied(_)) => {
@@ -149,12 +115,13 @@ pub async fn cluster(client: &Client, known: &[Broker]) -> Result<Cluster, Error
 pub async fn topics(
     client: &Client,
     healthy: &[NodeId],
+    hedge: &Hedge,
     names: Option<&[Arc<str>]>,
     known: TopicList,
 ) -> Result<(crate::snapshot::Topics, u64), Error> {
     let named: Option<Vec<&str>> = names.map(|names| names.iter().map(|name| &**name).collect());
     let wanted = named.as_ref().map_or(Topics::All, |names| Topics::Named(names));
-    let bytes = hedged(healthy, |route| client.metadata_bytes(route, wanted)).await?;
+    let bytes = hedge.ask(healthy, |route| client.metadata_bytes(route, wanted)).await?;
     let (size, version) = (bytes.len() as u64, bytes.version());
     let asked: Option<Vec<Arc<str>>> = names.map(<[_]>::to_vec);
     // Decoding 100,000 partitions takes as long as a frame, so it must not block other tasks of this thread.
@@ -219,7 +186,7 @@ pub async fn ends(
                 OffsetKind::End => timeout(ENDS_WAIT, client.offsets_of_replica(id, &partitions)).await,
                 _ => timeout(ENDS_WAIT, client.offsets_at_leader(id, &partitions)).await,
             };
-            ((kind, id), found.map(offsets).unwrap_or_default())
+            ((kind, id), found.map(convert::offsets).unwrap_or_default())
         });
     }
     let mut answers: BTreeMap<(OffsetKind, NodeId), FoundOffsets> = BTreeMap::new();
@@ -228,8 +195,7 @@ pub async fn ends(
     }
     let observe = |kind, id: NodeId, topic_partition: &TopicPartition| {
         let found = answers.get(&(kind, id)).and_then(|found| found.get(topic_partition)).cloned();
-        found
-            .unwrap_or_else(|| Err(UnknownReason::Unreachable(format!("broker {id} does not answer").into())))
+        found.unwrap_or_else(|| Err(convert::no_answer(id)))
     };
     let ends = |wanted: &EndOffsetsRequest| {
         let at_leader = |kind| match wanted.leader {
@@ -255,14 +221,6 @@ enum OffsetKind {
     End,
     HighWatermark,
     Start,
-}
-
-fn offsets(found: BTreeMap<TopicPartition, Result<kr_client::admin::FoundOffset, Error>>) -> FoundOffsets {
-    let known = |result: Result<kr_client::admin::FoundOffset, Error>| match result {
-        Ok(found) => found.offset.ok_or_else(|| UnknownReason::Failed("the broker reports no offset".into())),
-        Err(error) => Err(convert::gap(&error)),
-    };
-    found.into_iter().map(|(partition, result)| (partition, known(result))).collect()
 }
 
 /// Returns the eligible leader replicas (ELR) of partitions. The request is sent for whole topics.

@@ -11,6 +11,7 @@ use super::{PollResult, Poller, convert};
 use crate::clock::system_time;
 use crate::event::{Change, Event, EventTime};
 use crate::event_detector::time_of;
+use crate::model::unrecorded::UnrecordedObservation;
 use crate::msg::{DataRequest, Msg};
 use crate::poll_schedule::PollTask;
 use crate::requests::{Failure, Purpose};
@@ -63,6 +64,13 @@ impl Poller {
                 .await
             }
             PollResult::Records(records) => self.sender.send(Msg::Records(records)).await.is_ok(),
+            PollResult::Throughput(at, request, logs) => {
+                let seen = UnrecordedObservation::Throughput(self.throughput.learn(request, logs));
+                self.sender.send(Msg::Unrecorded(at, seen)).await.is_ok()
+            }
+            PollResult::Unrecorded(seen) => {
+                self.sender.send(Msg::Unrecorded(system_time(), seen)).await.is_ok()
+            }
             PollResult::Minimums(mut configs) => {
                 self.configs.learn_minimums(&mut configs, self.now());
                 let seen = Observation::Configs(ObservedValue::new(configs, system_time(), Source::Configs));
@@ -177,6 +185,7 @@ impl Poller {
         for event in events {
             if self.configs.apply_event(event, now) && self.is_shown(&event.change) {
                 self.polls.ask_now(PollTask::Configs);
+                self.polls.ask_now(PollTask::EffectiveConfigs);
             }
             match &event.change {
                 Change::Unfence(broker) => self.polls.ask_now(PollTask::Pulse(broker.broker)),
@@ -227,6 +236,12 @@ fn subject(poll_task: PollTask) -> (Purpose, Option<NodeId>) {
         PollTask::Once(_) | PollTask::Transactions | PollTask::Rebalances | PollTask::Hidden => {
             (Purpose::Other, None)
         }
+        // These report their failures as results.
+        PollTask::Throughput
+        | PollTask::EffectiveConfigs
+        | PollTask::Readers
+        | PollTask::TransactionList
+        | PollTask::Acls => (Purpose::Other, None),
         PollTask::Pulse(id) => (Purpose::Broker(id), Some(id)),
         PollTask::Shape => (Purpose::Brokers, None),
         PollTask::Full => (Purpose::AllTopics, None),

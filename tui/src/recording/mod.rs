@@ -141,6 +141,7 @@ impl RecordedEntry {
             Msg::Probe(report) => Self::Probe(report.clone()),
             // The effects of commands are recorded as events. The content of topics must not be stored.
             Msg::CommandEnded(..) | Msg::FaultInjected(..) | Msg::Records(_) => return None,
+            Msg::Unrecorded(..) => return None,
             Msg::Stop | Msg::Shown(_) | Msg::Recording(_) => return None,
         })
     }

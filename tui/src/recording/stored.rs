@@ -118,6 +118,7 @@ mod tests {
 
     use super::*;
     use crate::model::diagnosis::Diagnosis;
+    use crate::model::unrecorded::Unrecorded;
     use crate::recording::RecordedEntry;
     use crate::snapshot::{HiddenLists, Search, UnknownReason};
 
@@ -127,10 +128,11 @@ mod tests {
     #[test]
     fn entries_of_release_0_1_are_read_and_written_unchanged() {
         let (mut input, mut written, mut lines) = (ENTRIES, Vec::new(), Vec::new());
+        let unrecorded = format!(", unrecorded: {:?}", Unrecorded::default());
         while !input.is_empty() {
             let entry: RecordedEntry = read(&mut input).unwrap();
             write(&entry, &mut written);
-            lines.push(format!("{entry:?}"));
+            lines.push(format!("{entry:?}").replace(&unrecorded, ""));
         }
         assert!(written == ENTRIES, "the entries are written differently");
         insta::assert_snapshot!(lines.join("\n"));

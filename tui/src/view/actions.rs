@@ -1,10 +1,10 @@
-//! Menu of actions, inputs for changes, and the dialog of a change.
+//! Menu of actions, and the dialog of a change.
 
 use ratatui::Frame;
 use ratatui::layout::{Constraint, Layout};
 use ratatui::text::Line;
 
-use crate::act::dialog::{ActionEntry, ChangeProgress, Dialog, IncompleteChange};
+use crate::act::dialog::{ActionEntry, ChangeProgress, Dialog};
 use crate::act::{CommandResult, RiskLevel};
 use crate::model::Model;
 use crate::theme::{Part, Theme, Tone};
@@ -30,23 +30,6 @@ pub fn menu(frame: &mut Frame<'_>, theme: Theme, offers: &[ActionEntry], cursor:
     widgets::menu(frame, theme, area, offers.iter().map(line).collect(), cursor);
 }
 
-/// Draws the input for a change.
-pub fn draft(
-    frame: &mut Frame<'_>,
-    theme: Theme,
-    draft: &IncompleteChange,
-    input: &str,
-    error: Option<&str>,
-) {
-    let width = frame.area().width.saturating_sub(4).min(96);
-    let mut lines = wrap(theme.plain(draft.prompt()), width - 4, 0);
-    lines.push(input_line(theme, "> ", input, width - 4));
-    lines.extend(error.map(|error| theme.line(error, Tone::Warn)));
-    let close = "enter starts a dry run, esc cancels";
-    let area = window(frame, theme, (width, lines.len() as u16 + 2), "Input needed", close);
-    paragraph(frame, theme, area, lines, 0);
-}
-
 /// Draws the dialog of a change.
 pub fn dialog(frame: &mut Frame<'_>, model: &Model, dialog: &Dialog) {
     let (theme, screen) = (model.theme, frame.area());
@@ -70,10 +53,10 @@ pub fn dialog(frame: &mut Frame<'_>, model: &Model, dialog: &Dialog) {
             lines.push(theme.line("dry run in progress: nothing is changed", Tone::Dim))
         }
         ChangeProgress::Doing => lines.push(theme.line("running", Tone::Dim)),
-        ChangeProgress::Done(ran) => lines.extend(of_run(theme, ran, "")),
+        ChangeProgress::Done(ran) => lines.extend(of_run(theme, ran, "", inner)),
         ChangeProgress::Asking => {
             lines.extend(
-                dialog.tried.iter().flat_map(|ran| of_run(theme, ran, "dry run: nothing was changed")),
+                dialog.tried.iter().flat_map(|ran| of_run(theme, ran, "dry run: nothing was changed", inner)),
             );
         }
     }
@@ -92,6 +75,12 @@ fn confirmation_hint(dialog: &Dialog) -> (String, &'static str) {
     let question = dialog.change.question();
     match (&dialog.progress, &dialog.word) {
         (ChangeProgress::Trying, _) => (question, "esc closes"),
+        (ChangeProgress::Asking, None) if dialog.form.is_some() => {
+            (question, "y sends it, tab edits, esc cancels")
+        }
+        (ChangeProgress::Asking, Some(_)) if dialog.form.is_some() => {
+            (question, "enter sends it, tab edits, up down scroll, esc cancels")
+        }
         (ChangeProgress::Asking, None) => (question, "y sends it, esc cancels"),
         (ChangeProgress::Asking, Some(_)) => (question, "enter sends it, up down scroll, esc cancels"),
         (ChangeProgress::Doing, _) => (question, "esc closes, the change continues"),
@@ -118,13 +107,14 @@ fn foot(theme: Theme, dialog: &Dialog, width: u16) -> Vec<Line<'static>> {
 }
 
 /// Output of a command, followed by its messages.
-fn of_run(theme: Theme, ran: &CommandResult, head: &str) -> Vec<Line<'static>> {
+fn of_run(theme: Theme, ran: &CommandResult, head: &str, width: u16) -> Vec<Line<'static>> {
     let mut lines = vec![Line::default()];
     lines.extend((!head.is_empty()).then(|| theme.line(head, Part::Title)));
     lines.extend(ran.output.lines().map(|line| theme.line(line, Tone::Plain)));
     for line in ran.said.lines() {
-        let tone = if line.starts_with("error") { Tone::Warn } else { Tone::Plain };
-        lines.push(theme.line(line, tone));
+        let tone =
+            if line.starts_with("error") || line.starts_with("warning") { Tone::Warn } else { Tone::Plain };
+        lines.extend(wrap(theme.span(line, tone), width, 2));
     }
     lines
 }

@@ -24,7 +24,11 @@ use super::widgets::{DataTable, Heading, Pane, paragraph};
 /// Draws the details of an object, as a page or beside a list.
 pub fn draw(frame: &mut Frame<'_>, model: &Model, entity: &Entity, area: Rect) {
     let theme = model.theme;
-    let (title, lines) = of(model, entity, area.inner(PANE_MARGIN).width);
+    let width = area.inner(PANE_MARGIN).width;
+    let (title, lines) = match entity {
+        Entity::Topic(name) => return super::topic::draw(frame, model, name, area),
+        _ => of(model, entity, width),
+    };
     let title = shorten_middle(&title, area.width.saturating_sub(6), theme.symbols().cut);
     let has_focus = model.in_detail || matches!(model.page(), Page::Detail(_));
     let inner = Pane::new(theme, title).focused(has_focus && model.overlay.is_none()).draw(frame, area);
@@ -39,7 +43,10 @@ fn of(model: &Model, entity: &Entity, width: u16) -> (String, Vec<Line<'static>>
         }
         Entity::Broker(id) => (format!("broker {id}"), broker(model, *id, width)),
         Entity::Voter(id) => (format!("node {id}"), voter(model, *id, width)),
-        Entity::Topic(name) => (name.to_string(), topic(model, name, width)),
+        // A topic has several panes.
+        Entity::Topic(name) => (name.to_string(), Vec::new()),
+        Entity::Transaction(key) => (key.to_string(), super::transaction::lines(model, key, width)),
+        Entity::Acl(acl) => ("ACL".to_owned(), super::acl::lines(model, acl, width)),
         Entity::Group(id) => {
             (id.to_string(), super::group::lines(model.theme, model.cluster_state(), id, width))
         }
@@ -151,7 +158,7 @@ fn findings(model: &Model, topic_partition: &TopicPartition, width: u16, lines: 
 }
 
 /// Adds the newest events of a scope.
-fn add_newest_events(model: &Model, scope: &Scope, width: u16, lines: &mut Vec<Line<'static>>) {
+pub fn add_newest_events(model: &Model, scope: &Scope, width: u16, lines: &mut Vec<Line<'static>>) {
     let (theme, cluster) = (model.theme, model.cluster_state());
     let before = lines.len();
     for event in cluster.events_about(scope).take(8) {
@@ -315,54 +322,6 @@ fn voter(model: &Model, id: NodeId, width: u16) -> Vec<Line<'static>> {
         lines.push(section(theme, format!("Events of node {id}"), width));
         add_newest_events(model, &Scope::Broker(id), width, &mut lines);
     }
-    lines
-}
-
-fn topic(model: &Model, name: &str, width: u16) -> Vec<Line<'static>> {
-    let (theme, cluster) = (model.theme, model.cluster_state());
-    let mut lines = Vec::new();
-    let Some(topic) = cluster.topic(name) else {
-        return vec![theme.line("does not exist, or is not loaded yet", Tone::Dim)];
-    };
-    let id = topic.columns.id.map_or("?".to_owned(), |id| id.to_string());
-    let text = format!("{}, id {id}", clock::counted(topic.columns.len() as i64, "partition"));
-    add(&mut lines, theme.line(text, Tone::Plain), width, 0);
-    lines.push(section(theme, "Partitions", width));
-    let headings = vec![
-        Heading::right("PART"),
-        Heading::right("LEADER"),
-        Heading::right("EPOCH").rank(1),
-        Heading::left("ISR"),
-        Heading::left("REPLICAS").rank(2),
-        Heading::left("STATE"),
-    ];
-    let summary = cluster.topic_summary(name);
-    let rows = topic.columns.partitions().take(200).map(|(number, partition)| {
-        let health = summary.as_ref().map_or(Health::Well, |summary| summary.health(number));
-        vec![
-            theme.plain(number.to_string()),
-            theme.span(text_or(partition.leader, "none"), Tone::Leader),
-            theme.plain(text_or(partition.epoch, "?")),
-            theme.span(ids(partition.isr), partitions::tone(health)),
-            theme.plain(ids(partition.replicas)),
-            theme.span(health.word(), partitions::tone(health)),
-        ]
-    });
-    lines.extend(DataTable::new(theme, headings, rows.collect()).into_lines(width));
-    if let Some(config) = cluster.configs.get(name) {
-        lines.push(section(theme, "Configs set on this topic", width));
-        for (key, value) in &config.value.overrides {
-            let value = value.as_deref().unwrap_or("(hidden)");
-            add(&mut lines, theme.line(format!("{key} = {value}"), Tone::Plain), width, 2);
-        }
-        match &config.value.min_isr {
-            _ if !config.value.overrides.is_empty() => {}
-            Ok(_) => lines.push(theme.line("none", Tone::Dim)),
-            Err(gap) => add(&mut lines, theme.line(format!("unknown: {gap}"), Tone::Dim), width, 0),
-        }
-    }
-    lines.push(section(theme, "Events of this topic", width));
-    add_newest_events(model, &Scope::Topic(topic.columns.name.clone()), width, &mut lines);
     lines
 }
 

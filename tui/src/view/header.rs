@@ -285,6 +285,8 @@ fn oldest(model: &Model) -> Option<Time> {
             let ages = shown.filter_map(|row| Some(state.topics.get(partition?(*row) as usize)?.as_of));
             ages.min().or(topics)
         }
+        (_, Screen::Transactions) => state.unrecorded.transactions.as_ref().map(|(as_of, _)| *as_of),
+        (_, Screen::Acls) => state.unrecorded.acls.as_ref().map(|(as_of, _)| *as_of),
         (_, Screen::Lab) => state.lab.as_of,
         (_, Screen::Groups) => state.groups.as_ref().map(|seen| seen.as_of),
         (_, Screen::Events) => quorum.or(topics).or(cluster),

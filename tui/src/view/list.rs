@@ -11,6 +11,7 @@ use crate::snapshot::HiddenLists;
 use crate::theme::{Part, Tone};
 
 use super::text::wrap;
+use super::unrecorded;
 use super::widgets::{DataTable, Heading, Pane, fitting_columns, paragraph};
 
 /// Formats a value. The text is not escaped.
@@ -19,6 +20,7 @@ pub fn format_value(field: Field<'_>) -> String {
         Field::Text(text) => text.into_owned(),
         Field::Ranked(_, word) | Field::Missing(word) => word.to_owned(),
         Field::Number(number) => clock::count(number),
+        Field::Rate(rate) => clock::per_second(rate),
         Field::Bytes(bytes) => clock::bytes(bytes),
         Field::Span(span) => clock::span(span),
         Field::Nodes(nodes) => words::ids(nodes),
@@ -97,6 +99,7 @@ pub fn pane(model: &Model) -> Pane {
     let (theme, list, name) = (model.theme, model.list(), model.screen().name());
     let total = clock::count(list.total as i64);
     let mut pane = match list.filter.is_empty() {
+        _ if list.total == 0 && unrecorded::why_unknown(model).is_some() => Pane::new(theme, name),
         true => Pane::new(theme, format!("{name}: {total}")),
         false => Pane::new(theme, format!("{name}: {} of {total}", clock::count(list.rows.len() as i64)))
             .subtitle(theme.span(format!("  filter: {}", list.filter.text()), Tone::Note)),
@@ -125,6 +128,7 @@ fn gaps(model: &Model) -> Vec<String> {
         (Screen::Groups, Some(_), Some(hidden)) => gaps.push(format!("lag of visible topics only; {hidden}")),
         _ => {}
     }
+    gaps.extend(unrecorded::gap(model));
     gaps
 }
 
@@ -135,6 +139,7 @@ pub fn draw_why_empty(frame: &mut Frame<'_>, model: &Model, area: Rect) {
     let is_past = model.frozen.is_some() && cluster.topics_as_of.is_none() && cluster.groups.is_none();
     let text = match screen {
         _ if is_past && screen != Screen::Events => "not recorded for this moment".to_owned(),
+        Screen::Transactions | Screen::Acls if model.list().total == 0 => unrecorded::why_empty(model),
         _ if !model.list().filter.is_empty() => "no match (esc clears the filter)".to_owned(),
         Screen::Quorum => match cluster.quorum.as_ref().map(|seen| &seen.value) {
             Some(Err(gap)) => format!("unknown quorum state: {gap}"),

@@ -3,10 +3,12 @@
 //! Each page is a function of a frame, the model and an area. It builds its text with the spans of the
 //! [`Theme`](crate::theme::Theme), which escape it, and formats only the rows that are visible.
 
+mod acl;
 mod actions;
 mod detail;
 mod events;
 mod footer;
+mod form;
 mod group;
 mod header;
 mod lab;
@@ -19,6 +21,9 @@ mod replicas;
 mod tabs;
 pub mod text;
 mod timeline;
+mod topic;
+mod transaction;
+mod unrecorded;
 pub mod widgets;
 
 use ratatui::backend::TestBackend;

@@ -32,9 +32,7 @@ pub fn draw(frame: &mut Frame<'_>, model: &Model) {
         Some(Overlay::Export) => export(frame, theme),
         Some(Overlay::Recording) => recording(frame, model),
         Some(Overlay::Actions { offers, cursor }) => actions::menu(frame, theme, offers, *cursor),
-        Some(Overlay::IncompleteChange { draft, input, error }) => {
-            actions::draft(frame, theme, draft, input, error.as_deref());
-        }
+        Some(Overlay::Form(form)) => super::form::draw(frame, model, form),
         Some(Overlay::Change(dialog)) => actions::dialog(frame, model, dialog),
     }
 }

@@ -58,6 +58,8 @@ fn path(model: &Model, room: usize) -> String {
                 }
                 _ => topic_partition.to_string(),
             },
+            Page::Detail(Entity::Transaction(key)) => key.to_string(),
+            Page::Detail(Entity::Acl(acl)) => acl.to_string(),
             Page::Detail(Entity::Event(number)) => format!("event {number}"),
             Page::Detail(Entity::Records(topic_partition)) => match model.path.iter().rev().nth(1) {
                 Some(Page::Detail(Entity::Partition(_))) => "records".to_owned(),

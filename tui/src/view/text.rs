@@ -30,6 +30,13 @@ pub fn section(theme: Theme, title: impl AsRef<str>, width: u16) -> Line<'static
     title + theme.span(theme.symbols().border.horizontal_top.repeat(rest), Part::Rule)
 }
 
+/// Returns a line for each label and its value, with the values aligned and wrapped.
+pub fn labelled(theme: Theme, facts: Vec<(&str, Span<'static>)>, width: u16) -> Vec<Line<'static>> {
+    let indent = facts.iter().map(|(label, _)| label.len() + 2).max().unwrap_or(0);
+    let lines = facts.into_iter().map(|(label, value)| theme.dim(format!("{label:<indent$}")) + value);
+    lines.flat_map(|line| wrap(line, width, indent)).collect()
+}
+
 /// Returns a warning such as ` 3m 44s old` for an outdated value, and an empty span for a current one.
 pub fn age(theme: Theme, now: Time, as_of: Time) -> Span<'static> {
     age_after(theme, now, as_of, STALE_AFTER)

@@ -15,7 +15,7 @@ use crate::fixture::{NOW, Robot};
 use kr_tui::requests::{Failure, Purpose};
 
 /// Pages with the keys that open them.
-const PAGES: [(&str, &str); 12] = [
+const PAGES: &[(&str, &str)] = &[
     ("pulse", "1"),
     ("quorum", "2"),
     ("brokers", "3"),
@@ -24,6 +24,9 @@ const PAGES: [(&str, &str); 12] = [
     ("groups", "6"),
     ("events", "7"),
     ("lab", "8"),
+    ("transactions", "9"),
+    ("acls", "0"),
+    ("topic", "4 d"),
     ("partition", "5 enter"),
     ("records", "5 enter r"),
     ("broker", "3 enter"),
@@ -65,7 +68,7 @@ fn errands(robot: &Robot) -> Vec<RunningCommand> {
 /// Returns the dialog for the deletion of topic `audit` in each of its stages.
 fn deletions() -> Vec<(&'static str, Robot)> {
     let said = |code, said: &str| CommandResult { code, said: said.to_owned(), ..CommandResult::default() };
-    let trying = || robot("4 ! enter");
+    let trying = || robot("4 ! G enter");
     let (mut asking, mut refused) = (trying(), trying());
     let trial = errands(&asking).pop().expect("the dry run was sent");
     asking.send(Msg::CommandEnded(trial.clone(), CommandResult::default()));
@@ -144,7 +147,7 @@ fn recordings_the_past_read_only_screens_and_lost_clusters_allow_no_changes() {
         }),
     ];
     for (restriction, restrict) in restrict {
-        for (name, page) in PAGES {
+        for &(name, page) in PAGES {
             let mut robot = Robot::new(120, 40, Palette::Mono);
             restrict(&mut robot);
             robot.press(page);

@@ -12,6 +12,7 @@ mod keys;
 mod large;
 mod many;
 mod noise;
+mod pages;
 mod pictures;
 mod polling;
 mod replay;

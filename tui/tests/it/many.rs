@@ -50,6 +50,6 @@ async fn ten_thousand_topics_are_polled_within_the_budget() {
     let most = Budget::default().requests * (reports + 2);
     assert!(requests <= most, "{requests} requests in {reports} s, at most {most} are allowed");
     // Each response with all topics exceeds the budget of several seconds, which must pass before the next poll. The
-    // results are counted, because a slow response makes the poller ask a second broker.
+    // results are counted, because on a loaded machine a response may be late enough for a hedged request.
     assert!(polls <= 4, "{polls} polls of all topics in {reports} s");
 }

@@ -70,7 +70,7 @@ impl Noise {
 
 #[test]
 fn random_input_causes_no_panic() {
-    let script = script();
+    let script = [script(), crate::pages::script()].concat();
     for seed in 1..=12_u64 {
         let mut noise = Noise(seed.wrapping_mul(0x9e37_79b9_7f4a_7c15));
         let mut robot = Robot::new(80, 24, Palette::ALL[seed as usize % Palette::ALL.len()]);

@@ -7,6 +7,7 @@ use std::time::Duration;
 use kr_client::admin::TopicPartition;
 use kr_client::{Client, ErrorCode, Options};
 use kr_tui::event::{Change, Event, EventTime};
+use kr_tui::model::unrecorded::UnrecordedObservation;
 use kr_tui::msg::{DataRequest, Msg, PollerCommand};
 use kr_tui::poller::{self, PollOptions, requests};
 use kr_tui::snapshot::{Mode, Observation, PartitionEnds, Time, UnknownReason};
@@ -24,6 +25,7 @@ use super::fake::{FakeCluster, Reply, Seen, batch};
 const LEADER_TIMEOUT: Duration = Duration::from_secs(30);
 
 const OFFSET_FOR_LEADER_EPOCH: i16 = 23;
+const DESCRIBE_ACLS: i16 = 29;
 
 struct Polled {
     receiver: mpsc::Receiver<Msg>,
@@ -223,6 +225,56 @@ async fn each_replica_is_asked_for_its_log_end_offset() {
     assert_eq!(ends.topic_partition, topic_partition);
     assert_eq!(ends.high_watermark, Ok(Offset(3)));
     assert_eq!(ends.ends, [(NodeId(1), Ok(Offset(3))), (NodeId(2), Ok(Offset(1)))]);
+}
+
+#[tokio::test]
+async fn writes_of_the_displayed_topic_are_measured_at_its_leaders() {
+    let cluster = FakeCluster::start(2);
+    for topic in ["t", "other"] {
+        cluster.state().add_topic(topic, 2);
+    }
+    let mut polled = poll(&cluster.bootstrap());
+    let focus = DisplayedContent { measured: vec!["t".into()], ..DisplayedContent::default() };
+    polled.wants.send(PollerCommand::Focus(focus)).unwrap();
+    let written = batch(&["a", "b", "c"], Codec::None);
+    let writes = polled
+        .wait("the writes", |msg| {
+            let Msg::Unrecorded(_, UnrecordedObservation::Throughput(mut found)) = msg else { return None };
+            let found = found.pop().inspect(|last| assert_eq!((&*last.topic, found.len()), ("t", 0)))?;
+            let mut state = cluster.state();
+            for index in 0..2 {
+                state.partition("t", index).append(&written).unwrap();
+            }
+            found.writes.ok().filter(|writes| writes.records > 0)
+        })
+        .await;
+    assert_eq!(writes.bytes, Ok(writes.records / 3 * written.len() as u64));
+}
+
+#[tokio::test]
+async fn missing_authorizer_and_missing_right_are_reasons_instead_of_an_empty_list_of_acls() {
+    for (code, reason) in [
+        (ErrorCode::SECURITY_DISABLED, "the cluster has no authorizer"),
+        (ErrorCode::CLUSTER_AUTHORIZATION_FAILED, "this user needs Describe on the cluster"),
+    ] {
+        let cluster = FakeCluster::start(1);
+        cluster.state().apis.insert(DESCRIBE_ACLS, (1, 3));
+        cluster.script(move |seen, _| {
+            let refusal = DescribeAclsResponse::default().with_error_code(code.0);
+            (seen.header.api_key == DESCRIBE_ACLS).then(|| respond(seen, refusal.into()))
+        });
+        let mut polled = poll(&cluster.bootstrap());
+        let focus = DisplayedContent { acls: true, ..DisplayedContent::default() };
+        polled.wants.send(PollerCommand::Focus(focus)).unwrap();
+        let acls = polled
+            .wait("the ACLs", |msg| match msg {
+                Msg::Unrecorded(_, UnrecordedObservation::Acls(acls)) => Some(acls),
+                _ => None,
+            })
+            .await;
+        let said = acls.unwrap_err().to_string();
+        assert!(said.contains(reason), "{said}");
+    }
 }
 
 #[tokio::test]

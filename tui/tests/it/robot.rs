@@ -29,6 +29,12 @@ const ROADS: &[(&str, &str, &str)] = &[
     ("groups", "6", "billing"),
     ("events", "7", "12 partitions"),
     ("lab", "8", "KILLED"),
+    ("transactions", "9", "kr txn list"),
+    ("acls", "0", "kr acl list"),
+    ("describe-topic", "4 d", "Groups that read it"),
+    ("create-topic", "n", "Create a topic"),
+    ("add-partitions", "4 a", "Add partitions to audit"),
+    ("edit-config", "5 =", "Edit a config of"),
     ("previous", "4 5 -", "Topics: 3"),
     ("down", "4 down enter", "Topics > orders"),
     ("up", "4 down up enter", "Topics > audit"),
@@ -234,7 +240,7 @@ fn ran(code: u8, output: &str, said: &str) -> CommandResult {
 /// Returns a robot that has selected the deletion of topic `audit`, and the dry run that it sent.
 fn deleting() -> (Robot, RunningCommand) {
     let mut robot = Robot::new(120, 40, Palette::Mono);
-    robot.press("4 ! enter").expect("nothing is changed");
+    robot.press("4 ! G enter").expect("nothing is changed");
     let [trial] = &errands(&robot)[..] else { panic!("exactly one command should be sent") };
     assert_eq!(trial.command.line(""), "kr topic delete --dry-run audit");
     let trial = trial.clone();
@@ -290,7 +296,7 @@ fn protected_context_may_require_a_different_name() {
 fn deletion_needs_a_context_that_allows_it() {
     let mut robot = Robot::new(120, 40, Palette::Mono);
     robot.model.settings.may_delete = false;
-    robot.press("4 !").expect("--tui-deletes").press("enter");
+    robot.press("4 !").expect("--tui-deletes").press("G enter");
     assert!(errands(&robot).is_empty());
 }
 
@@ -437,7 +443,7 @@ fn invalid_filter_is_reported_and_keeps_the_list() {
 fn mouse_opens_screens_and_moves_the_cursor() {
     let mut robot = Robot::new(80, 24, Palette::Mono);
     let press = |column, row| Msg::Mouse(Mouse { what: MouseAction::Press, column, row });
-    let tab = robot.text().lines().nth(1).unwrap().find("5 Part").unwrap() as u16;
+    let tab = robot.text().lines().nth(1).unwrap().find("Part").unwrap() as u16;
     robot.send(press(tab, 1));
     robot.expect("Partitions: 16");
     robot.send(press(10, 6));

@@ -1,0 +1,315 @@
+//! Details of a topic, as a page or beside the list: its state, its write rates over time, the groups that read it,
+//! and its configs.
+//!
+//! ```text
+//!  +- orders ---------------------------------+
+//!  +- Records/s ------+  +- Bytes/s ----------+     if there is room
+//!  +- Groups ---------+  +- Configs ----------+     one pane on a narrow screen
+//! ```
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use kr_client::admin::{ConfigSource, TotalLag};
+use kr_text::size::human_bytes;
+use ratatui::Frame;
+use ratatui::layout::{Constraint, Layout, Rect};
+use ratatui::text::{Line, Span};
+
+use crate::layout::PANE_MARGIN;
+use crate::model::health::Health;
+use crate::model::scope::Scope;
+use crate::model::throughput::WriteUnit;
+use crate::model::topic_summary::TopicEntry;
+use crate::model::unrecorded::EffectiveConfig;
+use crate::model::words::{count_more, ids, text_or};
+use crate::model::{Model, Page, clock, partitions};
+use crate::page_needs::READERS_MAX;
+use crate::snapshot::{GroupOffset, UnknownReason};
+use crate::theme::{Theme, Tone};
+
+use super::detail::add_newest_events;
+use super::text::{TIE, age_after, section, shorten_middle, wrap};
+use super::unrecorded::absent;
+use super::widgets::{DataTable, Heading, Pane, paragraph, sparkline, trend_chart};
+
+/// Minimum width of a page with the configs in a pane of their own.
+const TWO_COLUMNS: u16 = 130;
+/// Maximum number of listed partitions. The list of partitions has all.
+const PARTITIONS_MAX: usize = 200;
+/// Age from which configs are outdated.
+const CONFIGS_CURRENT: Duration = Duration::from_secs(30);
+/// Age from which the list of groups is outdated. Large clusters poll it once a minute.
+const READERS_CURRENT: Duration = Duration::from_secs(90);
+
+/// Draws the details of a topic.
+pub fn draw(frame: &mut Frame<'_>, model: &Model, name: &Arc<str>, area: Rect) {
+    let (theme, cluster) = (model.theme, model.cluster_state());
+    let is_page = matches!(model.page(), Page::Detail(_));
+    let head = Pane::new(theme, shorten_middle(name, area.width.saturating_sub(6), theme.symbols().cut));
+    let Some(topic) = cluster.topic(name) else {
+        let inner = head.draw(frame, area);
+        return paragraph(
+            frame,
+            theme,
+            inner,
+            vec![theme.line("does not exist, or is not loaded yet", Tone::Dim)],
+            0,
+        );
+    };
+    let facts = wrap(facts(model, topic), area.inner(PANE_MARGIN).width, 0);
+    let charts = match area.height {
+        ..15 => 3,
+        15..28 => 5,
+        _ => 10,
+    };
+    let rows = [Constraint::Length(facts.len() as u16 + 2), Constraint::Length(charts), Constraint::Fill(1)];
+    let [top, middle, bottom] = Layout::vertical(rows).areas(area);
+    let inner = head.draw(frame, top);
+    paragraph(frame, theme, inner, facts, 0);
+    let halves = Layout::horizontal([Constraint::Fill(1); 2]);
+    let [left, right] = halves.areas(middle);
+    rate_pane(frame, model, name, WriteUnit::Records, left);
+    rate_pane(frame, model, name, WriteUnit::Bytes, right);
+
+    let has_focus = (is_page || model.in_detail) && model.overlay.is_none();
+    let keys = if model.settings.is_read_only { "" } else { "= edit a config, a add partitions" };
+    let is_wide = is_page && area.width >= TWO_COLUMNS;
+    let [left, right] = if is_wide { halves.areas(bottom) } else { [bottom, Rect::ZERO] };
+    let width = left.inner(PANE_MARGIN).width;
+    let mut lines = groups(model, name, width);
+    if is_wide {
+        let inner =
+            Pane::new(theme, "Configs set on this topic").hint(keys).focused(has_focus).draw(frame, right);
+        paragraph(frame, theme, inner, configs(model, name, inner.width, true), model.detail_top);
+    } else {
+        lines.push(section(theme, "Configs set on this topic", width));
+        lines.extend(configs(model, name, width, is_page));
+    }
+    if is_wide || !is_page {
+        lines.push(section(theme, "Partitions", width));
+        lines.extend(partition_table(model, topic, width));
+    }
+    lines.push(section(theme, "Events of this topic", width));
+    add_newest_events(model, &Scope::Topic(Arc::clone(name)), width, &mut lines);
+    let readers = cluster.unrecorded.readers.as_ref();
+    let age = readers.map(|(as_of, _)| age_after(theme, cluster.now, *as_of, READERS_CURRENT));
+    let pane = Pane::new(theme, "Groups that read it").note(age.unwrap_or_default());
+    let inner = pane.hint(if is_wide { "" } else { keys }).focused(has_focus).draw(frame, left);
+    paragraph(frame, theme, inner, lines, model.detail_top);
+}
+
+fn facts(model: &Model, topic: &TopicEntry) -> Line<'static> {
+    let (theme, cluster, name) = (model.theme, model.cluster_state(), &topic.columns.name);
+    let summary = cluster.topic_summary(name);
+    let health = summary.as_ref().map_or(Health::Well, |summary| summary.worst());
+    let replicas = topic.columns.partitions().next().map(|(_, first)| first.replicas.len());
+    let records = match cluster.unrecorded.throughput(name, cluster.now).map(|found| &found.latest.records) {
+        Some(Ok(records)) => clock::count(*records),
+        Some(Err(_)) => "unknown".to_owned(),
+        None => absent(model).to_owned(),
+    };
+    let facts = [
+        ("partitions", Some(clock::count(topic.columns.len() as i64))),
+        ("replicas", replicas.map(|count| count.to_string())),
+        ("min.isr", Some(text_or(summary.and_then(|summary| summary.min_isr()), "?"))),
+        ("records", Some(records)),
+        ("size", cluster.topic_size(name).map(clock::bytes)),
+        ("id", topic.columns.id.filter(|_| model.size.0 >= TWO_COLUMNS).map(|id| id.to_string())),
+    ];
+    let mut line = Line::from(theme.span(health.word(), partitions::tone(health)));
+    for (label, value) in facts.into_iter().filter_map(|(label, value)| Some((label, value?))) {
+        line.extend([
+            theme.dim(format!("  {label}{TIE}")),
+            theme.plain(value.replace(' ', &TIE.to_string())),
+        ]);
+    }
+    line
+}
+
+/// Draws the current rate and its history, or the reason why they are unknown.
+fn rate_pane(frame: &mut Frame<'_>, model: &Model, topic: &str, unit: WriteUnit, area: Rect) {
+    let (theme, cluster) = (model.theme, model.cluster_state());
+    let (title, format): (&str, fn(f64) -> String) = match unit {
+        WriteUnit::Records => ("Records/s", clock::per_second),
+        WriteUnit::Bytes => ("Bytes/s", |rate| clock::bytes(rate as u64)),
+    };
+    let pane = Pane::new(theme, title);
+    let measured = cluster.unrecorded.throughput(topic, cluster.now).map(|found| (found, found.rate(unit)));
+    let why = match measured {
+        Some((found, Ok(rate))) => {
+            let inner =
+                pane.subtitle(theme.span(format!(" {}", format(rate)), Tone::Leader)).draw(frame, area);
+            let points = found.rates(unit, cluster.now);
+            if inner.height >= 5 {
+                return trend_chart(frame, theme, inner, &points, format);
+            }
+            // Tenths keep a slow topic visible.
+            let values: Vec<u64> = points.iter().map(|(_, rate)| (rate * 10.0) as u64).collect();
+            return sparkline(frame, theme, inner, &values, Tone::Note);
+        }
+        Some((_, Err(UnknownReason::NotAsked))) => theme.dim("measuring"),
+        Some((_, Err(reason))) => theme.span(reason.to_string(), Tone::Warn),
+        None => theme.dim(absent(model)),
+    };
+    let inner = pane.draw(frame, area);
+    paragraph(frame, theme, inner, wrap(why, inner.width, 0), 0);
+}
+
+fn groups(model: &Model, topic: &str, width: u16) -> Vec<Line<'static>> {
+    let (theme, cluster) = (model.theme, model.cluster_state());
+    let Some((_, readers)) = &cluster.unrecorded.readers else {
+        return vec![theme.line(absent(model), Tone::Dim)];
+    };
+    let all = cluster.unrecorded.readers_of(topic);
+    let gap = readers.gap.as_ref().map(|gap| format!("groups may be missing: {gap}"));
+    let gap = gap.or_else(|| cluster.diagnosis.hidden.groups.as_deref().map(str::to_owned));
+    let mut lines = Vec::new();
+    if !all.is_empty() {
+        let headings = vec![
+            Heading::left("GROUP").names().growing(),
+            Heading::left("STATE"),
+            Heading::right("MEMBERS").rank(1),
+            Heading::right("LAG IN TOPIC"),
+        ];
+        let rows = all.iter().take(READERS_MAX).map(|id| group_row(model, topic, id));
+        lines = DataTable::new(theme, headings, rows.collect()).into_lines(width);
+    } else if gap.is_none() {
+        lines.push(theme.line("none", Tone::Dim));
+    }
+    if all.len() > READERS_MAX {
+        lines.push(
+            theme.line(format!("{}: see kr topic groups", count_more(all.len() - READERS_MAX)), Tone::Dim),
+        );
+    }
+    lines.extend(gap.into_iter().flat_map(|gap| wrap(theme.span(gap, Tone::Warn), width, 0)));
+    lines
+}
+
+fn group_row(model: &Model, topic: &str, id: &str) -> Vec<Span<'static>> {
+    let theme = model.theme;
+    let Some(track) = model.cluster_state().group_track(id) else {
+        return vec![theme.plain(id), theme.dim("?"), theme.dim("?"), theme.dim("?")];
+    };
+    let detail = &track.latest.value;
+    let tone = match &*detail.state {
+        "Stable" => Tone::Good,
+        "Empty" => Tone::Dim,
+        _ => Tone::Warn,
+    };
+    let in_topic = detail.offsets.iter().flatten().filter(|offset| *offset.topic_partition.topic == *topic);
+    let total: TotalLag = in_topic.map(GroupOffset::unread).collect();
+    let lag = match (total.exact(), total.at_least()) {
+        (Some(lag), _) => clock::count(lag),
+        (None, Some(known)) if known > 0 => format!("at least {}", clock::count(known)),
+        // Partitions without records and without a committed offset are not listed.
+        (None, None) if detail.offsets.is_ok() => "0".to_owned(),
+        _ => "unknown".to_owned(),
+    };
+    vec![
+        theme.plain(id),
+        theme.span(&*detail.state, tone),
+        theme.plain(detail.members.len().to_string()),
+        theme.plain(lag),
+    ]
+}
+
+/// Returns the configs that are set on a topic, and optionally the inherited ones.
+fn configs(model: &Model, topic: &str, width: u16, with_inherited: bool) -> Vec<Line<'static>> {
+    let (theme, cluster) = (model.theme, model.cluster_state());
+    let unknown = |reason: &UnknownReason| wrap(theme.span(reason.to_string(), Tone::Warn), width, 0);
+    let table = |configs: Vec<EffectiveConfig>| match configs.is_empty() {
+        true => vec![theme.line("none", Tone::Dim)],
+        false => config_table(theme, configs.iter()).into_lines(width),
+    };
+    let (mut lines, inherited) = match (cluster.unrecorded.configs_of(topic), cluster.configs.get(topic)) {
+        (Some((_, Err(reason))), _) => return unknown(reason),
+        (Some((as_of, Ok(all))), _) => {
+            let (own, inherited): (Vec<_>, Vec<_>) =
+                all.iter().cloned().partition(|config| config.source == ConfigSource::Topic);
+            let age =
+                Some(age_after(theme, cluster.now, as_of, CONFIGS_CURRENT)).filter(|age| age.width() > 0);
+            (age.map(Line::from).into_iter().chain(table(own)).collect(), Some(inherited))
+        }
+        // Recordings contain the configs that are set.
+        (None, Some(seen)) => match &seen.value.min_isr {
+            Err(reason) if seen.value.overrides.is_empty() => return unknown(reason),
+            _ => {
+                let own = seen.value.overrides.iter().cloned();
+                let config = |(name, value)| EffectiveConfig { name, value, source: ConfigSource::Topic };
+                (table(own.map(config).collect()), None)
+            }
+        },
+        (None, None) => return vec![theme.line(absent(model), Tone::Dim)],
+    };
+    if with_inherited {
+        lines.push(section(theme, "Inherited configs", width));
+        lines.extend(inherited.map_or_else(|| vec![theme.line(absent(model), Tone::Dim)], table));
+    }
+    lines
+}
+
+/// Returns a table of configs with their values and sources.
+pub fn config_table<'a>(theme: Theme, configs: impl Iterator<Item = &'a EffectiveConfig>) -> DataTable {
+    let headings = vec![
+        Heading::left("CONFIG").names(),
+        Heading::left("VALUE").growing(),
+        Heading::left("SOURCE").rank(1),
+    ];
+    let row = |config: &EffectiveConfig| {
+        let tone = if config.source == ConfigSource::Topic { Tone::Note } else { Tone::Plain };
+        vec![
+            theme.plain(&*config.name),
+            theme.span(config_value(config), tone),
+            theme.dim(config.source.name()),
+        ]
+    };
+    DataTable::new(theme, headings, configs.map(row).collect())
+}
+
+/// Formats the value of a config. Large durations and sizes get a readable form as well.
+pub fn config_value(config: &EffectiveConfig) -> String {
+    let Some(value) = config.value.as_deref() else { return "(hidden or not set)".to_owned() };
+    // The largest number stands for no limit.
+    let number = value.parse::<u64>().ok().filter(|number| (1_000..i64::MAX as u64).contains(number));
+    match (number, config.name.rsplit('.').next()) {
+        (Some(millis), Some("ms")) if millis.is_multiple_of(1_000) => {
+            let units = [("d", 86_400_000), ("h", 3_600_000), ("m", 60_000)];
+            let (unit, size) =
+                units.into_iter().find(|(_, size)| millis.is_multiple_of(*size)).unwrap_or(("s", 1_000));
+            format!("{value} ({}{unit})", millis / size)
+        }
+        (Some(bytes), Some("bytes")) => format!("{value} ({})", human_bytes(bytes)),
+        _ => value.to_owned(),
+    }
+}
+
+fn partition_table(model: &Model, topic: &TopicEntry, width: u16) -> Vec<Line<'static>> {
+    let theme = model.theme;
+    let headings = vec![
+        Heading::right("PART"),
+        Heading::right("LEADER"),
+        Heading::right("EPOCH").rank(1),
+        Heading::left("ISR"),
+        Heading::left("REPLICAS").rank(2),
+        Heading::left("STATE"),
+    ];
+    let summary = model.cluster_state().topic_summary(&topic.columns.name);
+    let rows = topic.columns.partitions().take(PARTITIONS_MAX).map(|(number, partition)| {
+        let health = summary.as_ref().map_or(Health::Well, |summary| summary.health(number));
+        vec![
+            theme.plain(number.to_string()),
+            theme.span(text_or(partition.leader, "none"), Tone::Leader),
+            theme.plain(text_or(partition.epoch, "?")),
+            theme.span(ids(partition.isr), partitions::tone(health)),
+            theme.plain(ids(partition.replicas)),
+            theme.span(health.word(), partitions::tone(health)),
+        ]
+    });
+    let mut lines = DataTable::new(theme, headings, rows.collect()).into_lines(width);
+    if topic.columns.len() > PARTITIONS_MAX {
+        let more = count_more(topic.columns.len() - PARTITIONS_MAX);
+        lines.push(theme.line(format!("{more}: enter lists all"), Tone::Dim));
+    }
+    lines
+}

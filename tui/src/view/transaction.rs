@@ -1,0 +1,83 @@
+//! Details of a transaction: its state at the coordinator, or why it blocks a partition.
+
+use kr_client::admin::{TransactionDescription, is_open_transaction};
+use kr_client::health::BlockingTransaction;
+use ratatui::text::Line;
+
+use crate::model::table::TransactionKey;
+use crate::model::transactions::Transaction;
+use crate::model::{Model, clock};
+use crate::snapshot::Time;
+use crate::theme::{Part, Theme, Tone};
+
+use super::text::{labelled, section, wrap};
+use super::unrecorded::why_unknown;
+
+/// Maximum number of listed partitions.
+const PARTITIONS_MAX: usize = 500;
+
+/// Returns the lines of a transaction, wrapped to the width.
+pub fn lines(model: &Model, key: &TransactionKey, width: u16) -> Vec<Line<'static>> {
+    let (theme, cluster) = (model.theme, model.cluster_state());
+    let Some(transaction) = Transaction::find(cluster, key) else {
+        let why = match key {
+            TransactionKey::Id(_) => {
+                why_unknown(model).unwrap_or_else(|| "no coordinator lists it".to_owned())
+            }
+            TransactionKey::Blocking(..) => "the last search did not find it".to_owned(),
+        };
+        return wrap(theme.dim(why), width, 0);
+    };
+    let Transaction { blocking, listing, description, .. } = transaction;
+    let started = description.and_then(|found| found.started_ms).zip(transaction.open_for());
+    let since = |(started, open)| {
+        format!("{}, since {}", clock::span(open), cluster.zone.moment(Time(started), cluster.now))
+    };
+    let facts = [
+        ("transactional id", listing.map(|listing| listing.id.clone())),
+        ("open for", started.map(since)),
+        ("timeout", transaction.timeout().map(clock::span)),
+        ("producer id", transaction.producer_id().map(|id| id.to_string())),
+        ("producer epoch", description.map(|found| found.producer_epoch.to_string())),
+        ("coordinator", listing.map(|listing| format!("broker {}", listing.coordinator))),
+        ("partition", blocking.map(|found| found.topic_partition.to_string())),
+        ("last stable offset", blocking.map(|found| clock::count(found.last_stable_offset))),
+    ];
+    let facts = facts.into_iter().filter_map(|(label, value)| Some((label, theme.plain(value?))));
+    let state = ("state", theme.span(transaction.state(), transaction.tone()));
+    let mut lines = labelled(theme, [state].into_iter().chain(facts).collect(), width);
+    match (blocking, description) {
+        (Some(found), _) => lines.extend(finding(theme, found, width)),
+        (None, Some(found)) if is_open_transaction(&found.state) => {
+            lines.extend(partitions(model, found, width))
+        }
+        _ => {}
+    }
+    lines
+}
+
+fn finding(theme: Theme, found: &BlockingTransaction, width: u16) -> Vec<Line<'static>> {
+    let next = if found.is_hanging() { format!("press ! or {}", found.next()) } else { found.next() };
+    let mut lines = vec![section(theme, format!("Why? ({})", found.confidence().name()), width)];
+    lines.extend(wrap(theme.plain(found.describe()), width, 0));
+    lines.extend(wrap(theme.span("so   ", Part::Key) + theme.span(found.effect(), Tone::Note), width, 5));
+    lines.extend(wrap(theme.span("next ", Part::Key) + theme.plain(next), width, 5));
+    lines
+}
+
+fn partitions(model: &Model, found: &TransactionDescription, width: u16) -> Vec<Line<'static>> {
+    let theme = model.theme;
+    let names: Vec<String> = found.partitions.iter().take(PARTITIONS_MAX).map(ToString::to_string).collect();
+    let mut lines =
+        vec![section(theme, format!("Partitions: {}", clock::count(found.partitions.len() as i64)), width)];
+    lines.extend(wrap(theme.plain(names.join(", ")), width, 0));
+    lines.extend(wrap(
+        theme.dim("read_committed consumers of these partitions wait until it ends"),
+        width,
+        0,
+    ));
+    // Kafka omits the topics that the user may not describe.
+    let hidden = model.cluster_state().diagnosis.hidden.topics.iter();
+    lines.extend(hidden.flat_map(|hidden| wrap(theme.span(&**hidden, Tone::Warn), width, 0)));
+    lines
+}
