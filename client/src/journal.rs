@@ -129,7 +129,7 @@ impl Journal {
         Ok(id)
     }
 
-    /// Writes the end of a change.
+    /// Writes the end of a change. It replaces an earlier one, so a long change can first write a provisional end.
     pub fn end(&self, id: &str, ended: ChangeEnd) -> io::Result<()> {
         self.append(&JournalLine::Ended { id: id.to_owned(), ended })
     }

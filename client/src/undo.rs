@@ -55,6 +55,16 @@ pub enum UndoData {
         /// Quotas by entity and key.
         quotas: Vec<QuotaBefore>,
     },
+    /// Delete SCRAM credentials that were created.
+    DeleteCredentials {
+        /// Users, each with the number of a `ScramMechanism`.
+        credentials: Vec<(String, i8)>,
+    },
+    /// Undo the parts of a change, from last to first. A part may not have been made.
+    Parts {
+        /// Parts in the order in which they were sent. They have no parts themselves.
+        parts: Vec<UndoData>,
+    },
 }
 
 /// Configs of one resource.
@@ -184,12 +194,17 @@ impl UndoData {
             Self::Assignment { .. } => "restore the previous replicas",
             Self::Acls { .. } => "restore the ACLs",
             Self::Quotas { .. } => "restore the quotas",
+            Self::DeleteCredentials { .. } => "delete the credentials",
+            Self::Parts { .. } => "revert these changes",
         }
     }
 
     /// Returns true if the change deleted records that an undo does not restore.
     pub fn leaves_records_lost(&self) -> bool {
-        matches!(self, Self::CreateTopics { .. })
+        match self {
+            Self::Parts { parts } => parts.iter().any(Self::leaves_records_lost),
+            other => matches!(other, Self::CreateTopics { .. }),
+        }
     }
 
     /// Returns true if there is nothing to undo.
@@ -203,6 +218,8 @@ impl UndoData {
             Self::Assignment { partitions } => partitions.is_empty(),
             Self::Acls { added, removed } => added.is_empty() && removed.is_empty(),
             Self::Quotas { quotas } => quotas.is_empty(),
+            Self::DeleteCredentials { credentials } => credentials.is_empty(),
+            Self::Parts { parts } => parts.iter().all(Self::is_empty),
         }
     }
 
@@ -215,7 +232,10 @@ impl UndoData {
 
     /// Returns true if an undo deletes records or cannot restore them.
     pub fn is_lossy(&self) -> bool {
-        matches!(self, Self::DeleteTopics { .. } | Self::CreateTopics { .. })
+        match self {
+            Self::Parts { parts } => parts.iter().any(Self::is_lossy),
+            other => matches!(other, Self::DeleteTopics { .. } | Self::CreateTopics { .. }),
+        }
     }
 }
 
