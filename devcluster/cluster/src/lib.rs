@@ -57,7 +57,8 @@ pub use crate::properties::without_effect;
 pub use crate::running::OptionRefused;
 pub use crate::secure::{Authority, CertificateSubject, CertifiedKey};
 pub use crate::secure::{
-    Login, SecurityDir, add_user, is_open_without_acls, renew_certificate, requires_login,
+    Login, SecurityDir, add_user, admin_options, is_open_without_acls, renew_certificate, requires_login,
+    write_login,
 };
 pub use crate::secure_mode::{ADMIN, CertificateDefect, SecureMode};
 pub use crate::spec::{BadTopic, Layout, MAX_NODES, Spec, TopicSpec, is_valid_name};

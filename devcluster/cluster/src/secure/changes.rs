@@ -6,10 +6,11 @@ use std::num::NonZeroU32;
 
 use kr_client::Client;
 use kr_client::admin::{ConfigEdit, ConfigTarget, CredentialChange, ScramMechanism};
+use kr_client::options::Secret;
 use kr_wire::ids::NodeId;
 
 use super::clients::{Login, admin_options};
-use super::files::SecurityDir;
+use super::files::{self, SecurityDir};
 use super::{broker, certificates};
 use crate::cluster_dir::ClusterDir;
 use crate::error::UpError;
@@ -41,6 +42,26 @@ pub async fn add_user(cluster_dir: &ClusterDir, state: &State, name: &str) -> Re
     };
     outcome.map_err(|error| failed(format!("add user \"{name}\""), &error))?;
     Ok(login)
+}
+
+/// Writes the credentials and client files of a user without telling the brokers. Returns its password, if the mode has
+/// passwords: the given one, or else the one that it has, or a new one.
+///
+/// # Errors
+/// Fails if the cluster is open, or a file cannot be written.
+pub fn write_login(
+    cluster_dir: &ClusterDir,
+    state: &State,
+    name: &str,
+    password: Option<&Secret>,
+) -> Result<Option<Secret>, UpError> {
+    let (mode, dir) = (mode(state)?, SecurityDir::of(cluster_dir));
+    if let Some(password) = password.filter(|_| mode.mechanism().is_some()) {
+        files::write_private(&dir.password(name), password.expose())?;
+    }
+    let login = Login::create(&dir, state, mode, name)?;
+    login.write_files()?;
+    Ok(login.password)
 }
 
 /// Issues a new certificate and makes these brokers load it. The others load it when they start.

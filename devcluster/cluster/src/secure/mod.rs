@@ -17,8 +17,8 @@ use kr_node::{ListenerConfig, Listeners};
 use kr_wire::metadata_records::MetadataRecord;
 
 pub use self::authority::{Authority, CertificateSubject, CertifiedKey};
-pub use self::changes::{add_user, renew_certificate};
-pub use self::clients::Login;
+pub use self::changes::{add_user, renew_certificate, write_login};
+pub use self::clients::{Login, admin_options};
 pub use self::files::SecurityDir;
 pub(crate) use self::tokens::TokenEndpoint;
 use crate::cluster_dir::ClusterDir;
