@@ -205,6 +205,20 @@ pub fn record_completed_part(context: &mut Context, undo: UndoData) {
     }
 }
 
+/// Writes to the journal how to undo everything that was sent or is about to be sent. This remains if the process is
+/// killed, so the undo must accept parts that were never made.
+pub fn record_intent(context: &mut Context, undo: UndoData) {
+    let Some(mut entry) = context.open_change.take() else { return };
+    let at = Timestamp::now().to_string();
+    let provisional =
+        ChangeEnd { at, outcome: Outcome::Unknown, failures: Vec::new(), undo: Some(undo.clone()) };
+    if let Err(error) = entry.journal.end(&entry.id, provisional) {
+        cannot_write(context, &entry.journal, &error);
+    }
+    entry.so_far = Some(undo);
+    context.open_change = Some(entry);
+}
+
 /// Records in the journal that a change was interrupted, with the undo data of its completed parts.
 pub fn record_interruption(context: &mut Context, why: &CliError) {
     let Some(mut entry) = context.open_change.take() else { return };

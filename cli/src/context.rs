@@ -333,6 +333,15 @@ impl Context {
         }
     }
 
+    /// Prints the gaps and failures of a command that shows no report. A gap that a failure explains is left out.
+    pub fn print_gaps_and_failures(&mut self, failures: &[Failure]) {
+        self.collect_incomplete();
+        self.incomplete
+            .retain(|(gap, _)| !failures.iter().any(|failure| gap.is_explained_by(&failure.message)));
+        self.print_incomplete();
+        self.print_failures(failures);
+    }
+
     /// Prints failures to standard error. A hint that several failures share is printed only once.
     pub fn print_failures(&mut self, failures: &[Failure]) {
         let mut hints: Vec<&str> = Vec::new();

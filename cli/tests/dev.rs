@@ -2,6 +2,8 @@
 
 #[path = "dev/acls.rs"]
 mod acls;
+#[path = "dev/cluster_file.rs"]
+mod cluster_file;
 #[path = "dev/documents.rs"]
 mod documents;
 #[path = "dev/interchange.rs"]

@@ -1,6 +1,7 @@
 //! The command tree: names and help of all commands, and the function that runs each.
 
 pub mod acl;
+pub mod apply;
 pub mod broker;
 pub mod client_metrics;
 pub mod cluster;
@@ -13,6 +14,7 @@ pub mod decode;
 pub mod dev;
 pub mod diff;
 pub mod doctor;
+pub mod export;
 pub mod feature;
 pub mod group;
 pub mod journal;
@@ -102,7 +104,7 @@ pub enum Command {
     Doctor(doctor::DoctorArgs),
     /// Print cluster events as they happen
     Watch(watch::WatchArgs),
-    /// Compare two clusters
+    /// Compare a cluster with a cluster file, or two clusters
     Diff(diff::DiffArgs),
     /// Print the records of Kafka's internal topics in readable form
     Decode(decode::DecodeArgs),
@@ -156,6 +158,10 @@ pub enum Command {
     Quota(quota::QuotaCommand),
     /// Wait until a condition is true
     Wait(wait::WaitArgs),
+    /// Print the topics, ACLs, quotas and users as a cluster file
+    Export(export::ExportArgs),
+    /// Make the cluster match a cluster file
+    Apply(apply::ApplyArgs),
     /// List the changes made from this machine
     Journal(journal::JournalArgs),
     /// Undo a change from the journal
@@ -252,6 +258,8 @@ async fn run_to_the_end(command: Command, context: &mut Context) -> Result<Exit,
         Command::Throttle(command) => Box::pin(throttle::run(command, context)).await,
         Command::Logdir(command) => Box::pin(logdir::run(command, context)).await,
         Command::Diff(args) => Box::pin(diff::run(&args, context)).await,
+        Command::Export(args) => Box::pin(export::run(&args, context)).await,
+        Command::Apply(args) => Box::pin(apply::run(&args, context)).await,
         Command::Pulse => Box::pin(pulse::run(context)).await,
         Command::Doctor(args) => Box::pin(doctor::run(&args, context)).await,
         Command::Watch(args) => Box::pin(watch::run(&args, context)).await,

@@ -175,7 +175,8 @@ impl SecretResolver<'_> {
         }
     }
 
-    fn get(
+    /// Returns the secret of a reference. `key` names it in errors.
+    pub fn get(
         &mut self,
         reference: &SecretReference,
         key: &str,

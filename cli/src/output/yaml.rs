@@ -4,8 +4,8 @@
 //! first replaced by a placeholder, and then written as a double-quoted scalar with escapes.
 
 use std::collections::BTreeMap;
-use std::fmt::Write as _;
 
+use kr_manifest::write::quoted;
 use serde_json::{Map, Value};
 
 use super::escape::is_unsafe;
@@ -64,29 +64,9 @@ impl Placeholders {
         }
         // The number is followed by a letter, so that no placeholder is a prefix of another one.
         let stand_in = format!("{}{}z", self.word, self.quoted.len());
-        self.quoted.insert(stand_in.clone(), quote(text));
+        self.quoted.insert(stand_in.clone(), quoted(text));
         stand_in
     }
-}
-
-/// Returns the text as a double-quoted YAML scalar.
-fn quote(text: &str) -> String {
-    let mut quoted = String::from("\"");
-    for c in text.chars() {
-        // Writing to a string cannot fail.
-        let _ = match c {
-            '"' | '\\' => write!(quoted, "\\{c}"),
-            '\n' => write!(quoted, "\\n"),
-            c if is_unsafe(c) => match u32::from(c) {
-                code @ 0..=0xff => write!(quoted, "\\x{code:02x}"),
-                code @ 0..=0xffff => write!(quoted, "\\u{code:04x}"),
-                code => write!(quoted, "\\U{code:08x}"),
-            },
-            c => write!(quoted, "{c}"),
-        };
-    }
-    quoted.push('"');
-    quoted
 }
 
 #[cfg(test)]

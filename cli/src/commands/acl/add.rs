@@ -44,7 +44,7 @@ const RULE_OPTIONS: [&str; 14] = [
 pub struct AddArgs {
     #[command(flatten)]
     rules: RuleArgs,
-    /// Add the ACLs in the JSON output of `kr acl list` or `kr dev acls`; - is standard input
+    /// Add the ACLs of a cluster file, or in the JSON output of `kr acl list` or `kr dev acls`; - is standard input
     #[arg(long, value_name = "FILE", conflicts_with_all = RULE_OPTIONS)]
     file: Option<String>,
     #[command(flatten)]
@@ -112,7 +112,7 @@ pub async fn run(args: &AddArgs, context: &mut Context) -> Result<Exit, CliError
 }
 
 /// Prints a warning for the first ACL with each kind of mistake.
-fn warn_of_mistakes(acls: &[Acl], knows_subnets: bool, context: &mut Context) {
+pub fn warn_of_mistakes(acls: &[Acl], knows_subnets: bool, context: &mut Context) {
     let mut seen = BTreeSet::new();
     for acl in acls {
         let warning = match acl.mistake(knows_subnets) {

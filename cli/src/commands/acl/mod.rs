@@ -1,7 +1,7 @@
 //! `kr acl`: manages access control lists. One file per subcommand.
 
 mod add;
-mod authorizer;
+pub mod authorizer;
 mod can;
 mod file;
 mod lint;
@@ -11,6 +11,7 @@ mod row;
 mod rules;
 mod who_can;
 
+pub use add::warn_of_mistakes;
 pub use row::AclRow;
 pub use rules::principal;
 

@@ -112,7 +112,7 @@ async fn down(cluster_dir: &ClusterDir, delete: bool, context: &Context) -> Resu
     Ok(StoppedCluster { name, was_running, deleted: delete || is_gone })
 }
 
-async fn wait_until_gone(cluster_dir: &ClusterDir, name: &str) -> Result<(), CliError> {
+pub(super) async fn wait_until_gone(cluster_dir: &ClusterDir, name: &str) -> Result<(), CliError> {
     let began = Instant::now();
     while cluster_dir.is_running() {
         if began.elapsed() > EXIT_TIMEOUT {

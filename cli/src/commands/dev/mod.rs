@@ -5,6 +5,7 @@
 
 mod acls;
 mod add_user;
+mod cluster_file;
 mod clusters;
 mod detach;
 mod down;
@@ -24,6 +25,7 @@ mod security_args;
 mod selection;
 mod set_option;
 mod status;
+mod test_data;
 mod transfer;
 mod up;
 
@@ -104,6 +106,7 @@ pub async fn up_seeded(seeded: ClusterFromMetadata, context: &mut Context) -> Re
     let args = up::UpArgs {
         name: NameArgs { name: Some(seeded.name) },
         shape: up::ShapeArgs::default(),
+        files: cluster_file::FileArgs::default(),
         port: seeded.port,
         metadata: Some(seeded.metadata),
         copy_of: seeded.cluster_id,

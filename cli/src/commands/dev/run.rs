@@ -13,6 +13,7 @@ use kr_devcluster::{Cluster, End, RUN_PREFIX, RUN_VARIABLE, Spec, Up, UpError, u
 use rustix::process::{Pid, Signal, kill_process};
 use tokio::process::{Child, Command};
 
+use super::cluster_file::{ClusterFiles, FileArgs};
 use super::clusters::{ready_timeout, remove_leftovers, root, up_error};
 use super::env::variables;
 use super::foreground::DIRECTORY_DELETED;
@@ -34,6 +35,8 @@ const NOT_FOUND: Exit = Exit(127);
 pub struct RunArgs {
     #[command(flatten)]
     shape: ShapeArgs,
+    #[command(flatten)]
+    files: FileArgs,
 
     /// Give the command the credentials of this user [default: admin]
     #[arg(long, value_name = "NAME", requires = "secure")]
@@ -49,13 +52,14 @@ pub async fn run(mut args: RunArgs, context: &mut Context) -> Result<Exit, CliEr
     refuse_option(&args.command)?;
     warn_of_visible_secrets(&args.shape.set, context);
     set_option::resolve(&mut args.shape.set, context)?;
+    let files = args.files.read(true, context)?;
     let mut signals = CommandSignals::take()
         .map_err(|error| CliError::internal("cannot handle signals").caused_by(error))?;
     let cluster = start_temporary(&args.shape, context).await?;
     args.shape.note_unused_properties(context);
     warn_of_access(cluster.state(), context);
     warn_of_wrong_certificate(cluster.state().wrong_certificate, context);
-    let exit = with_cluster(&cluster, &args, &mut signals, context).await;
+    let exit = with_cluster(&cluster, &args, files, &mut signals, context).await;
     // The data is deleted, so no clean shutdown is needed.
     cluster.crash().await;
     // The command may have created a context with `kr dev up`. This fails only if the configuration is invalid, and
@@ -96,11 +100,15 @@ pub async fn start_temporary(shape: &ShapeArgs, context: &Context) -> Result<Clu
 async fn with_cluster(
     cluster: &Cluster,
     args: &RunArgs,
+    files: Option<ClusterFiles>,
     signals: &mut CommandSignals,
     context: &mut Context,
 ) -> Result<Exit, CliError> {
     let topics = args.shape.spec(&cluster.state().name).topics;
     wait_until_ready(cluster, &topics, ready_timeout(None, context), signals.next()).await?;
+    if let Some(files) = files {
+        files.apply_until(signals.next(), cluster.cluster_dir(), cluster.state(), context).await?;
+    }
     let (program, arguments) =
         args.command.split_first().ok_or_else(|| CliError::usage("specify a command"))?;
     let child = Command::new(program)

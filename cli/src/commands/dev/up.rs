@@ -12,6 +12,7 @@ use kr_devcluster::{
 };
 use serde::Deserialize;
 
+use super::cluster_file::FileArgs;
 use super::clusters::{
     NameArgs, READY_TIMEOUT, cluster_directory, existing, ready_timeout, remote_error, remove_leftovers,
     root, running, up_error,
@@ -85,6 +86,8 @@ pub struct UpArgs {
     pub name: NameArgs,
     #[command(flatten)]
     pub shape: ShapeArgs,
+    #[command(flatten)]
+    pub files: FileArgs,
 
     /// Port of the first broker; the others follow; 0 selects free ports [default: 9092]
     #[arg(long, value_name = "PORT")]
@@ -328,13 +331,27 @@ pub async fn run(mut args: UpArgs, context: &mut Context) -> Result<Exit, CliErr
         warn_of_visible_secrets(&args.shape.set, context);
     }
     set_option::resolve(&mut args.shape.set, context)?;
+    let files = args.files.read_for(args.name.as_str(), args.fresh, context)?;
     if args.detach {
-        let ready = detach::start_supervisor(&args, context, began).await?;
+        let mut ready = detach::start_supervisor(&args, context, began).await?;
+        if let Some(files) = files {
+            files.apply_to(&ready.name, !ready.already_running, context).await?;
+            ready.ready_ms = began.elapsed().as_millis() as u64;
+        }
         return announce(ready, &args, context).await;
     }
     remove_leftovers(context).await?;
     let mut signals = take_signals()?;
-    let (ready, cluster) = start(&args, &mut signals, context, began).await?;
+    let (mut ready, cluster) = start(&args, &mut signals, context, began).await?;
+    if let Some(files) = files {
+        if let Err(error) = files.apply_to(&ready.name, false, context).await {
+            if let Some(cluster) = cluster {
+                cluster.crash().await;
+            }
+            return Err(error);
+        }
+        ready.ready_ms = began.elapsed().as_millis() as u64;
+    }
     let exit = announce(ready, &args, context).await?;
     let Some(cluster) = cluster else { return Ok(exit) };
     if context.io.stderr_is_terminal {

@@ -54,11 +54,6 @@ pub struct ComparedCluster {
     pub sections: Vec<(Section, Result<SectionContent, Error>)>,
 }
 
-/// Returns true if the cluster does not support the request.
-pub fn is_unsupported(error: &Error) -> bool {
-    matches!(error, Error::Unsupported { .. }) || error.code() == Some(ErrorCode::UNSUPPORTED_VERSION)
-}
-
 impl ComparedCluster {
     /// Reads a cluster. Sections that cannot be read contain the error.
     pub async fn read(client: &Client, sections: &[Section], include_internal: bool) -> Self {

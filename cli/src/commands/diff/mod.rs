@@ -1,33 +1,38 @@
-//! `kr diff`: compares topics, configs, ACLs, quotas, users, groups and features of two clusters.
+//! `kr diff`: compares topics, configs, ACLs, quotas, users, groups and features of two clusters. [`file`] compares a
+//! cluster with files.
 //!
 //! Properties that always differ are not compared: ids, addresses, leaders and offsets. [`compared_cluster`] reads a
 //! cluster; this module compares two of them and is pure.
 
 mod compared_cluster;
+mod file;
 
 use std::collections::BTreeSet;
+use std::path::Path;
 
 use self::compared_cluster::{ComparedCluster, ObjectValues, Objects, SectionContent, confirm_absent};
+use crate::commands::export::cluster_state::is_unsupported;
 use crate::commands::prelude::*;
 
 const EXAMPLES: &str = "\
 Examples:
+  kr diff cluster.yaml -c prod
   kr diff prod staging
   kr diff prod staging --section topics,configs
   kr diff prod localhost:9092 -o json
 
-Exit code 3 means that the clusters differ. If a part cannot be read, the rest is compared and the command fails.";
+Exit code 3 means that there are differences. If a part cannot be read, the rest is compared and the command fails.";
 
 /// Arguments of `kr diff`.
 #[derive(Debug, Args)]
 #[command(after_help = EXAMPLES)]
 pub struct DiffArgs {
-    /// First cluster: a context, or HOST:PORT of a broker
-    #[arg(value_name = "CONTEXT")]
+    /// Cluster file or folder (- is standard input), or the first of two clusters: a context, or HOST:PORT of a broker
+    #[arg(value_name = "FILE|CONTEXT")]
     left: String,
-    /// Second cluster
+    /// Second cluster, or more files
     #[arg(value_name = "OTHER")]
-    right: String,
+    others: Vec<String>,
     /// Only compare this part [default: everything that both clusters support]
     #[arg(long, value_enum, value_name = "SECTION", value_delimiter = ',')]
     section: Vec<Section>,
@@ -78,11 +83,11 @@ struct DifferenceRow {
     name: String,
     /// Key whose values differ; null if the object exists in only one cluster.
     key: Option<String>,
-    /// The first cluster, as it was named.
+    /// The first cluster, as it was named; `cluster` in a comparison with files.
     left: String,
     /// Value in the first cluster; null if it has none.
     left_value: Option<String>,
-    /// The second cluster, as it was named.
+    /// The second cluster, as it was named; `file` in a comparison with files.
     right: String,
     /// Value in the second cluster; null if it has none.
     right_value: Option<String>,
@@ -121,14 +126,39 @@ published!(DifferenceRow, "diff");
 
 /// Runs `kr diff`.
 pub async fn run(args: &DiffArgs, context: &mut Context) -> Result<Exit, CliError> {
-    let clients = (context.client_of(&args.left).await?, context.client_of(&args.right).await?);
+    let names: Vec<&str> = std::iter::once(&args.left).chain(&args.others).map(String::as_str).collect();
+    let is_context = |name: &str| context.config.store.contexts.contains_key(name);
+    let is_file = |name: &str| name == "-" || Path::new(name).exists() && !is_context(name);
+    let report = match names[..] {
+        [one] if is_context(one) && !Path::new(one).exists() => {
+            return Err(CliError::usage(format!("specify a second cluster to compare with \"{one}\"")));
+        }
+        [one, other] if is_file(one) != is_file(other) && (is_context(one) || is_context(other)) => {
+            return Err(CliError::usage("specify either files or two clusters")
+                .hint("to compare a file with a context, use `kr diff FILE -c CONTEXT`"));
+        }
+        [left, right] if !is_file(left) && !is_file(right) => {
+            compare_clusters((left, right), args, context).await?
+        }
+        _ => file::compare(&names, args, context).await?,
+    };
+    let differs = !report.items.is_empty();
+    let exit = context.show(&report)?;
+    Ok(if differs && exit == Exit::DONE { Exit::CONDITION } else { exit })
+}
+
+async fn compare_clusters(
+    names: (&str, &str),
+    args: &DiffArgs,
+    context: &mut Context,
+) -> Result<Report<DifferenceRow>, CliError> {
+    let clients = (context.client_of(names.0).await?, context.client_of(names.1).await?);
     let sections = if args.section.is_empty() { Section::value_variants() } else { &args.section };
     let (left, right) = tokio::join!(
         ComparedCluster::read(&clients.0, sections, args.include_internal),
         ComparedCluster::read(&clients.1, sections, args.include_internal),
     );
     let mut report = Report::default();
-    let names = (args.left.as_str(), args.right.as_str());
     for ((section, left), (_, right)) in left.sections.into_iter().zip(right.sections) {
         let mut seen = Vec::new();
         for (name, objects) in [(names.0, left), (names.1, right)] {
@@ -145,7 +175,7 @@ pub async fn run(args: &DiffArgs, context: &mut Context) -> Result<Exit, CliErro
                     }));
                     seen.push(content);
                 }
-                Err(error) if args.section.is_empty() && compared_cluster::is_unsupported(&error) => {
+                Err(error) if args.section.is_empty() && is_unsupported(&error) => {
                     context.note(&format!("{} were not compared: {name}: {error}", section.name()));
                 }
                 Err(error) => {
@@ -159,9 +189,7 @@ pub async fn run(args: &DiffArgs, context: &mut Context) -> Result<Exit, CliErro
             report.items.extend(compare(section, names, &left.objects, &right.objects));
         }
     }
-    let differs = !report.items.is_empty();
-    let exit = context.show(&report)?;
-    Ok(if differs && exit == Exit::DONE { Exit::CONDITION } else { exit })
+    Ok(report)
 }
 
 /// Removes the objects that the other cluster did not list but may have.

@@ -7,7 +7,7 @@ use kr_client::undo::UndoData;
 use kr_text::shell;
 
 use super::undo_plan::{RestoredValue, UndoPlan};
-use super::{find_change, review};
+use super::{find_change, parts, review};
 use crate::cluster_identity::cluster_identity;
 use crate::commands::prelude::*;
 
@@ -71,8 +71,11 @@ pub async fn show(args: &ShowArgs, context: &mut Context) -> Result<Exit, CliErr
     let undo = undo_data_of(&entry)?;
     check_cluster(&entry, context).await?;
     let client = context.client_to_change().await?;
-    let undo_plan = UndoPlan::read(&client, &undo).await?;
-    context.show(&Report::of(undo_plan.steps.iter().map(UndoRow::from).collect()))
+    context.show(&Report::of(rows(&parts::read(&client, &undo).await?)))
+}
+
+fn rows(parts: &[(UndoData, UndoPlan)]) -> Vec<UndoRow> {
+    parts.iter().flat_map(|(_, undo_plan)| &undo_plan.steps).map(UndoRow::from).collect()
 }
 
 /// Runs `kr undo apply`.
@@ -81,9 +84,9 @@ pub async fn apply(args: &ApplyArgs, context: &mut Context) -> Result<Exit, CliE
     let undo = undo_data_of(&entry)?;
     check_cluster(&entry, context).await?;
     let client = context.client_to_change().await?;
-    let undo_plan = UndoPlan::read(&client, &undo).await?;
-    let items: Vec<UndoRow> = undo_plan.steps.iter().map(UndoRow::from).collect();
-    let mut report = Report { items, failures: Vec::new(), applied: Some(!args.change.dry_run) };
+    let parts = parts::read(&client, &undo).await?;
+    let mut report =
+        Report { items: rows(&parts), failures: Vec::new(), applied: Some(!args.change.dry_run) };
     let changed: Vec<&str> =
         report.items.iter().filter(|row| row.changed_since).map(|row| row.target.as_str()).collect();
     if !changed.is_empty() && !args.anyway {
@@ -92,30 +95,47 @@ pub async fn apply(args: &ApplyArgs, context: &mut Context) -> Result<Exit, CliE
             .hint(format!("compare the values with `kr undo show {}`", entry.id))
             .hint("undo it anyway with --anyway"));
     }
-    let plan = review::plan(&entry, &undo, &undo_plan, context).await?;
+    let operations: BTreeSet<Operation> =
+        parts.iter().flat_map(|(_, plan)| plan.operations.clone()).collect();
+    let operations = Vec::from_iter(operations);
+    let plan = review::plan(&entry, &parts, &operations, context).await?;
     let undone = Some(entry.id.as_str());
     let is_made =
         change::undo_change(context, &plan, &args.change, undone, &mut report, async |context, report| {
-            record_failures(UndoPlan::apply(&client, &undo, false).await?, &undo_plan, report);
-            if matches!(undo, UndoData::Assignment { .. }) && !report.items.is_empty() {
+            send(&client, &parts, false, report).await?;
+            if operations.contains(&Operation::REASSIGN) && !report.items.is_empty() {
                 context.note("replicas are being copied; follow the progress with `kr reassign status`");
             }
-            Ok(UndoPlan::reverse(&undo))
+            Ok(parts::reverse(&undo, &parts))
         })
         .await?;
     if !is_made {
-        record_failures(UndoPlan::apply(&client, &undo, true).await?, &undo_plan, &mut report);
+        send(&client, &parts, true, &mut report).await?;
     }
     context.show(&report)
 }
 
-/// Adds failures to the report, and removes the rows of their values.
-fn record_failures(failures: Vec<Failure>, undo_plan: &UndoPlan, report: &mut Report<UndoRow>) {
-    let failed: BTreeSet<&String> = failures.iter().map(|failure| &failure.target).collect();
-    let is_restored =
-        |step: &&RestoredValue| !step.owner.iter().chain([&step.target]).any(|name| failed.contains(name));
-    report.items = undo_plan.steps.iter().filter(is_restored).map(UndoRow::from).collect();
-    report.failures = failures;
+/// Undoes the parts up to the first one with a failure. The report then has the failures and the restored values.
+async fn send(
+    client: &Client,
+    parts: &[(UndoData, UndoPlan)],
+    is_dry_run: bool,
+    report: &mut Report<UndoRow>,
+) -> Result<(), CliError> {
+    report.items.clear();
+    for (part, undo_plan) in parts {
+        let failures = UndoPlan::apply(client, part, is_dry_run).await?;
+        let failed: BTreeSet<&String> = failures.iter().map(|failure| &failure.target).collect();
+        let is_restored = |step: &&RestoredValue| {
+            !step.owner.iter().chain([&step.target]).any(|name| failed.contains(name))
+        };
+        report.items.extend(undo_plan.steps.iter().filter(is_restored).map(UndoRow::from));
+        report.failures = failures;
+        if !report.failures.is_empty() {
+            break;
+        }
+    }
+    Ok(())
 }
 
 fn undo_data_of(entry: &JournalEntry) -> Result<UndoData, CliError> {

@@ -5,7 +5,9 @@
 
 mod acls;
 mod apply;
+mod credentials;
 mod offsets;
+mod parts;
 mod quotas;
 mod review;
 mod undo_plan;
@@ -14,6 +16,7 @@ use std::collections::BTreeSet;
 
 use kr_client::journal::{JournalEntry, Outcome};
 
+pub use self::review::describe_deleted_topics;
 use super::journal::{ChangeRow, entries, selected_entries};
 use crate::commands::prelude::*;
 

@@ -17,8 +17,31 @@ use crate::commands::topic::usage::usage_of_topics;
 use crate::plan::RequestedReplicas;
 use crate::spans::show_rfc3339;
 
-/// Prints the warnings of an undo and returns its plan.
+/// Prints the warnings of an undo and returns its plan, which has these operations.
 pub async fn plan<'a>(
+    entry: &JournalEntry,
+    parts: &[(UndoData, UndoPlan)],
+    operations: &'a [Operation],
+    context: &mut Context,
+) -> Result<Plan<'a>, CliError> {
+    let mut plan = Plan {
+        action: format!("undo \"{}\" of {}", entry.begun.action, show_rfc3339(&entry.begun.at)),
+        operations,
+        risk: Risk::Careful,
+        effects: Vec::new(),
+        targets: entry.begun.targets.clone(),
+        partitions: 0,
+    };
+    for (undo, undo_plan) in parts {
+        let part = plan_of_part(entry, undo, undo_plan, context).await?;
+        (plan.risk, plan.partitions) = (plan.risk.max(part.risk), plan.partitions + part.partitions);
+        plan.effects.extend(part.effects);
+    }
+    Ok(plan)
+}
+
+/// Returns the risk, effects and partitions of one part.
+async fn plan_of_part<'a>(
     entry: &JournalEntry,
     undo: &UndoData,
     undo_plan: &'a UndoPlan,
@@ -27,18 +50,18 @@ pub async fn plan<'a>(
     let client = context.client().await?;
     let steps = undo_plan.steps.iter().map(|step| format!("{}: {} -> {}", step.target, step.now, step.then));
     let mut plan = Plan {
-        action: format!("undo \"{}\" of {}", entry.begun.action, show_rfc3339(&entry.begun.at)),
+        action: String::new(),
         operations: &undo_plan.operations,
         risk: if undo.is_lossy() { Risk::Lossy } else { Risk::Careful },
         effects: steps.collect(),
-        targets: entry.begun.targets.clone(),
+        targets: Vec::new(),
         partitions: 0,
     };
     match undo {
         UndoData::Configs { .. } => plan.risk = warnings::review(&client, &undo_plan.configs, context).await,
         UndoData::DeleteTopics { topics } => {
             let names: Vec<&str> = topics.keys().map(String::as_str).collect();
-            plan.effects = usage(&client, &names).await?;
+            plan.effects = describe_deleted_topics(&client, &names).await?;
         }
         UndoData::Assignment { partitions } => {
             let moves = reassignment(&client, partitions, context).await?;
@@ -55,13 +78,17 @@ pub async fn plan<'a>(
             (plan.risk, plan.partitions) = (Risk::Lossy, topic_partitions.len());
         }
         UndoData::Acls { added, .. } if !added.is_empty() => plan.risk = Risk::Lossy,
-        UndoData::Acls { .. } | UndoData::CreateTopics { .. } | UndoData::Quotas { .. } => {}
+        UndoData::DeleteCredentials { .. } => plan.risk = Risk::Lossy,
+        UndoData::Acls { .. }
+        | UndoData::CreateTopics { .. }
+        | UndoData::Quotas { .. }
+        | UndoData::Parts { .. } => {}
     }
     Ok(plan)
 }
 
 /// Describes the records, groups and producers of topics, like `kr topic delete`.
-async fn usage(client: &Client, names: &[&str]) -> Result<Vec<String>, CliError> {
+pub async fn describe_deleted_topics(client: &Client, names: &[&str]) -> Result<Vec<String>, CliError> {
     let topics = existing_topics(client, names).await?;
     let topics: Vec<&Topic> = topics.values().collect();
     let (usage, now) = (usage_of_topics(client, &topics).await, Timestamp::now());

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use kr_client::admin::{ConfigTarget, NewTopic, OffsetSpec, TopicPartition};
 use kr_client::cluster_view::Topic;
 use kr_client::undo::{ConfigsBefore, OffsetBefore, ReplicasBefore, TopicBefore, UndoData};
+use kr_manifest::config_value::is_same_value;
 use kr_wire::ids::{NodeId, PartitionId};
 
 use super::offsets::{self, OffsetsByGroup};
@@ -63,7 +64,7 @@ fn topic_failures<T>(results: Vec<(String, Result<T, kr_client::Error>)>) -> Vec
 }
 
 impl UndoPlan {
-    /// Reads the current state.
+    /// Reads the current state for a change without parts, or for one part.
     pub async fn read(client: &Client, undo: &UndoData) -> Result<Self, CliError> {
         let mut changes = Vec::new();
         let (operations, steps) = match undo {
@@ -100,6 +101,10 @@ impl UndoPlan {
             UndoData::Quotas { quotas } => {
                 (vec![Operation::QUOTA_SET], super::quotas::compare_quotas(client, quotas).await?)
             }
+            UndoData::DeleteCredentials { credentials } => {
+                (vec![Operation::USER_SET], super::credentials::describe(credentials))
+            }
+            UndoData::Parts { .. } => return Err(nested_parts()),
         };
         Ok(Self { operations, steps, configs: changes })
     }
@@ -125,7 +130,11 @@ impl UndoPlan {
                 let topics: Vec<NewTopic> = topics.iter().map(new_topic).collect();
                 topic_failures(client.create_topics(&topics, is_dry_run).await?)
             }
-            UndoData::Assignment { .. } | UndoData::Acls { .. } if is_dry_run => Vec::new(),
+            UndoData::Assignment { .. } | UndoData::Acls { .. } | UndoData::DeleteCredentials { .. }
+                if is_dry_run =>
+            {
+                Vec::new()
+            }
             UndoData::Assignment { partitions } => {
                 let wanted =
                     partitions.iter().map(|partition| (name(partition), Some(nodes(&partition.before))));
@@ -137,6 +146,10 @@ impl UndoPlan {
             },
             UndoData::Acls { added, removed } => super::acls::apply(client, added, removed).await?,
             UndoData::Quotas { quotas } => super::quotas::apply(client, quotas, is_dry_run).await?,
+            UndoData::DeleteCredentials { credentials } => {
+                super::credentials::apply(client, credentials).await?
+            }
+            UndoData::Parts { .. } => return Err(nested_parts()),
         })
     }
 
@@ -156,10 +169,17 @@ impl UndoPlan {
             UndoData::Quotas { quotas } => {
                 quotas.iter_mut().for_each(|q| std::mem::swap(&mut q.before, &mut q.after));
             }
-            UndoData::DeleteTopics { .. } | UndoData::CreateTopics { .. } => return None,
+            UndoData::DeleteTopics { .. }
+            | UndoData::CreateTopics { .. }
+            | UndoData::DeleteCredentials { .. }
+            | UndoData::Parts { .. } => return None,
         }
         Some(undo)
     }
+}
+
+fn nested_parts() -> CliError {
+    CliError::failed("the journal is damaged: a part of the change has parts itself")
 }
 
 /// Swaps the previous and the new offset.
@@ -186,12 +206,14 @@ async fn configs(
             let left = resource.after.get(&change.key).and_then(Option::as_ref);
             // After a reset, a logger reports the level of its parent as its own.
             let is_reset_logger = matches!(target, ConfigTarget::BrokerLogger(_)) && left.is_none();
+            let is_same =
+                change.own_before.as_ref().zip(left).is_some_and(|(now, left)| is_same_value(now, left));
             steps.push(RestoredValue {
                 target: name,
                 owner: Some(target.to_string()),
                 now: show(&change.own_before),
                 then: show(&change.own_after),
-                is_as_left: change.own_before.as_ref() == left || is_reset_logger,
+                is_as_left: change.own_before.as_ref() == left || is_same || is_reset_logger,
             });
             changes.push(change);
         }

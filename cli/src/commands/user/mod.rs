@@ -5,6 +5,8 @@ mod list;
 mod row;
 mod set;
 
+pub use set::SALT_BYTES;
+
 use kr_client::admin::ScramMechanism;
 
 use crate::commands::prelude::*;

@@ -18,7 +18,7 @@ Examples:
   kr user set audit --dry-run --generate";
 
 /// Length of a salt in bytes, as in Kafka's own tools.
-const SALT_BYTES: usize = 26;
+pub const SALT_BYTES: usize = 26;
 
 /// Number of random bytes in a generated password.
 const PASSWORD_BYTES: usize = 24;

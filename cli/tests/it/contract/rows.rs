@@ -67,6 +67,8 @@ pub const TESTED_ELSEWHERE: &[(&str, &str)] = &[
     ("dev stop", "cli/tests/dev.rs"),
     ("dev supervise", "cli/tests/dev.rs"),
     ("dev up", "cli/tests/dev.rs"),
+    ("apply", "cli/tests/dev/cluster_file.rs: it needs files"),
+    ("export", "cli/tests/dev/cluster_file.rs: it prints a file"),
     ("diff", "cli/tests/it/diff.rs: it asks two clusters"),
     ("context doctor", "cli/tests/it/contexts.rs: it reports what it cannot reach"),
     ("undo show", "cli/tests/it/changes.rs: it needs an earlier change"),

@@ -51,7 +51,8 @@ pub struct CreateArgs {
     /// Copy partitions, replicas and configs of this topic, unless other options set them
     #[arg(long, value_name = "TOPIC", conflicts_with = "assign")]
     like: Option<String>,
-    /// Read topics from a YAML or JSON file: a list of name, partitions, replication_factor, configs, assign
+    /// Read topics from a YAML or JSON file: a list of name, partitions, replication_factor, configs, assign; a cluster
+    /// file; or the output of `kr topic describe`
     #[arg(long, value_name = "FILE", conflicts_with_all = ["partitions", "replication_factor", "assign", "like"])]
     from_file: Option<String>,
     /// Succeed if the topic already exists, even with other settings

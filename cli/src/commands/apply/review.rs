@@ -1,0 +1,138 @@
+//! Checks a plan before anything is sent, and determines its preview, warnings and risk. They are those of the commands
+//! that make the same changes one by one.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use kr_client::admin::{Acl, ConfigTarget};
+use kr_manifest::plan::{Action, Change, ChangePlan, Impossible, Stage};
+use kr_manifest::{Loaded, Object};
+
+use super::batch::{batches, config_edits};
+use super::send::failures_of;
+use super::{passwords, replicas};
+use crate::commands::acl::authorizer::knows_subnets;
+use crate::commands::acl::warn_of_mistakes;
+use crate::commands::config::key_change::KeyChange;
+use crate::commands::config::{edit, warnings};
+use crate::commands::prelude::*;
+use crate::commands::reassign::plan_cluster::describe_cluster;
+use crate::commands::reassign::review::PlannedMoves;
+use crate::commands::topic::min_isr::{PlannedReplication, warn_of_too_few_replicas};
+use crate::commands::undo::describe_deleted_topics;
+
+/// Returns the failures of the changes that cannot be made.
+pub fn impossible(plan: &ChangePlan) -> Vec<(Object, Failure)> {
+    let failure = |Impossible { change, reason, hint }: &Impossible| {
+        let message = format!("cannot {change}: {reason}");
+        (change.object(), Failure::new("IMPOSSIBLE_CHANGE", change.object().name(), message).hint(*hint))
+    };
+    plan.impossible.iter().map(failure).collect()
+}
+
+/// Returns the changes that the cluster would reject.
+pub async fn validate(client: &Client, changes: &[Change]) -> Result<Vec<(Object, Failure)>, CliError> {
+    let mut failures = Vec::new();
+    for mut batch in batches(changes) {
+        failures.extend(failures_of(batch.validate(client).await?));
+    }
+    Ok(failures)
+}
+
+/// Prints the warnings of the changes, and adds their effects and risk to the plan.
+pub async fn review(
+    client: &Client,
+    changes: &[Change],
+    loaded: &Loaded,
+    plan: &mut Plan<'_>,
+    context: &mut Context,
+) -> Result<(), CliError> {
+    let mut added: Vec<Acl> = Vec::new();
+    for change in changes {
+        match change {
+            Change::AddAcl(acl) => added.push(acl.clone()),
+            Change::SetPartitions { before, after, .. } => {
+                plan.partitions += after.abs_diff(*before) as usize
+            }
+            _ => {}
+        }
+        plan.effects.push(match change {
+            Change::SetCredential { user, .. } if !passwords::is_passive(loaded, user) => {
+                format!("{change}, from {}", passwords::declared(loaded, user).unwrap_or_default())
+            }
+            _ => change.to_string(),
+        });
+    }
+    let stages: BTreeSet<Stage> = changes.iter().map(Change::stage).collect();
+    if stages.contains(&Stage::ReplaceCredentials)
+        || changes.iter().any(|change| change.difference().action == Action::Delete)
+    {
+        plan.risk = Risk::Lossy;
+    }
+    change::warn(context, stages.iter().filter_map(|stage| warning(*stage)).map(str::to_owned));
+    if !added.is_empty() {
+        warn_of_mistakes(&added, knows_subnets(client).await?, context);
+    }
+    warn_of_too_few_replicas(context, changes.iter().filter_map(new_replication));
+    plan.risk = plan.risk.max(review_configs(client, changes, context).await?);
+    if stages.contains(&Stage::Replicas) {
+        let plan_cluster = describe_cluster(client, context).await?;
+        let moves = replicas::moves(changes, &plan_cluster)?;
+        let planned = PlannedMoves {
+            moves: &moves,
+            plan_cluster: &plan_cluster,
+            under_way: &BTreeMap::new(),
+            throttle: None,
+        };
+        let reviewed = planned.review(client, context).await?;
+        (plan.risk, plan.partitions) = (plan.risk.max(reviewed.risk), plan.partitions + reviewed.partitions);
+        plan.effects.extend(reviewed.effects);
+    }
+    let deleted = changes.iter().filter(|change| change.stage() == Stage::DeleteTopics);
+    let deleted: Vec<String> = deleted.map(|change| change.object().name()).collect();
+    if !deleted.is_empty() {
+        plan.effects.extend(
+            describe_deleted_topics(client, &Vec::from_iter(deleted.iter().map(String::as_str))).await?,
+        );
+    }
+    Ok(())
+}
+
+fn warning(stage: Stage) -> Option<&'static str> {
+    match stage {
+        Stage::Partitions => Some("added partitions cannot be removed, and existing keys may move to them"),
+        Stage::Replicas => Some("replicas are copied without a throttle; `kr topic set-rf` has --throttle"),
+        Stage::DeleteTopics => Some("an undo creates deleted topics again, but without their records"),
+        Stage::ReplaceCredentials => {
+            Some("clients with a replaced password will be rejected; it cannot be restored")
+        }
+        Stage::DeleteCredentials => Some("deleted credentials cannot be restored"),
+        _ => None,
+    }
+}
+
+fn new_replication(change: &Change) -> Option<PlannedReplication> {
+    let Change::CreateTopic { name, topic } = change else { return None };
+    Some(PlannedReplication {
+        topic: name.clone(),
+        replicas: topic.replication_factor?.unsigned_abs().into(),
+        min_isr: topic.configs.as_ref()?.get("min.insync.replicas")?.parse().ok()?,
+    })
+}
+
+async fn review_configs(
+    client: &Client,
+    changes: &[Change],
+    context: &mut Context,
+) -> Result<Risk, CliError> {
+    let edits = config_edits(changes);
+    if edits.is_empty() {
+        return Ok(Risk::Routine);
+    }
+    let targets: Vec<ConfigTarget> = edits.iter().map(|(target, _)| target.clone()).collect();
+    let mut key_changes = Vec::new();
+    for ((target, edits), (_, configs)) in edits.iter().zip(edit::describe(client, &targets).await?) {
+        let configs = configs?;
+        key_changes.extend(edits.iter().map(|edit| KeyChange::of(target, edit, &configs)));
+    }
+    Ok(warnings::review(client, &key_changes, context).await)
+}

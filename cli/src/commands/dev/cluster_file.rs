@@ -1,0 +1,195 @@
+//! `--file` of `kr dev up` and `kr dev run`: gives a cluster the topics, ACLs, quotas and users of cluster files.
+//!
+//! It makes the changes of `kr apply` without asking, and prunes nothing. The files may describe a larger cluster, so
+//! replicas are limited to the brokers that exist, and users without a password get a generated one.
+
+use std::collections::BTreeSet;
+use std::path::PathBuf;
+
+use kr_client::options::Secret;
+use kr_devcluster::{ADMIN, ClusterDir, SecureMode, SecurityDir, State, admin_options, is_valid_name};
+use kr_manifest::plan::{Change, ChangePlan, PlanOptions, plan};
+use kr_manifest::{Loaded, Manifest, Mechanism, password_variable};
+
+use super::clusters::{cluster_directory, existing, remote, up_error};
+use super::down::wait_until_gone;
+use super::test_data;
+use crate::commands::apply::files::{load, located};
+use crate::commands::apply::passwords::{self, Passwords};
+use crate::commands::apply::{review, send};
+use crate::commands::export::cluster_state::read_to_compare;
+use crate::commands::prelude::*;
+use crate::signals::Signals;
+
+/// Cluster files of a new or running cluster.
+#[derive(Clone, Debug, Default, Args)]
+pub struct FileArgs {
+    /// Create the topics, ACLs, quotas, users, records and offsets of a cluster file or folder, such as `kr export`
+    /// writes; may be repeated
+    #[arg(long = "file", value_name = "FILE")]
+    files: Vec<PathBuf>,
+}
+
+/// Cluster files that were read.
+pub(super) struct ClusterFiles {
+    loaded: Loaded,
+    /// Passwords that the files or the environment give.
+    passwords: Passwords,
+    /// True if the cluster does not exist before this command.
+    is_new: bool,
+}
+
+impl FileArgs {
+    /// Reads the files and their passwords, so that a mistake is reported before a cluster starts.
+    pub(super) fn read(&self, is_new: bool, context: &mut Context) -> Result<Option<ClusterFiles>, CliError> {
+        if self.files.is_empty() {
+            return Ok(None);
+        }
+        let loaded = load(&self.files, context)?;
+        test_data::check_files(&loaded)?;
+        let mut passwords = Passwords::new();
+        for (name, user) in loaded.manifest.users.iter().flatten() {
+            if user.password.is_some() || context.environment.var(&password_variable(name)).is_some() {
+                passwords.insert(name.clone(), passwords::resolve(&loaded, name, context)?);
+            }
+        }
+        Ok(Some(ClusterFiles { loaded, passwords, is_new }))
+    }
+
+    /// Like [`FileArgs::read`], for the cluster with this name.
+    pub(super) fn read_for(
+        &self,
+        name: &str,
+        is_fresh: bool,
+        context: &mut Context,
+    ) -> Result<Option<ClusterFiles>, CliError> {
+        let exists = cluster_directory(context, name).is_ok_and(|dir| matches!(dir.state(), Ok(Some(_))));
+        self.read(is_fresh || !exists, context)
+    }
+}
+
+impl ClusterFiles {
+    /// Applies the files to a cluster of `kr dev up`. If that fails, a cluster that was started in the background for
+    /// this command is stopped.
+    pub(super) async fn apply_to(
+        self,
+        name: &str,
+        is_own_detached: bool,
+        context: &mut Context,
+    ) -> Result<(), CliError> {
+        let (dir, state) = existing(context, name)?;
+        let mut signals =
+            Signals::take().map_err(|error| CliError::internal("cannot handle signals").caused_by(error))?;
+        let outcome = self.apply_until(signals.next(), &dir, &state, context).await;
+        if outcome.is_err() && is_own_detached && remote(&dir, context).down().await.is_ok() {
+            wait_until_gone(&dir, name).await?;
+        }
+        outcome
+    }
+
+    /// Makes a cluster that is ready match the files and loads their records and offsets, unless it is interrupted.
+    pub(super) async fn apply_until(
+        self,
+        interruption: impl Future,
+        dir: &ClusterDir,
+        state: &State,
+        context: &mut Context,
+    ) -> Result<(), CliError> {
+        tokio::select! {
+            outcome = Box::pin(self.apply(dir, state, context)) => outcome,
+            _ = interruption => Err(CliError::new(Kind::Interrupted, "interrupted before the cluster was ready")),
+        }
+    }
+
+    async fn apply(mut self, dir: &ClusterDir, state: &State, context: &mut Context) -> Result<(), CliError> {
+        let client = Client::connect(admin_options(dir, state).map_err(up_error)?).await?;
+        let brokers = state.nodes.iter().filter(|node| node.roles.is_broker()).map(|node| node.id).collect();
+        let limited = limit_replicas(&mut self.loaded.manifest, &brokers);
+        if limited > 0 {
+            let (topics, brokers) = (counted(limited, "topic"), counted(brokers.len(), "broker"));
+            context.note(&format!("adapted the replicas of {topics} to the {brokers} of this cluster"));
+        }
+        if state.secure.is_some() && self.passwords.remove(ADMIN).is_some() {
+            context.note(&format!("user \"{ADMIN}\" keeps the password that `kr dev` generated"));
+        }
+        let (cluster, mut failures) = read_to_compare(&client, &self.loaded.manifest, false).await;
+        let planned =
+            plan(&self.loaded.manifest, &cluster, PlanOptions { prune: false, reset_passwords: true });
+        failures.extend(located(review::impossible(&planned), &self.loaded));
+        if failures.is_empty() {
+            let changes = self.changes(planned, dir)?;
+            self.create_logins(&changes, dir, state).await?;
+            failures = located(
+                send::send(&client, &changes, &self.passwords, context).await?.failures,
+                &self.loaded,
+            );
+        }
+        if !failures.is_empty() {
+            context.print_failures(&failures);
+            return Err(CliError::failed("cannot apply the files to the cluster"));
+        }
+        test_data::load(&client, &self.loaded, context).await
+    }
+
+    /// Returns the changes to make. Existing users keep their password unless one is given. A new cluster loses the
+    /// credentials that `--secure` has created if they are in the scope, except the one that `kr dev` logs in with.
+    fn changes(&self, planned: ChangePlan, dir: &ClusterDir) -> Result<Vec<Change>, CliError> {
+        let generated = SecurityDir::of(dir).users().map_err(up_error)?;
+        let is_wanted = |change: &Change| match change {
+            Change::SetCredential { user, before, iterations, .. } => {
+                *before != Some(*iterations) || self.passwords.contains_key(user)
+            }
+            _ => true,
+        };
+        let is_surplus = |change: &Change| {
+            matches!(change, Change::DeleteCredential { user, mechanism, .. }
+                if self.is_new && generated.contains_key(user) && (user != ADMIN || *mechanism != Mechanism::Sha512))
+        };
+        Ok(planned
+            .changes
+            .into_iter()
+            .filter(is_wanted)
+            .chain(planned.unpruned.into_iter().filter(is_surplus))
+            .collect())
+    }
+
+    /// Gives every user a password, and in a secured cluster the client files that `kr dev env --user` prints.
+    async fn create_logins(
+        &mut self,
+        changes: &[Change],
+        dir: &ClusterDir,
+        state: &State,
+    ) -> Result<(), CliError> {
+        for user in passwords::users_of(changes) {
+            let mut password = self.passwords.remove(user);
+            if state.secure.is_some() && is_valid_name(user) {
+                let stored =
+                    kr_devcluster::write_login(dir, state, user, password.as_ref()).map_err(up_error)?;
+                password = stored.or(password);
+                if state.secure == Some(SecureMode::Plain) {
+                    kr_devcluster::add_user(dir, state, user).await.map_err(up_error)?;
+                }
+            }
+            let password =
+                password.unwrap_or_else(|| Secret::new(format!("{:032x}", rand::random::<u128>())));
+            self.passwords.insert(user.to_owned(), password);
+        }
+        Ok(())
+    }
+}
+
+/// Limits topics to these brokers, and returns the number of those that change.
+fn limit_replicas(manifest: &mut Manifest, brokers: &BTreeSet<i32>) -> usize {
+    let most = i16::try_from(brokers.len()).unwrap_or(i16::MAX);
+    let mut limited = 0;
+    for topic in manifest.topics.iter_mut().flat_map(|topics| topics.values_mut()) {
+        if topic.replication_factor > Some(most)
+            || topic.assignment.iter().flatten().any(|id| !brokers.contains(id))
+        {
+            topic.replication_factor = topic.replication_factor.map(|factor| factor.min(most));
+            topic.assignment.clear();
+            limited += 1;
+        }
+    }
+    limited
+}

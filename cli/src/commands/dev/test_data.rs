@@ -1,0 +1,142 @@
+//! Loads the records and offsets of cluster files into a local cluster.
+//!
+//! Records go only into topics that never had any, and offsets only where a group has none. So starting a cluster again
+//! with the same files changes nothing.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::ffi::OsString;
+
+use clap::FromArgMatches;
+use kr_client::admin::{NewOffset, OffsetSpec, TopicPartition};
+use kr_manifest::{GroupOffset, Loaded, OffsetPosition, Origin, RecordFile};
+use kr_wire::fetch::IsolationLevel;
+use kr_wire::ids::Offset;
+
+use crate::args::GlobalArgs;
+use crate::ask::Terminal;
+use crate::commands::apply::files::file_error;
+use crate::commands::prelude::*;
+use crate::commands::produce::{self, ProduceArgs};
+use crate::commands::topic::measure::all_partitions;
+use crate::io::{CapturedOutput, Io};
+
+/// Fails if a record file cannot be opened.
+pub(super) fn check_files(loaded: &Loaded) -> Result<(), CliError> {
+    for (records, origin) in loaded.manifest.records.iter().zip(&loaded.record_origins) {
+        if let Err(error) = std::fs::metadata(&records.path) {
+            return Err(file_error(
+                origin.key("file").error(format!("cannot read {}: {error}", records.path.display())),
+            ));
+        }
+    }
+    Ok(())
+}
+
+/// Writes the records, and then commits the offsets.
+pub(super) async fn load(client: &Client, loaded: &Loaded, context: &mut Context) -> Result<(), CliError> {
+    let mut started: BTreeSet<&str> = BTreeSet::new();
+    for (records, origin) in loaded.manifest.records.iter().zip(&loaded.record_origins) {
+        if started.contains(records.topic.as_str())
+            || offset_ranges(client, &records.topic, origin).await?.values().all(|(_, end)| end.0 == 0)
+        {
+            started.insert(&records.topic);
+            write_records(client, records, context).await.map_err(|error| at(origin, error))?;
+        }
+    }
+    let mut groups: BTreeMap<&str, BTreeMap<TopicPartition, NewOffset>> = BTreeMap::new();
+    for (wanted, origin) in loaded.manifest.offsets.iter().zip(&loaded.offset_origins) {
+        groups.entry(&wanted.group).or_default().extend(resolve(client, wanted, origin).await?);
+    }
+    for (group, mut offsets) in groups {
+        let committed: BTreeSet<TopicPartition> =
+            client.committed_offsets(group).await?.into_keys().collect();
+        offsets.retain(|partition, _| !committed.contains(partition));
+        client.set_group_offsets(group, &offsets).await?.into_iter().try_for_each(|(_, result)| result)?;
+    }
+    Ok(())
+}
+
+fn at(origin: &Origin, error: CliError) -> CliError {
+    CliError { message: format!("{origin}: {}", error.message), ..error }
+}
+
+/// Returns the log start offset and log end offset of each partition of a topic.
+async fn offset_ranges(
+    client: &Client,
+    topic: &str,
+    origin: &Origin,
+) -> Result<BTreeMap<TopicPartition, (Offset, Offset)>, CliError> {
+    let described = client.describe_topics(&[topic]).await?.into_iter().map(|(_, topic)| topic);
+    let topics = described.collect::<Result<Vec<_>, _>>();
+    let topics =
+        topics.map_err(|error| at(&origin.key("topic"), error.into()).hint("list it under topics"))?;
+    let partitions = all_partitions(&topics);
+    let find = async |spec: OffsetSpec| -> Result<Vec<Offset>, CliError> {
+        let wanted: Vec<_> = partitions.iter().map(|partition| (partition.clone(), spec)).collect();
+        let found = client.offsets(&wanted, IsolationLevel::ReadUncommitted).await.into_values();
+        found.map(|found| Ok(found?.offset.unwrap_or(Offset(0)))).collect()
+    };
+    let ranges = find(OffsetSpec::Earliest).await?.into_iter().zip(find(OffsetSpec::Latest).await?);
+    Ok(partitions.iter().cloned().zip(ranges).collect())
+}
+
+/// Returns the offsets of an entry. An offset beyond the records is an error, because consumers would silently reset it.
+async fn resolve(
+    client: &Client,
+    wanted: &GroupOffset,
+    origin: &Origin,
+) -> Result<Vec<(TopicPartition, NewOffset)>, CliError> {
+    let mut ranges = offset_ranges(client, &wanted.topic, origin).await?;
+    ranges.retain(|partition, _| wanted.partition.is_none_or(|index| index == partition.partition.0));
+    if ranges.is_empty() {
+        return Err(file_error(
+            origin.key("partition").error(format!("topic \"{}\" has no such partition", wanted.topic)),
+        ));
+    }
+    let offset = |(partition, (start, end)): (TopicPartition, (Offset, Offset))| match wanted.position {
+        OffsetPosition::Earliest => Ok((partition, NewOffset::of(start))),
+        OffsetPosition::Latest => Ok((partition, NewOffset::of(end))),
+        OffsetPosition::At(offset) if offset <= end.0 => Ok((partition, NewOffset::of(Offset(offset)))),
+        OffsetPosition::At(_) => {
+            Err(file_error(origin.key("offset").error(format!("{partition} ends at offset {}", end.0))))
+        }
+    };
+    ranges.into_iter().map(offset).collect()
+}
+
+/// Runs `kr produce` in this process, with output of its own.
+async fn write_records(client: &Client, records: &RecordFile, context: &mut Context) -> Result<(), CliError> {
+    let mut words: Vec<OsString> = vec!["produce".into()];
+    words.extend(records.is_json.then(|| OsString::from("--json")));
+    words.extend(
+        records.key_delimiter.as_ref().map(|delimiter| OsString::from(format!("--key-delim={delimiter}"))),
+    );
+    words.extend([OsString::from("--"), records.topic.clone().into(), records.path.clone().into()]);
+    let matches = ProduceArgs::augment_args(clap::Command::new("produce")).try_get_matches_from(words);
+    let args = matches.and_then(|matches| ProduceArgs::from_arg_matches(&matches));
+    let args = args.map_err(|error| CliError::internal("cannot write the records").caused_by(error))?;
+    let messages = CapturedOutput::default();
+    let io = Io {
+        stdin: None,
+        stdout: Box::new(std::io::sink()),
+        stderr: Box::new(messages.clone()),
+        ask: Box::new(Terminal::new(false)),
+        stdin_is_terminal: false,
+        stdout_is_terminal: false,
+        stderr_is_terminal: false,
+        measure: || None,
+    };
+    let global = GlobalArgs { quiet: true, ..GlobalArgs::default() };
+    let mut inner = Context::new(global, context.config.clone(), context.environment.clone(), io);
+    // The current context may be that of another cluster.
+    inner.config.safety.read_only = false;
+    inner.known_options = Some(client.options().clone());
+    // `kr dev` handles signals itself.
+    crate::signals::stop_handling();
+    let outcome = Box::pin(produce::run(args, &mut inner)).await;
+    messages.text().lines().for_each(|line| context.warn(line));
+    match outcome? {
+        Exit::DONE => Ok(()),
+        _ => Err(CliError::failed(format!("cannot write all records of {}", records.path.display()))),
+    }
+}

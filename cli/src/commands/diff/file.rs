@@ -1,0 +1,52 @@
+//! `kr diff FILE`: compares cluster files with the selected cluster. The differences are the changes of
+//! `kr apply --prune`, and those that it cannot make.
+
+use kr_manifest::plan::{Change, Difference, PlanOptions, plan};
+
+use super::{DiffArgs, DifferenceRow, Section};
+use crate::commands::apply::files::load_sections;
+use crate::commands::apply::{note_unpruned, review};
+use crate::commands::export::cluster_state::read_to_compare;
+use crate::commands::prelude::*;
+
+/// Returns the differences, and the parts that could not be compared.
+pub(super) async fn compare(
+    paths: &[&str],
+    args: &DiffArgs,
+    context: &mut Context,
+) -> Result<Report<DifferenceRow>, CliError> {
+    let foreign = args.section.iter().find(|section| matches!(section, Section::Groups | Section::Features));
+    if let Some(option) = foreign.map(|section| format!("--section {}", section.name())) {
+        return Err(CliError::usage(format!("{option} applies only to two clusters")));
+    }
+    if args.include_internal {
+        return Err(CliError::usage("--include-internal applies only to two clusters"));
+    }
+    let is_selected = |name: &str| args.section.is_empty() || args.section.iter().any(|s| s.name() == name);
+    let is_read = |section: kr_manifest::Section| {
+        is_selected(section.name()) || section == kr_manifest::Section::Topics && is_selected("configs")
+    };
+    let loaded = load_sections(paths, is_read, context)?;
+    let client = context.client_to_change().await?;
+    let (cluster, failures) = read_to_compare(&client, &loaded.manifest, false).await;
+    let plan = plan(&loaded.manifest, &cluster, PlanOptions::default());
+    note_unpruned(&plan, context);
+    change::warn(context, review::impossible(&plan).into_iter().map(|(_, failure)| failure.message));
+    let impossible = plan.impossible.iter().map(|impossible| &impossible.change);
+    let mut changes: Vec<&Change> = plan.changes.iter().chain(&plan.unpruned).chain(impossible).collect();
+    let is_config = |change: &Change| matches!(change, Change::SetConfig { .. });
+    changes.sort_by_cached_key(|change| (change.object().section(), is_config(change), change.object()));
+    let row = |change: &Change| {
+        let (object, Difference { key, before, after, .. }) = (change.object(), change.difference());
+        let (section, name) = match is_config(change) {
+            true => (Section::Configs.name(), format!("topic/{}", object.name())),
+            false => (object.section().name(), object.name()),
+        };
+        let (left, right) = ("cluster".to_owned(), "file".to_owned());
+        DifferenceRow { section, name, key, left, left_value: before, right, right_value: after }
+    };
+    // As in `kr apply`, topics include their configs.
+    let is_shown =
+        |row: &DifferenceRow| is_selected(row.section) || row.section == "configs" && is_selected("topics");
+    Ok(Report { items: changes.into_iter().map(row).filter(is_shown).collect(), failures, applied: None })
+}

@@ -1,0 +1,159 @@
+//! `kr export`: prints the topics, ACLs, quotas and users of a cluster as a cluster file.
+//!
+//! The file declares as its scope what was asked for. A section that is incomplete gets no scope, so that applying the
+//! file never prunes what its author could not see.
+
+pub mod cluster_state;
+
+use kr_client::admin::Listing;
+use kr_manifest::config_value::is_throttle;
+use kr_manifest::{Manifest, Object, Scope, Section, Selector, write};
+
+use self::cluster_state::ClusterRead;
+use crate::commands::apply::files::SectionArgs;
+use crate::commands::prelude::*;
+use crate::output::json;
+
+const EXAMPLES: &str = "\
+Examples:
+  kr export > cluster.yaml
+  kr export --section topics,acls
+  kr export --topic 'billing.*' --user 'billing-*' > billing.yaml
+
+Passwords cannot be read. If a section cannot be read, the rest is printed and the command fails.";
+
+/// Arguments of `kr export`.
+#[derive(Debug, Args)]
+#[command(after_help = EXAMPLES)]
+pub struct ExportArgs {
+    #[command(flatten)]
+    sections: SectionArgs,
+    /// Only export these topics and their ACLs; * stands for any text; may be repeated
+    #[arg(long = "topic", value_name = "PATTERN")]
+    topics: Vec<String>,
+    /// Only export these users with their ACLs and quotas; * stands for any text; may be repeated
+    #[arg(long = "user", value_name = "PATTERN")]
+    users: Vec<String>,
+    /// Format of the file
+    #[arg(short = 'o', long = "output", value_enum, default_value_t, value_name = "FORMAT")]
+    format: FileFormat,
+    /// Print the JSON schema of the file instead
+    #[arg(long)]
+    schema: bool,
+}
+
+/// `-o`
+#[derive(Clone, Copy, Debug, Default, ValueEnum)]
+enum FileFormat {
+    /// YAML with comments
+    #[default]
+    Yaml,
+    /// JSON
+    Json,
+}
+
+impl ExportArgs {
+    fn scope(&self) -> Scope {
+        let mut scope = Scope::all();
+        if !self.topics.is_empty() || !self.users.is_empty() {
+            scope.included.clear();
+        }
+        let mut include = |section, selector| scope.included.entry(section).or_default().push(selector);
+        for pattern in &self.topics {
+            include(Section::Topics, Selector::of(Section::Topics, pattern));
+            include(Section::Acls, Selector::default().with("topic", pattern));
+        }
+        for pattern in self.users.iter().map(|pattern| pattern.strip_prefix("User:").unwrap_or(pattern)) {
+            include(Section::Users, Selector::of(Section::Users, pattern));
+            include(Section::Acls, Selector::of(Section::Acls, &format!("User:{pattern}")));
+            include(Section::Quotas, Selector::default().with("user", pattern));
+        }
+        scope.included.retain(|section, _| self.sections.contains(*section));
+        scope
+    }
+}
+
+/// Content of a cluster for a file.
+#[derive(Debug)]
+pub struct Export {
+    /// Objects with their scope.
+    pub manifest: Manifest,
+    /// Descriptions of what is missing, for the head of the file.
+    pub comments: Vec<String>,
+    /// Parts that could not be read.
+    pub failures: Vec<Failure>,
+}
+
+/// Runs `kr export`.
+pub async fn run(args: &ExportArgs, context: &mut Context) -> Result<Exit, CliError> {
+    if args.schema {
+        context.io.print(kr_manifest::SCHEMA)?;
+        return Ok(Exit::DONE);
+    }
+    let scope = args.scope();
+    if scope.included.is_empty() {
+        return Err(CliError::usage("--topic and --user select nothing in these sections"));
+    }
+    let client = context.client_to_change().await?;
+    let Export { manifest, comments, failures } = read(&client, scope).await;
+    let is_empty = !Section::ALL.into_iter().any(|section| manifest.has(section));
+    match args.format {
+        _ if is_empty && !failures.is_empty() => {}
+        FileFormat::Yaml => context.io.print(write::to_yaml(&manifest, &comments))?,
+        FileFormat::Json => {
+            context.io.print(json::pretty(&write::to_json(&manifest)).map_err(CliError::json)?)?
+        }
+    }
+    context.io.flush()?;
+    context.print_gaps_and_failures(&failures);
+    let items = if is_empty { Vec::new() } else { vec![()] };
+    Ok(Report { items, failures, applied: None }.exit())
+}
+
+/// Reads the objects in a scope.
+pub async fn read(client: &Client, scope: Scope) -> Export {
+    let sections: Vec<Section> = scope.included.keys().copied().collect();
+    let needs_configs = |name: &str| scope.may_prune(&Object::Topic(name.to_owned()));
+    let ClusterRead { mut content, failures, unsupported } =
+        ClusterRead::of(client, &sections, needs_configs).await;
+    content.retain(|object| scope.may_prune(object));
+    content.scope = scope;
+    let mut comments = Vec::new();
+    for (section, failure) in
+        unsupported.iter().chain(&failures).filter(|(section, _)| !content.has(*section))
+    {
+        comments.push(format!("The section {} is missing: {}", section.name(), failure.message));
+    }
+    for section in sections.into_iter().filter(|section| !content.has(*section)).collect::<Vec<_>>() {
+        content.remove(section);
+    }
+    if content.has(Section::Topics)
+        && let Some(hidden) = client.hidden(Listing::Topics).await
+    {
+        comments.push(format!("Topics have no scope, because {hidden}"));
+        content.scope.included.remove(&Section::Topics);
+    }
+    let mut without_configs = 0;
+    for topic in content.topics.iter_mut().flat_map(|topics| topics.values_mut()) {
+        topic.assignment.clear();
+        topic.configs.iter_mut().for_each(|configs| configs.retain(|key, _| !is_throttle(key)));
+        without_configs += usize::from(topic.configs.is_none());
+    }
+    if without_configs > 0 {
+        comments.push(format!("The configs of {} could not be read.", counted(without_configs, "topic")));
+    }
+    if content.users.as_ref().is_some_and(|users| !users.is_empty()) {
+        comments
+            .push("Passwords cannot be exported. A new user gets the one in $KR_PASSWORD_<NAME>.".to_owned());
+    }
+    Export {
+        manifest: content,
+        comments,
+        failures: failures.into_iter().map(|(_, failure)| failure).collect(),
+    }
+}
+
+/// Reads all objects of a cluster.
+pub async fn read_all(client: &Client) -> Export {
+    read(client, Scope::all()).await
+}

@@ -1,0 +1,270 @@
+//! Tests of `kr export`, `kr diff FILE`, `kr apply` and `kr dev up --file` on local clusters.
+
+use rand::rngs::StdRng;
+use rand::seq::IndexedRandom;
+use rand::{RngExt, SeedableRng};
+use serde_json::Value;
+
+use super::{User, text};
+
+const FILE: &str = "\
+scope: {topics: '*', acls: '*', quotas: '*', users: '*'}
+topics:
+  - {name: orders, partitions: 2, replication_factor: 1, configs: {retention.ms: 7d, min.cleanable.dirty.ratio: 0.50}}
+  - {name: old, partitions: 1, configs: {cleanup.policy: compact}}
+acls:
+  - {principal: billing, allow: [read, write], topic: orders}
+quotas:
+  - {user: billing, producer_byte_rate: 1MiB}
+users:
+  - {name: billing, password: 'file:secret'}
+";
+
+const CHANGED: &str = "\
+scope: {topics: '*', acls: '*', quotas: '*', users: '*'}
+topics:
+  - {name: orders, partitions: 2, replication_factor: 1, configs: {segment.ms: 1d, min.cleanable.dirty.ratio: 0.60}}
+  - {name: new, partitions: 3, configs: {}}
+acls:
+  - {principal: billing, allow: read, topic: [orders, new]}
+quotas:
+  - {client_default: true, request_percentage: 50}
+users:
+  - {name: billing}
+  - {name: audit, password: 'file:secret', mechanisms: [SCRAM-SHA-256, SCRAM-SHA-512], iterations: 8192}
+";
+
+impl User {
+    /// Writes a file into the home directory and returns its path.
+    fn file(&self, name: &str, content: &str) -> String {
+        let path = self.home.path().join(name);
+        std::fs::create_dir_all(path.parent().unwrap()).unwrap();
+        std::fs::write(&path, content).unwrap();
+        path.display().to_string()
+    }
+
+    /// Starts a cluster of one node from a file.
+    fn with_cluster_file(content: &str, options: &[&str]) -> Self {
+        let user = Self::new();
+        user.file("secret", "s3cret\n");
+        let file = user.file("first.yaml", content);
+        user.done(&[&["dev", "up", "-d", "-n", "1", "--port", "0", "--file", &file], options].concat());
+        user
+    }
+
+    /// Returns the path of the client properties of a user.
+    fn login(&self, name: &str) -> String {
+        self.item(&["dev", "env", "--user", name])["variables"]["KR_JAVA_CONFIG"].as_str().unwrap().to_owned()
+    }
+}
+
+#[test]
+fn apply_removes_the_drift_and_undo_restores_everything() {
+    let user = User::with_cluster_file(FILE, &[]);
+    let (before, changed) = (user.done(&["export"]), user.file("changed.yaml", CHANGED));
+    let drift = user.kr(&["diff", &changed, "-o", "name"]);
+    assert_eq!(drift.status.code(), Some(3));
+    assert!(
+        text(&drift.stdout).starts_with("topics/new\ntopics/old\nconfigs/topic/orders/min.cleanable"),
+        "{drift:?}"
+    );
+    assert_eq!(user.fails(&["apply", &changed, "--prune"]).0, 6, "deletions need --yes");
+    user.done(&["apply", &changed, "--prune", "--dry-run"]);
+    assert_eq!(user.done(&["export"]), before);
+
+    user.done(&["apply", &changed, "--prune", "--yes"]);
+    assert_eq!(user.done(&["diff", &changed]), "no differences\n");
+    assert_eq!(user.done(&["apply", &changed, "--prune"]), "no changes\n");
+    user.done(&["undo", "apply", "last", "--yes"]);
+    assert_eq!(user.done(&["export"]), before);
+
+    user.done(&["apply", &changed, "--yes"]);
+    let export = user.done(&["export"]);
+    assert!(
+        export.contains("name: old") && export.contains("name: new") && export.contains("write"),
+        "{export}"
+    );
+}
+
+#[test]
+fn export_fits_its_schema_and_starts_an_equal_cluster() {
+    let source = User::with_cluster_file(CHANGED, &[]);
+    let schema: Value = serde_json::from_str(&source.done(&["export", "--schema"])).unwrap();
+    let schema = jsonschema::validator_for(&schema).unwrap();
+    let export = source.done(&["export"]);
+    for document in [export.as_str(), FILE, CHANGED, &source.done(&["export", "-o", "json", "--topic", "n*"])]
+    {
+        schema.validate(&serde_norway::from_str(document).unwrap()).unwrap();
+    }
+    assert!(!schema.is_valid(&serde_json::json!({"topics": [{"name": "a", "partition": 1}]})));
+    assert_eq!(User::with_cluster_file(&export, &[]).done(&["export"]), export);
+}
+
+#[test]
+fn nothing_is_sent_if_any_change_is_impossible() {
+    let user = User::with_cluster_file(FILE, &[]);
+    let before = user.done(&["export"]);
+    let content = "topics:\n- name: fine\n- {name: orders, partitions: 1}\n- {name: wide, replication_factor: 3}\n\
+        - {name: old, configs: {retention.msx: 1}}\nusers:\n- name: no-password\n";
+    let (code, message) = user.fails(&["apply", &user.file("bad.yaml", content), "--yes"]);
+    assert_eq!(code, 1, "{message}");
+    for part in [
+        "bad.yaml:3: topics[1]",
+        "cannot remove partitions",
+        "bad.yaml:4",
+        "bad.yaml:5",
+        "KR_PASSWORD_NO_PASSWORD",
+    ] {
+        assert!(message.contains(part), "{part}: {message}");
+    }
+    let (code, message) =
+        user.fails(&["apply", &user.file("literal.yaml", "users:\n- name: a\n  password: hunter2")]);
+    assert!(
+        code == 2 && message.contains("literal.yaml:3: users[0].password") && !message.contains("hunter2"),
+        "{message}"
+    );
+    assert_eq!(user.fails(&["apply", &user.file("plain.yaml", "topics: []"), "--prune", "--yes"]).0, 2);
+    assert_eq!(user.done(&["export"]), before);
+}
+
+#[test]
+fn killed_apply_is_undone_although_some_parts_were_not_made() {
+    let user = User::with_cluster_file(FILE, &[]);
+    let (before, changed) = (user.done(&["export"]), user.file("changed.yaml", CHANGED));
+    user.done(&["apply", &changed, "--prune", "--yes"]);
+    let path = user.home.path().join(".local/state/kr/journal.jsonl");
+    let journal = std::fs::read_to_string(&path).unwrap();
+    // Without its last line, the journal is that of a process that was killed during its last request.
+    let (killed, _) = journal.trim_end().rsplit_once('\n').unwrap();
+    std::fs::write(&path, killed).unwrap();
+    assert_eq!(user.item(&["journal"])["outcome"], "unknown");
+    // Some of the announced changes were never made.
+    user.done(&["topic", "create", "old", "-p", "1", "-C", "cleanup.policy=compact"]);
+    user.done(&["topic", "delete", "new", "--yes"]);
+    user.done(&["acl", "add", "--allow", "billing", "--op", "write", "-t", "orders"]);
+    std::fs::write(&path, killed).unwrap();
+    user.done(&["undo", "apply", "last", "--yes"]);
+    assert_eq!(user.done(&["export"]), before);
+}
+
+#[test]
+fn limited_user_cannot_lock_itself_out_or_prune_what_it_does_not_see() {
+    let rights = "acls:\n- {principal: ops, allow: [alter, describe-configs], cluster: true}\n\
+        - {principal: ops, allow: all, topic: team., pattern: prefixed}\n";
+    let topics = "topics: [{name: team.a}, {name: team.b}, {name: wages}]\nusers: [{name: ops, password: 'file:secret'}]\n";
+    let user = User::with_cluster_file(&format!("{rights}{topics}"), &["--secure", "scram"]);
+    let login = user.login("ops");
+    assert!(std::fs::read_to_string(&login).unwrap().contains("s3cret"));
+    let as_ops = |args: &[&str]| {
+        let output = user.kr(&[args, &["--command-config", &login]].concat());
+        (output.status.code().unwrap(), text(&output.stdout), text(&output.stderr))
+    };
+    let apply = |content: &str| as_ops(&["apply", &user.file("next.yaml", content), "--prune", "--yes"]);
+    for content in ["scope: {acls: '*'}\nacls: []", "scope: {users: ops}\nusers: []"] {
+        let (code, _, message) = apply(content);
+        assert!(code == 6 && message.contains("lock out this user"), "{message}");
+    }
+    let (_, export, warning) = as_ops(&["export"]);
+    assert!(
+        warning.contains("topics may be missing") && !export.contains("topics: [\"*\"]"),
+        "{warning}{export}"
+    );
+    let (code, _, message) = apply("scope: {topics: '*'}\ntopics: [{name: wages}]");
+    assert!(code == 5 && message.contains("nothing was changed"), "{message}");
+    let (code, _, message) = apply("scope: {topics: '*'}\ntopics: [{name: team.a}]");
+    assert!(code == 0 && message.contains("topics may be missing"), "{message}");
+    assert_eq!(user.done(&["topic", "list", "-o", "name"]), "team.a\nwages\n");
+    // A super user needs no ACLs.
+    user.done(&["apply", &user.file("next.yaml", "scope: {acls: '*'}\nacls: []"), "--prune", "--yes"]);
+}
+
+#[test]
+fn records_and_offsets_are_loaded_once() {
+    let user = User::new();
+    user.file("data/orders.txt", "a:1\nb:2\nc:3\n");
+    user.file("data/more.jsonl", "{\"key\": \"d\", \"value\": \"4\"}\n");
+    user.file("data/topics.yaml", "- {name: orders, partitions: 1, replication_factor: 3}");
+    let data = "records:\n- {topic: orders, file: orders.txt, key_delimiter: ':'}\n\
+        - {topic: orders, file: more.jsonl, format: json}\noffsets:\n- {group: billing, topic: orders, offset: 2}\n";
+    let folder = user.file("data/test.yml", data).replace("/test.yml", "");
+    let consume = [env!("CARGO_BIN_EXE_kr"), "consume", "orders", "-f", "%k=%v "];
+    assert_eq!(
+        user.done(&[&["dev", "run", "-n", "1", "--file", &folder, "--"], &consume[..]].concat()),
+        "a=1 b=2 c=3 d=4 "
+    );
+    for _ in 0..2 {
+        user.done(&["dev", "up", "-d", "-n", "1", "--port", "0", "--file", &folder]);
+        assert_eq!(user.consume("orders"), [1, 2, 3, 4]);
+        assert!(user.done(&["group", "export", "billing", "-o", "csv"]).contains("billing,orders,0,2"));
+    }
+    user.done(&["dev", "down"]);
+    user.file("data/test.yml", &data.replace("offset: 2", "offset: 9"));
+    let (_, message) = user.fails(&["dev", "up", "-d", "--file", &folder]);
+    assert!(message.contains("test.yml:5: offsets[0].offset: orders-0 ends at offset 4"), "{message}");
+    assert_eq!(user.item(&["dev", "list"])["running"], false);
+}
+
+#[test]
+fn described_topics_can_be_created_again() {
+    let user = User::with_cluster_file(FILE, &[]);
+    let before = user.done(&["export", "--section", "topics"]);
+    for listing in [&["topic", "describe", "orders", "old"][..], &["topic", "list", "--overrides"]] {
+        let file = user.file("topics.yaml", &user.done(&[listing, &["-o", "yaml"]].concat()));
+        user.done(&["topic", "delete", "orders", "old", "--yes"]);
+        user.done(&["topic", "create", "--from-file", &file]);
+        assert_eq!(user.done(&["export", "--section", "topics"]), before);
+    }
+}
+
+/// Returns a file whose scope is the names with this prefix.
+fn random_file(prefix: &str, partitions: u64, random: &mut StdRng) -> String {
+    let mut sections =
+        [("topics", Vec::new()), ("acls", Vec::new()), ("quotas", Vec::new()), ("users", Vec::new())];
+    for name in ["1", "2", "3"].map(|number| format!("{prefix}{number}")) {
+        let mut pick = |choices: &[&'static str]| *choices.choose(random).unwrap();
+        let configs = pick(&["", "retention.ms: 1d", "cleanup.policy: [delete, compact], preallocate: True"]);
+        let entries = [
+            format!(
+                "name: {name}, partitions: {partitions}, replication_factor: {}, configs: {{{configs}}}",
+                pick(&["1", "2"])
+            ),
+            format!(
+                "principal: {name}, {}, {}",
+                pick(&["allow: [read, write]", "deny: read"]),
+                pick(&["topic: t", "group: '*'"])
+            ),
+            format!(
+                "user: {name}, {}",
+                pick(&["producer_byte_rate: 1k", "client_id: c, request_percentage: 0.5"])
+            ),
+            format!(
+                "name: {name}, password: 'file:secret', {}",
+                pick(&["iterations: 4097", "mechanisms: SCRAM-SHA-256"])
+            ),
+        ];
+        for ((_, list), entry) in sections.iter_mut().zip(entries) {
+            list.extend(random.random_bool(0.6).then(|| format!("{{{entry}}}")));
+        }
+    }
+    let scope: Vec<String> = sections.iter().map(|(key, _)| format!("{key}: {prefix}*")).collect();
+    let lists: String =
+        sections.iter().map(|(key, list)| format!("{key}: [{}]\n", list.join(", "))).collect();
+    format!("scope: {{{}}}\n{lists}", scope.join(", "))
+}
+
+#[test]
+fn random_files_end_in_an_empty_diff_and_touch_nothing_outside_their_scope() {
+    let user = User::new();
+    user.file("secret", "s3cret");
+    user.done(&["dev", "up", "-d", "-n", "2", "--port", "0"]);
+    for seed in 0..8 {
+        let (own, other) = if seed % 2 == 0 { ("a", "b*") } else { ("b", "a*") };
+        let content = random_file(own, 1 + seed / 3, &mut StdRng::seed_from_u64(seed));
+        let (file, foreign) =
+            (user.file("random.yaml", &content), ["export", "--topic", other, "--user", other]);
+        let before = user.done(&foreign);
+        user.done(&["apply", &file, "--prune", "--yes"]);
+        assert_eq!(user.done(&["diff", &file]), "no differences\n", "seed {seed}");
+        assert_eq!(user.done(&foreign), before, "seed {seed}");
+    }
+}
