@@ -3,6 +3,7 @@
 import json
 
 import tool_output
+from waiting import until
 
 
 class TopicTests:
@@ -41,6 +42,16 @@ class TopicTests:
         """Returns the config overrides of the topic."""
         configs = self.item("topic", "config", "get", topic)["configs"]
         return {config["name"]: config["value"] for config in configs if config["source"] == "topic"}
+
+    def test_a_cluster_file_is_applied_and_exported(self):
+        file = self.cluster.home / "cluster.yaml"
+        file.write_text("topics:\n  - {name: declared, partitions: 2, replication_factor: 3, configs: {retention.ms: 1d}}\n")
+        self.assertEqual(3, self.kr("diff", file, check=False).returncode)
+        self.assertEqual(["create"], [row["action"] for row in self.items("apply", file)])
+        self.settle("declared")
+        exported = lambda: "retention.ms: 86400000" in self.kr("export", "--topic", "declared").stdout.decode()
+        until("the export has the config", exported, 20)
+        until("there is no drift", lambda: self.kr("diff", file, check=False).returncode == 0, 20)
 
     def test_topics_created_and_deleted(self):
         self.kr("topic", "create", "made", "-p", 2, "-r", 3, "-C", "retention.ms=7200000")

@@ -63,6 +63,7 @@ controller list
 decode __consumer_offsets
 diff {user} admin
 doctor
+export --section {sections}
 feature check --to 4.4
 feature list
 group config get billing
@@ -132,6 +133,7 @@ watch --for 300ms
 CHANGES = """
 acl add --allow bot --op read -t orders
 acl remove --principal consumer
+apply {file}
 broker config set 1 log.cleaner.threads=2
 broker config unset 1 log.cleaner.backoff.ms
 broker logger reset 1 kafka.server

@@ -145,6 +145,9 @@ class PartialRights(unittest.TestCase):
         cls.words["token"] = cls.items("token create --yes")[0]["id"]
         used = next(row["dir"] for row in cls.items("logdir describe 1") if row["topic"] == "spare")
         cls.words["directory"] = next(path for path in cls.cluster.home.glob("node-1/data-*") if str(path) != used)
+        cls.words["sections"] = "topics,quotas,users"
+        cls.words["file"] = cls.cluster.home / "cluster.yaml"
+        cls.words["file"].write_text("topics: [{name: declared, partitions: 1}, {name: spare, configs: {}}]")
         cls.words["plan"] = cls.cluster.home / "plan.json"
         cls.words["plan"].write_text('{"version":1,"partitions":[{"topic":"orders","partition":0,"replicas":[1]}]}')
 
