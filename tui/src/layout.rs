@@ -193,11 +193,9 @@ pub fn pulse(model: &Model, body: Rect) -> Pulse {
     let (middle, worst) =
         if worst_wanted == 0 { (middle + rest - history, 0) } else { (middle, rest - history) };
     let [top, middle, worst, history] = rows(body, [top, middle, worst, history].map(Length));
-    let [health, quorum] = columns(top, [Fill(1), Fill(1)]);
-    let [brokers, groups] = match body.width < TWO_PANES {
-        true => columns(middle, [Fill(2), Fill(3)]),
-        false => columns(middle, [Fill(1), Fill(1)]),
-    };
+    let [health, quorum] =
+        columns(top, if body.width < TWO_PANES { [Fill(1); 2] } else { [Fill(2), Fill(3)] });
+    let [brokers, groups] = columns(middle, [Fill(2), Fill(3)]);
     let (events, timeline) = history_panes(model, history);
     Pulse { health, quorum, brokers, groups, worst, events, timeline }
 }
@@ -206,7 +204,9 @@ pub fn pulse(model: &Model, body: Rect) -> Pulse {
 fn history_panes(model: &Model, area: Rect) -> (Option<Rect>, Option<Rect>) {
     let [events, timeline] = match area {
         Rect { height: 0, .. } => return (None, None),
-        _ if area.height >= 2 * TIMELINE_ROWS => rows(area, [Fill(1), Length(TIMELINE_ROWS)]),
+        _ if area.height >= TIMELINE_ROWS + TABLE_FRAME_ROWS + 2 => {
+            rows(area, [Fill(1), Length(TIMELINE_ROWS)])
+        }
         _ if area.width >= THREE_PANES.0 => columns(area, [Fill(3), Fill(2)]),
         _ if model.frozen.is_some() => return (None, Some(area)),
         _ => return (Some(area), None),

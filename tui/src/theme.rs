@@ -60,7 +60,7 @@ kr_text::named_enum! {
     /// Element of the screen that is not data.
     #[derive(Clone, Copy, Debug, PartialEq, Eq)]
     pub enum Part {
-        /// Name of the program, and of the current screen among the tabs.
+        /// Name of the current screen among the tabs.
         Tab = "tab",
         /// Title of a pane.
         Title = "title",

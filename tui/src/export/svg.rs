@@ -7,10 +7,10 @@ use ratatui::buffer::Buffer;
 
 use super::paint::{self, StyledRun, escaped, hex};
 
-/// Width and height of a cell in SVG units.
-const CELL: (f64, f64) = (8.4, 18.0);
+/// Width and height of a cell in SVG units. With more height, vertical lines would have gaps.
+const CELL: (f64, f64) = (8.4, 16.5);
 /// Distance from the top of a row to the text's baseline.
-const BASE_LINE: f64 = 13.5;
+const BASE_LINE: f64 = 13.0;
 /// Margin around the frame.
 const MARGIN: f64 = 14.0;
 /// Monospaced fonts of common systems.

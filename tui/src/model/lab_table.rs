@@ -123,7 +123,7 @@ pub fn consequences(cluster_state: &ClusterState) -> Vec<FaultEffect> {
             value.as_ref().and_then(Field::text).unwrap_or_default().replace(events::EXPANDS, "")
         };
         let kind = event.change.kind();
-        let text = format!("{} {}", field("subject"), field("what"));
+        let text = format!("{}: {}", field("subject"), field("what"));
         add(event.when.latest(), kind.word(), text, events::tone(kind));
     }
     let pauses = cluster_state.lab.probe.iter().flat_map(|probe| &probe.write_pauses);

@@ -39,7 +39,7 @@ pub(super) static UNICODE: Symbols = Symbols {
     border: border::ROUNDED,
     bars: bar::NINE_LEVELS,
     baseline: "▁",
-    thumb: "┃",
+    thumb: "▐",
     filled: "━",
     cursor: "▌",
     caret: "▏",

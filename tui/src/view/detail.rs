@@ -99,7 +99,7 @@ fn facts(model: &Model, topic_partition: &TopicPartition, partition: &Partition<
         + theme.plain(epoch)
         + theme.dim(format!("  ISR{TIE}"))
         + theme.span(ids(partition.isr), partitions::tone(health))
-        + theme.dim(format!("{TIE}of{TIE}"))
+        + theme.dim(format!("  replicas{TIE}"))
         + theme.plain(ids(partition.replicas))
         + theme.dim(format!("  min.isr{TIE}"))
         + theme.plain(min);
@@ -152,8 +152,10 @@ fn findings(model: &Model, topic_partition: &TopicPartition, width: u16, lines: 
         }
         let so = theme.span("so   ", Part::Key) + theme.span(finding.conclusion, Tone::Note);
         add(lines, so, width, 5);
-        let next = theme.span("next ", Part::Key) + theme.plain(finding.next.join(" | "));
-        add(lines, next, width, 5);
+        for (index, step) in finding.next.iter().enumerate() {
+            let label = theme.span(if index == 0 { "next " } else { "     " }, Part::Key);
+            add(lines, label + theme.plain(step), width, 5);
+        }
     }
 }
 

@@ -79,7 +79,7 @@ pub fn draw(frame: &mut Frame<'_>, model: &Model, area: Rect) {
     let mut left = match is_past {
         true => theme.plain(format!("{LOGO} {name}")).into(),
         false => {
-            theme.span(LOGO, Part::Tab)
+            theme.span(LOGO, Part::Title)
                 + theme.plain(" ")
                 + theme.plain(name).patch_style(Style::new().bold())
         }

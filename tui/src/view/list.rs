@@ -84,14 +84,23 @@ pub fn draw(frame: &mut Frame<'_>, model: &Model, pane: Pane, area: Rect) {
         .scrolled(top, list.rows.len())
         .selected(Some(list.position))
         .focused(is_focused);
-    let mut hints = vec![list.out_of_sight(height)];
     let left_out = wanted.len() + mark_columns - rows.columns_within(inner.width);
-    if left_out > 0 && !list.rows.is_empty() {
-        hints.push(format!("{}: press c", clock::counted(left_out as i64, "more column")));
-    }
-    hints.retain(|hint| !hint.is_empty());
-    pane.hint(hints.join(&format!(" {} ", theme.symbols().separator))).focused(is_focused).draw(frame, area);
+    pane.hint(hidden_parts(model, inner, left_out)).focused(is_focused).draw(frame, area);
     rows.draw(frame, inner);
+}
+
+/// Describes the rows and the columns that do not fit, as far as there is room for that.
+fn hidden_parts(model: &Model, table: Rect, columns: usize) -> String {
+    let rows = model.list().out_of_sight(usize::from(table.height.saturating_sub(1)));
+    if columns == 0 || model.list().rows.is_empty() {
+        return rows;
+    }
+    let separator =
+        if rows.is_empty() { String::new() } else { format!(" {} ", model.theme.symbols().separator) };
+    let both = format!("{rows}{separator}no room for {}", clock::counted(columns as i64, "column"));
+    let can_zoom = layout::Layout::of(model).is_some_and(|areas| areas.detail.is_some());
+    let advice = format!("{both}; {}", if can_zoom { "z zooms" } else { "c hides others" });
+    [advice, both].into_iter().find(|text| text.len() + 2 <= usize::from(table.width)).unwrap_or(rows)
 }
 
 /// Returns the pane of the list, with a title such as `Partitions: 412 of 9,981   filter: isr<rf`.

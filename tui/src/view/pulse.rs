@@ -7,7 +7,7 @@ use ratatui::text::{Line, Span};
 use crate::layout::{self, PANE_MARGIN, below};
 use crate::model::alarms::{Alarm, alarms};
 use crate::model::cluster_state::ClusterState;
-use crate::model::table::RowId;
+use crate::model::table::{Column, RowId};
 use crate::model::{Model, Screen, clock, overview};
 use crate::snapshot::{HiddenLists, Time};
 use crate::theme::{Theme, Tone};
@@ -89,7 +89,9 @@ fn draw_health(frame: &mut Frame<'_>, model: &Model, area: Rect) {
             lines.push(verdict(model));
         }
         pane.hint(more_alarms(left_out)).draw(frame, area);
-        paragraph(frame, theme, left, counts.iter().map(|count| count.row(theme)).collect(), 0);
+        let mut rows: Vec<Line<'static>> = counts.iter().map(|count| count.row(theme)).collect();
+        rows.extend((rows.len() < room).then(|| health_bar(model, COUNTS_WIDTH - 4)));
+        paragraph(frame, theme, left, rows, 0);
         return paragraph(frame, theme, right, lines, 0);
     }
     let mut lines: Vec<Line<'static>> = alarms.is_empty().then(|| verdict(model)).into_iter().collect();
@@ -98,8 +100,27 @@ fn draw_health(frame: &mut Frame<'_>, model: &Model, area: Rect) {
     let (listed, left_out) = alarm_lines(theme, &alarms, inner.width, room - usize::from(has_problems));
     lines.extend(listed);
     lines.extend(count_lines(theme, counts, inner.width, room - lines.len()));
+    lines.extend((lines.len() < room).then(|| health_bar(model, inner.width)));
     pane.hint(more_alarms(left_out)).draw(frame, area);
     paragraph(frame, theme, inner, lines, 0);
+}
+
+/// Returns a bar that shows the shares of failing, under-replicated and healthy partitions. The worse, the higher.
+fn health_bar(model: &Model, width: u16) -> Line<'static> {
+    let (theme, cluster) = (model.theme, model.cluster_state());
+    let (counts, width) = (cluster.counts, usize::from(width));
+    if counts.partitions == 0 {
+        return Line::default();
+    }
+    // Rounding up keeps a single partition among thousands visible.
+    let share = |count: usize| (count * width).div_ceil(counts.partitions).min(width);
+    let failing = share(counts.under_min.max(counts.offline));
+    let unhealthy = share(counts.under_replicated).max(failing);
+    let others = if overview::doubt(cluster).is_some() { Tone::Dim } else { Tone::Good };
+    let symbols = theme.symbols();
+    theme.span(symbols.bars.full.repeat(failing), Tone::Bad)
+        + theme.span(symbols.bars.half.repeat(unhealthy - failing), Tone::Warn)
+        + theme.span(symbols.bars.one_quarter.repeat(width - unhealthy), others)
 }
 
 fn verdict(model: &Model) -> Line<'static> {
@@ -202,11 +223,11 @@ fn counts(cluster: &ClusterState) -> Vec<PartitionCount> {
 
 /// Returns some columns of a screen's table, and a hint if not all rows fit. In that case, those with problems are
 /// shown.
-fn excerpt(model: &Model, screen: Screen, columns: Columns, height: u16) -> (DataTable, String) {
+fn excerpt(model: &Model, screen: Screen, columns: Columns, area: Rect) -> (DataTable, String) {
     let (cluster, table) = (model.cluster_state(), screen.table());
     let columns: Vec<_> = columns.iter().filter_map(|(id, rank)| Some((table.column(id)?, *rank))).collect();
     let mut rows = (table.rows)(cluster);
-    let room = usize::from(height.saturating_sub(1));
+    let room = usize::from(area.height.saturating_sub(1));
     let hint = match rows.len().saturating_sub(room) {
         0 => String::new(),
         more => {
@@ -218,7 +239,12 @@ fn excerpt(model: &Model, screen: Screen, columns: Columns, height: u16) -> (Dat
             format!("{} more on page {}", clock::count(more as i64), screen as usize + 1)
         }
     };
-    let headings = columns.iter().map(|(column, rank)| list::heading(column, None).rank(*rank)).collect();
+    // With enough room, columns keep their place when values change.
+    let heading = |(column, rank): &(&Column, u8)| {
+        let heading = list::heading(column, None).rank(*rank);
+        if area.width >= 70 && !column.grows { heading.min_width(column.width) } else { heading }
+    };
+    let headings = columns.iter().map(heading).collect();
     let cells = |row: &RowId| columns.iter().map(|(column, _)| list::cell(model, column, *row)).collect();
     (DataTable::new(model.theme, headings, rows.iter().take(room).map(cells).collect()), hint)
 }
@@ -230,7 +256,7 @@ fn draw_quorum(frame: &mut Frame<'_>, model: &Model, area: Rect) {
     let mut lines = quorum::summary(model, inner.width);
     let rest = below(inner, lines.len() as u16);
     if rest.height >= 3 && cluster.known_quorum().is_some() {
-        let (table, hint) = excerpt(model, Screen::Quorum, QUORUM_COLUMNS, rest.height);
+        let (table, hint) = excerpt(model, Screen::Quorum, QUORUM_COLUMNS, rest);
         pane.hint(hint).draw(frame, area);
         table.draw(frame, rest);
     } else {
@@ -243,7 +269,7 @@ fn draw_quorum(frame: &mut Frame<'_>, model: &Model, area: Rect) {
 
 fn draw_brokers(frame: &mut Frame<'_>, model: &Model, area: Rect) {
     let seen = model.cluster_state().cluster.as_ref();
-    let (table, hint) = excerpt(model, Screen::Brokers, BROKER_COLUMNS, area.inner(PANE_MARGIN).height);
+    let (table, hint) = excerpt(model, Screen::Brokers, BROKER_COLUMNS, area.inner(PANE_MARGIN));
     let title = match seen {
         Some(_) => format!("Brokers: {}", model.cluster_state().brokers().len()),
         None => "Brokers".to_owned(),
@@ -262,7 +288,7 @@ fn draw_groups(frame: &mut Frame<'_>, model: &Model, area: Rect) {
     let (groups, silent) = &seen.value;
     let is_complete = cluster.diagnosis.hidden == HiddenLists::default() && silent.is_empty();
     let extent = if is_complete { "" } else { " (incomplete)" };
-    let (table, hint) = excerpt(model, Screen::Groups, GROUP_COLUMNS, area.inner(PANE_MARGIN).height);
+    let (table, hint) = excerpt(model, Screen::Groups, GROUP_COLUMNS, area.inner(PANE_MARGIN));
     let inner = Pane::new(theme, format!("Groups: {}{extent}", clock::count(groups.len() as i64)))
         .note(text::age_after(theme, cluster.now, seen.as_of, 3 * text::STALE_AFTER))
         .hint(hint)

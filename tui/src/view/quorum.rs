@@ -48,7 +48,7 @@ pub fn summary(model: &Model, width: u16) -> Vec<Line<'static>> {
     let before = cluster.terms.get(1).map(|before| {
         format!("  (before: {}, epoch {})", text_or(before.leader, "none"), text_or(before.epoch, "?"))
     });
-    let mut first = leader(model, quorum);
+    let mut first = leader(model, quorum, width);
     for text in since.into_iter().chain(before) {
         if first.width() + text.len() <= usize::from(width) {
             first.push_span(theme.dim(text));
@@ -66,10 +66,10 @@ pub fn members(model: &Model) -> Option<Line<'static>> {
 }
 
 /// Returns the active controller and its epoch. If the quorum does not respond, returns the last known one.
-fn leader(model: &Model, quorum: &Quorum) -> Line<'static> {
+fn leader(model: &Model, quorum: &Quorum, width: u16) -> Line<'static> {
     let theme = model.theme;
     let leader = text_or(quorum.leader, "none !!!");
-    let label = theme.plain("Active controller ");
+    let label = theme.plain(if width < 34 { "Controller " } else { "Active controller " });
     let line = match model.cluster_state().is_quorum_lost() {
         false => label + theme.span(leader, Tone::Leader),
         true => label + theme.span("? !!!", Tone::Bad) + theme.plain(format!("  last {leader}")),

@@ -148,10 +148,12 @@ impl Robot {
         dump
     }
 
-    /// Panics unless the text is on the screen.
+    /// Panics unless the text is on the screen. The number of blanks between words does not matter.
     pub fn expect(&mut self, wanted: &str) -> &mut Self {
         let text = self.text();
-        assert!(text.contains(wanted), "{wanted:?} is not on the screen:\n{text}");
+        let words =
+            |text: &str| text.split(' ').filter(|word| !word.is_empty()).collect::<Vec<_>>().join(" ");
+        assert!(words(&text).contains(&words(wanted)), "{wanted:?} is not on the screen:\n{text}");
         self
     }
 }

@@ -317,7 +317,7 @@ fn fault_is_injected_at_once_and_its_effects_are_shown() {
     robot.press("8 down K");
     assert_eq!(errands(&robot).pop().unwrap().command.line(""), "kr dev kill 2");
     crate::fixture::lab_story().into_iter().for_each(|msg| robot.send(msg));
-    robot.expect("After: kill node 2").expect("FENCE").expect("broker 2 fenced");
+    robot.expect("After: kill node 2").expect("FENCE").expect("broker 2: fenced");
     // A probe that was not started from this screen is not shown.
     assert_eq!(robot.model.live.lab.probe, None);
 }

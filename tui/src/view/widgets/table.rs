@@ -14,8 +14,10 @@ use crate::view::text::{columns_of, shorten, shorten_middle};
 
 use super::pane::scrollbar;
 
-/// Number of blanks between columns.
+/// Minimum number of blanks between columns.
 const GAP: u16 = 2;
+/// Maximum number of blanks between the columns of a table that has room to spare.
+const GAP_MAX: u16 = 4;
 /// Maximum width of columns that neither grow nor contain names.
 const WIDEST: u16 = 28;
 /// Width to which text is shortened before columns of rank 0 are dropped.
@@ -76,12 +78,12 @@ pub fn fitting_columns(headings: &[Heading], room: u16) -> Vec<usize> {
 /// Indexes of columns with their widths.
 type Widths = Vec<(usize, u16)>;
 
-fn total(columns: &Widths) -> u16 {
+fn total_width(columns: &Widths) -> u16 {
     columns.iter().map(|(_, width)| width + GAP).fold(0, u16::saturating_add).saturating_sub(GAP)
 }
 
 fn drop_ranked(headings: &[Heading], columns: &mut Widths, room: u16) {
-    while total(columns) > room {
+    while total_width(columns) > room {
         let rank = |at: &usize| headings[columns[*at].0].rank;
         let Some(at) = (0..columns.len()).max_by_key(rank).filter(|at| rank(at) > 0) else { break };
         columns.remove(at);
@@ -136,11 +138,12 @@ impl DataTable {
         let selected = self.selected.and_then(|at| at.checked_sub(top)).filter(|at| *at < visible);
         let highlight = theme.part(if self.is_focused { Part::Cursor } else { Part::CursorAway });
         let widths = self.widths(area.width);
+        let spare_per_column = (area.width - total_width(&widths)) / widths.len().max(1) as u16;
         let mut rows = self.cells(&widths).map(Row::new);
         let headings = rows.next().unwrap_or_default();
         let table = Table::new(rows.take(visible), widths.iter().map(|(_, width)| *width))
             .header(headings)
-            .column_spacing(GAP)
+            .column_spacing((GAP + spare_per_column).min(GAP_MAX))
             .row_highlight_style(highlight)
             .highlight_symbol(theme.symbols().cursor)
             .highlight_spacing(HighlightSpacing::Always);
@@ -197,14 +200,14 @@ impl DataTable {
         let mut columns: Widths = headings.iter().enumerate().map(wanted).collect();
         drop_ranked(headings, &mut columns, room);
         // Take what is missing from the widest text. Numbers are dropped rather than shortened.
-        while total(&columns) > room {
+        while total_width(&columns) > room {
             let texts = columns.iter_mut().filter(|(index, _)| !headings[*index].is_right);
             match texts.map(|(_, width)| width).filter(|width| **width > NARROWEST).max() {
                 Some(width) => *width -= 1,
                 None => _ = columns.pop(),
             }
         }
-        let mut spare = room - total(&columns);
+        let mut spare = room - total_width(&columns);
         for (index, width) in &mut columns {
             if headings[*index].is_growing || headings[*index].has_names {
                 let more = content(*index).saturating_sub(*width).min(spare);
