@@ -6,7 +6,8 @@ use kr_text::shell::{self, operand};
 use crate::model::health::Health;
 use crate::model::scope::Scope;
 use crate::model::table::{Entity, TransactionKey};
-use crate::model::{Model, Page, Screen};
+use crate::model::{Model, Page, Screen, groups};
+use crate::theme::Tone;
 
 /// Returns the command line for the page.
 pub fn of(model: &Model) -> String {
@@ -31,7 +32,11 @@ fn command_of_page(model: &Model) -> String {
         }
         Page::Detail(Entity::Broker(id)) => format!("broker describe {id}"),
         Page::Detail(Entity::Voter(_)) => "quorum status".to_owned(),
-        Page::Detail(Entity::Group(id)) => format!("group describe {}", operand(id)),
+        Page::Detail(Entity::Group(id)) => {
+            let status = groups::status(model.cluster_state(), id);
+            let has_problem = status.is_some_and(|status| status.tone >= Tone::Note);
+            format!("group {} {}", if has_problem { "explain" } else { "describe" }, operand(id))
+        }
         Page::Detail(Entity::Topic(name)) => format!("topic describe {}", operand(name)),
         Page::Detail(Entity::Transaction(TransactionKey::Id(id))) => format!("txn describe {}", operand(id)),
         Page::Detail(Entity::Transaction(TransactionKey::Blocking(partition, _))) => {

@@ -58,7 +58,7 @@ pub enum CommandAction {
     Mark,
     /// Marks all visible rows.
     MarkAll,
-    /// Explains the state of a partition.
+    /// Explains the state of a partition or a group.
     Explain,
     /// Shows the leader epochs.
     History,
@@ -247,7 +247,12 @@ pub static COMMANDS: &[Command] = &[
     open_screen(Screen::Brokers, "brokers", &["3"], "brokers: state, leaders, replicas"),
     open_screen(Screen::Topics, "topics", &["4"], "topics"),
     open_screen(Screen::Partitions, "partitions", &["5"], "partitions: leader, epoch, ISR, lag"),
-    open_screen(Screen::Groups, "groups", &["6"], "groups: state, epochs, lag"),
+    open_screen(
+        Screen::Groups,
+        "groups",
+        &["6"],
+        "groups: status, lag in records and time; enter shows the owner of each partition",
+    ),
     open_screen(
         Screen::Events,
         "events",
@@ -350,10 +355,10 @@ pub static COMMANDS: &[Command] = &[
         "explain",
         &["e"],
         VIEW,
-        "explain the state of the partition, with evidence",
+        "explain a partition, or why a group is stuck, slow or rebalancing",
     )
     .hint("explain")
-    .when(|model| is_elsewhere(model) && model.subject_partition().is_some()),
+    .when(can_explain),
     command(CommandAction::History, "history", &["h"], VIEW, "refresh the leader epochs of the partition")
         .hint("epochs")
         .when(|model| model.subject_partition().is_some()),
@@ -518,8 +523,10 @@ fn has_partitions(model: &Model) -> bool {
     matches!(model.page(), Page::List { screen: Screen::Partitions, .. })
 }
 
-fn is_elsewhere(model: &Model) -> bool {
-    !matches!(model.page(), Page::Detail(Entity::Partition(_)))
+fn can_explain(model: &Model) -> bool {
+    let is_explained = matches!(model.page(), Page::Detail(Entity::Partition(_) | Entity::Group(_)));
+    !is_explained
+        && (model.subject_partition().is_some() || matches!(model.subject(), Some(Entity::Group(_))))
 }
 
 fn has_two_panes(model: &Model) -> bool {

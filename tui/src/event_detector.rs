@@ -402,6 +402,7 @@ pub fn time_of(seen: &Observation) -> Time {
         Observation::Disks(seen) => seen.as_of,
         Observation::Groups(seen) => seen.as_of,
         Observation::GroupDetails(seen) => seen.as_of,
+        Observation::GroupReports(seen) => seen.as_of,
         Observation::Transactions(seen) => seen.as_of,
         Observation::Rebalances(seen) => seen.as_of,
         Observation::Hidden(seen) => seen.as_of,

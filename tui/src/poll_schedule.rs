@@ -22,6 +22,7 @@
 //!  7     Transactions                  10 s, for the next 5,000 partitions
 //!  7     Rebalances                    10 s (small cluster), 60 s (large)
 //!  7     Hidden                        60 s
+//!  8     OtherGroups                   10 s (small cluster only)
 //!  8     Disks                         60 s, while sizes are shown
 //! ```
 
@@ -68,6 +69,8 @@ pub enum PollTask {
     Configs,
     /// Details of the displayed groups.
     GroupDetails,
+    /// Details of some groups that are not displayed.
+    OtherGroups,
     /// List of all groups.
     GroupList,
     /// Log directories of a broker.
@@ -104,7 +107,7 @@ impl PollTask {
             Self::GroupDetails | Self::GroupList | Self::Transactions | Self::Rebalances | Self::Hidden => 7,
             Self::EffectiveConfigs | Self::TransactionList | Self::Acls => 6,
             Self::Throughput | Self::Readers => 7,
-            Self::Disks(_) => 8,
+            Self::Disks(_) | Self::OtherGroups => 8,
         }
     }
 
@@ -127,7 +130,7 @@ impl PollTask {
             Self::Quorum | Self::FocusTopics | Self::Ends => 1,
             Self::Pulse(_) => 2,
             Self::Shape | Self::Elr | Self::Moves | Self::GroupDetails => 5,
-            Self::GroupList | Self::Transactions => 10,
+            Self::GroupList | Self::OtherGroups | Self::Transactions => 10,
             Self::Rebalances if state.partitions <= SMALL => 10,
             Self::Disks(_) | Self::Rebalances | Self::Hidden => 60,
             Self::Configs if state.is_exact => 300,
@@ -292,6 +295,11 @@ impl PollSchedule {
     /// Sets the number of partitions in the cluster.
     pub fn set_partitions(&mut self, partitions: usize) {
         self.pace.partitions = partitions;
+    }
+
+    /// Returns true if the cluster is small enough to poll data that is not displayed.
+    pub fn is_small(&self) -> bool {
+        self.pace.partitions <= SMALL
     }
 
     /// Sets whether the metadata log is followed, so that metadata is polled rarely.

@@ -14,6 +14,7 @@
 pub mod convert;
 pub mod diagnosis;
 mod exact;
+pub mod groups;
 pub mod hedge;
 pub mod observer;
 mod polls;
@@ -49,6 +50,7 @@ use crate::poll_schedule::{Budget, IdleLogRate, PollInstruction, PollSchedule, P
 use crate::requests::{CallLine, Failure, Purpose, TrafficSummary};
 use crate::snapshot::{Cluster, Known, Observation, Time, TopicConfig, UnknownReason};
 use diagnosis::TransactionScan;
+use groups::{GroupPoll, GroupWatch};
 use hedge::Hedges;
 use observer::NonTopicState;
 use polls::PollInput;
@@ -188,6 +190,7 @@ enum PollResult {
     Observations(Vec<Observation>),
     Topics(crate::snapshot::Topics, u64),
     Quorum(Box<Known<kr_client::admin::QuorumStatus>>),
+    Groups(GroupPoll),
     Records(Records),
     /// Configs of topics for which only the minimum was requested.
     Minimums(Vec<TopicConfig>),
@@ -225,6 +228,7 @@ struct Poller {
     scan: TransactionScan,
     throughput: ThroughputScan,
     hedges: Hedges,
+    groups: GroupWatch,
     needs_log: bool,
     is_exact: bool,
     from_log: Option<NonTopicState>,
@@ -273,6 +277,7 @@ impl Poller {
             scan: TransactionScan::default(),
             throughput: ThroughputScan::default(),
             hedges: Hedges::default(),
+            groups: GroupWatch::default(),
             needs_log: options.needs_log,
             is_exact: false,
             from_log: None,
@@ -368,12 +373,25 @@ impl Poller {
             searched,
             measured,
             hedges: self.hedges.clone(),
+            groups: self.group_request(poll_task),
             job,
             led,
             latest,
             topics: self.infer.known_state().topics.clone(),
         }
         .ask(poll_task)
+    }
+
+    fn group_request(&self, poll_task: PollTask) -> groups::GroupRequest {
+        let ids = match poll_task {
+            PollTask::GroupDetails => self.focus.groups.clone(),
+            PollTask::OtherGroups => self.groups.others(&self.focus.groups),
+            _ => return groups::GroupRequest::default(),
+        };
+        // A fenced broker stays silent, but others have taken over its groups and partitions.
+        let brokers = self.cluster.iter().flat_map(|cluster| &cluster.brokers);
+        let in_service = brokers.filter(|broker| !broker.is_fenced).map(|broker| broker.id);
+        self.groups.request(&ids, in_service.filter(|id| self.silent.contains(id)).collect())
     }
 
     fn latest_epoch(&self, topic_partition: &TopicPartition) -> Option<LeaderEpoch> {
@@ -438,7 +456,7 @@ impl Poller {
                 brokers.saturating_mul(2).min(20)
             }
             PollTask::GroupList => brokers.min(20),
-            PollTask::GroupDetails => 3,
+            PollTask::GroupDetails | PollTask::OtherGroups => 3,
             PollTask::Shape => 2,
             _ => 1,
         }
@@ -456,7 +474,9 @@ impl Poller {
         want(PollTask::Ends, !focus.partitions.is_empty());
         want(PollTask::Elr, !focus.partitions.is_empty());
         want(PollTask::Moves, focus.moves && !self.is_exact);
-        want(PollTask::GroupList, focus.group_list);
+        let watches_groups = focus.alarms && self.infer.known_state().has_all_topics && self.polls.is_small();
+        want(PollTask::GroupList, focus.group_list || watches_groups);
+        want(PollTask::OtherGroups, watches_groups && !self.groups.others(&focus.groups).is_empty());
         want(PollTask::GroupDetails, !focus.groups.is_empty());
         want(PollTask::Transactions, focus.alarms && self.infer.known_state().has_all_topics);
         want(PollTask::Rebalances, focus.alarms && !ids.is_empty());
@@ -570,6 +590,7 @@ fn contains_failure(learned: &PollResult) -> bool {
         }),
         PollResult::Unrecorded(seen) => matches!(seen, UnrecordedObservation::Acls(Err(_))),
         PollResult::Throughput(..) => false,
+        PollResult::Groups(_) => false,
         PollResult::Topics(..) | PollResult::Records(_) | PollResult::Minimums(_) => false,
     }
 }

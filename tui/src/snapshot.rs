@@ -24,10 +24,12 @@ use crate::stored_as::{ErrFirst, ListOf, Micros};
 mod columns;
 mod configs;
 mod diagnosis;
+mod groups;
 
 pub use columns::{Partition, TopicChange, TopicColumns, TopicList};
 pub use configs::{MIN_ISR, min_isr};
 pub use diagnosis::{HiddenLists, Search};
+pub use groups::{GroupReport, PartitionReport, ReportedFinding, ReportedOwner};
 
 /// Time of the system clock in milliseconds since 1970-01-01 UTC.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -468,7 +470,7 @@ pub enum Observation {
     Disks(ObservedValue<Vec<BrokerDisks>>),
     /// All groups, and the reasons why some may be missing.
     Groups(ObservedValue<(Vec<Group>, Vec<UnknownReason>)>),
-    /// Details of some groups; others keep their previous ones.
+    /// Details of some groups without reports, in recordings of earlier releases.
     GroupDetails(ObservedValue<Vec<GroupDetail>>),
     /// Leader of the quorum in an epoch, since the time of this observation.
     LeaderTerm(ObservedValue<(NodeId, LeaderEpoch)>),
@@ -478,6 +480,8 @@ pub enum Observation {
     Rebalances(ObservedValue<Search<StuckRebalance>>),
     /// Lists that may be incomplete for this user.
     Hidden(ObservedValue<HiddenLists>),
-    /// Displayed groups that could not be described, with the reasons.
+    /// Groups that could not be described, with the reasons.
     UndescribedGroups(ObservedValue<Vec<(Arc<str>, UnknownReason)>>),
+    /// Details of some groups, with a report if their offsets are known; others keep their previous ones.
+    GroupReports(ObservedValue<Vec<(GroupDetail, Option<GroupReport>)>>),
 }

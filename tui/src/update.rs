@@ -228,7 +228,7 @@ pub fn run(model: &mut Model, what: CommandAction) -> Vec<Cmd> {
         | CommandAction::Bookmark => return run_time_travel(model, what),
         CommandAction::Mark => mark_selected(model),
         CommandAction::MarkAll => mark_all(model),
-        CommandAction::Explain => return open_partition(model),
+        CommandAction::Explain => return explain(model),
         CommandAction::History => return history(model),
         CommandAction::EventsOf => events_of(model),
         CommandAction::Records => return newest_records(model),
@@ -402,6 +402,13 @@ fn partition_requests(model: &Model, topic_partition: &kr_client::admin::TopicPa
         asks.extend(lost.map(|id| DataRequest::Reach(*id)));
     }
     asks.into_iter().map(|ask| Cmd::Poll(PollerCommand::Ask(ask))).collect()
+}
+
+fn explain(model: &mut Model) -> Vec<Cmd> {
+    match model.subject().cloned() {
+        Some(group @ Entity::Group(_)) => open_subpage(model, Page::Detail(group)),
+        _ => open_partition(model),
+    }
 }
 
 fn open_partition(model: &mut Model) -> Vec<Cmd> {
@@ -637,7 +644,10 @@ fn displayed_content(model: &Model) -> DisplayedContent {
     focus.group_list = screen == Screen::Groups || has_groups;
     if has_groups {
         let known = cluster.groups.iter().flat_map(|seen| &seen.value.0);
-        focus.groups = known.take(20).map(|group| group.id.clone()).collect();
+        // Groups with problems are shown first.
+        let stuck = cluster.stuck_groups().take(20).map(Arc::from);
+        let shown: BTreeSet<Arc<str>> = known.take(20).map(|group| group.id.clone()).chain(stuck).collect();
+        focus.groups = shown.into_iter().collect();
     }
     let shows = |id: &str| {
         let column = screen.table().column(id);

@@ -1,5 +1,5 @@
 //! Exports lists as CSV and JSON with all columns and raw values, in the order and with the filter of the list. Sizes
-//! are in bytes and durations in seconds. Unknown values are empty or null.
+//! are in bytes and durations in seconds. Unknown and outdated values are empty or null.
 
 use std::fmt::Write as _;
 
@@ -14,7 +14,10 @@ pub fn csv(model: &Model) -> String {
     let mut text = String::new();
     line(&mut text, table.columns.iter().map(|column| column.id.to_owned()));
     for row in model.list().rows.iter() {
-        line(&mut text, table.columns.iter().map(|column| raw(&(column.value)(model.cluster_state(), *row))));
+        line(
+            &mut text,
+            table.columns.iter().map(|column| raw(&column.certain_value(model.cluster_state(), *row))),
+        );
     }
     text
 }
@@ -63,7 +66,8 @@ pub fn json(model: &Model) -> String {
         text.push_str(if index == 0 { "\n    {" } else { ",\n    {" });
         for (index, column) in table.columns.iter().enumerate() {
             let gap = if index == 0 { "" } else { ", " };
-            let _ = write!(text, "{gap}{}: {}", quoted(column.id), value(&(column.value)(cluster, *row)));
+            let _ =
+                write!(text, "{gap}{}: {}", quoted(column.id), value(&column.certain_value(cluster, *row)));
         }
         text.push('}');
     }

@@ -10,10 +10,7 @@ use crate::why;
 
 use super::clock::counted;
 use super::cluster_state::ClusterState;
-use super::diagnosis::Diagnosis;
 
-/// Time for which an unclean election remains an alarm.
-const UNCLEAN_FOR: Duration = Duration::from_secs(3_600);
 /// Number of controller changes within [`ELECTION_WINDOW`] that cause an alarm.
 const FREQUENT_ELECTIONS: usize = 3;
 /// Period in which controller changes are counted.
@@ -55,7 +52,7 @@ pub fn alarms(cluster: &ClusterState) -> Vec<Alarm> {
     if let Some(text) = unclean(cluster) {
         add(Tone::Bad, false, text);
     }
-    for (tone, text) in searched(&cluster.diagnosis) {
+    for (tone, text) in searched(cluster) {
         add(tone, false, text);
     }
     if counts.under_replicated > 0 {
@@ -81,12 +78,13 @@ pub fn alarms(cluster: &ClusterState) -> Vec<Alarm> {
 }
 
 /// Returns the alarms for hanging transactions and stuck rebalances. Each names its first object.
-fn searched(diagnosis: &Diagnosis) -> impl Iterator<Item = (Tone, String)> {
+fn searched(cluster: &ClusterState) -> impl Iterator<Item = (Tone, String)> {
+    let diagnosis = &cluster.diagnosis;
     let partitions = |is_hanging: bool| -> BTreeSet<String> {
         let found = diagnosis.transactions.found.iter().filter(|found| found.is_hanging() == is_hanging);
         found.map(|found| found.topic_partition.to_string()).collect()
     };
-    let groups = diagnosis.rebalances.found.iter().map(|stuck| stuck.group.clone()).collect();
+    let groups = cluster.stuck_groups().map(str::to_owned).collect();
     let alarm = |(tone, what, names): (Tone, &str, BTreeSet<String>)| {
         let more = if names.len() > 1 { format!(" and {} more", names.len() - 1) } else { String::new() };
         Some((tone, format!("{what} {}{more}", names.first()?)))
@@ -123,9 +121,7 @@ fn of_quorum(cluster: &ClusterState) -> Option<(Tone, String)> {
 
 /// Returns an alarm for recent unclean elections, which may have lost records.
 fn unclean(cluster: &ClusterState) -> Option<String> {
-    let events = cluster.event_index.unclean().filter_map(|number| cluster.event(number));
-    let recent: Vec<_> =
-        events.take_while(|event| cluster.now.since(event.when.latest()) < UNCLEAN_FOR).collect();
+    let recent: Vec<_> = why::unclean_elections(cluster).collect();
     match &recent[..] {
         [] => None,
         [event] => match &event.change {

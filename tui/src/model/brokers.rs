@@ -1,6 +1,8 @@
 //! Table of brokers. A row is the index of the broker in the order of ids. The counts come from its [`BrokerLoad`],
 //! which is updated with the topics ([`super::topic_summary`]).
 
+use std::time::Duration;
+
 use kr_wire::ids::NodeId;
 
 use crate::snapshot::Broker;
@@ -117,6 +119,7 @@ const COLUMNS: &[Column] = &[
     })
     .measured(Measure::Seconds)
     .ranked(4)
+    .aged(pulse_age)
     .about("round-trip time of a request from this machine"),
     Column::number("disk", "DISK", 9, |cluster_state, row| {
         let directories = broker_of(cluster_state, row)
@@ -131,8 +134,13 @@ const COLUMNS: &[Column] = &[
     })
     .measured(Measure::Bytes)
     .ranked(7)
+    .aged(|cluster_state, row| cluster_state.disks_age(broker_of(cluster_state, row)?.id))
     .about("size of its replicas"),
 ];
+
+fn pulse_age(cluster_state: &ClusterState, row: RowId) -> Option<Duration> {
+    cluster_state.pulse_age(broker_of(cluster_state, row)?.id)
+}
 
 fn broker_of(cluster_state: &ClusterState, row: RowId) -> Option<&Broker> {
     cluster_state.brokers().get(row.0 as usize)
@@ -148,7 +156,9 @@ fn load(cluster_state: &ClusterState, row: RowId, of: fn(&BrokerLoad) -> i64) ->
 /// Returns the number of committed metadata records that a broker has not applied yet.
 pub fn metadata_lag(cluster_state: &ClusterState, id: NodeId) -> Option<i64> {
     let mark = cluster_state.known_quorum()?.high_watermark?;
-    let applied = cluster_state.pulses.get(&id)?.value.applied.as_ref().ok()?;
+    // An old offset would look like a growing lag.
+    let pulse = cluster_state.pulses.get(&id).filter(|_| cluster_state.pulse_age(id).is_none())?;
+    let applied = pulse.value.applied.as_ref().ok()?;
     // The broker reports the last applied offset, the high watermark is the first uncommitted one. A broker can be
     // ahead, because the two values were requested at different times.
     Some((mark.0 - 1 - applied.0).max(0))

@@ -79,6 +79,11 @@ pub fn span(span: Duration) -> String {
     }
 }
 
+/// Like [`span`], for a duration that is known only to the second: `0s`, `12s`, `4m 10s`.
+pub fn seconds(duration: Duration) -> String {
+    if duration.as_secs() < 60 { format!("{}s", duration.as_secs()) } else { span(duration) }
+}
+
 /// Formats a number with thousands separators.
 pub fn count(number: i64) -> String {
     let digits = number.unsigned_abs().to_string();

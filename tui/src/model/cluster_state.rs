@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
 
-use kr_client::admin::{TopicPartition, TotalLag};
+use kr_client::admin::TopicPartition;
 use kr_wire::ids::{LeaderEpoch, NodeId, PartitionId};
 use serde::{Deserialize, Serialize};
 use serde_with::As;
@@ -16,12 +16,13 @@ use crate::act::ChangeRequest;
 use crate::event::{BrokerChange, Change, Event, EventTime};
 use crate::requests::{CallLine, Failure, Purpose, TrafficSummary};
 use crate::snapshot::{
-    Broker, BrokerDisks, BrokerPulse, Cluster, EpochHistory, Group, GroupDetail, GroupOffset, Known, Mode,
-    Observation, ObservedValue, OngoingReassignment, Partition, PartitionElr, PartitionEnds, Quorum,
-    Reachability, Source, Time, TopicColumns, TopicConfig, Topics, UnknownReason,
+    Broker, BrokerDisks, BrokerPulse, Cluster, EpochHistory, Group, Known, Mode, Observation, ObservedValue,
+    OngoingReassignment, Partition, PartitionElr, PartitionEnds, Quorum, Reachability, Source, Time,
+    TopicColumns, TopicConfig, Topics, UnknownReason,
 };
 use crate::stored_as::ErrFirst;
 
+use super::age::OFFSETS_CURRENT;
 use super::clock::Zone;
 use super::diagnosis::Diagnosis;
 use super::event_groups::{self, EventGroup};
@@ -35,6 +36,8 @@ use super::scope::Scope;
 use super::shared::Shared;
 use super::topic_summary::{BrokerLoad, TopicEntry, TopicSummary};
 use super::unrecorded::Unrecorded;
+
+pub use groups::{GroupAnalysis, GroupTrack, SAMPLE_INTERVAL};
 
 /// Maximum number of stored events. An hour of serious problems in a large cluster causes about 27,000.
 pub const EVENTS_MAX: usize = 50_000;
@@ -50,9 +53,6 @@ const TERMS_MAX: usize = 100;
 /// alone.
 const QUORUM_LATE: Duration = Duration::from_secs(3);
 
-/// Age from which the details of a group are outdated. They are polled every 5 seconds while they are displayed.
-const GROUP_OUTDATED: Duration = Duration::from_secs(20);
-
 /// Log end offsets of a partition's replicas over time.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct EndsTrack {
@@ -60,17 +60,6 @@ pub struct EndsTrack {
     pub latest: ObservedValue<PartitionEnds>,
     /// Log end offsets of each replica over time.
     pub samples: BTreeMap<NodeId, Samples>,
-}
-
-/// Details of a group with its lag over time.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct GroupTrack {
-    /// Latest response.
-    pub latest: ObservedValue<GroupDetail>,
-    /// Lag in records over time.
-    pub lag: Samples,
-    /// Sum of the log end offsets over time, for the write rate.
-    pub ends: Samples,
 }
 
 /// Term of a quorum leader.
@@ -229,17 +218,16 @@ impl ClusterState {
                     self.disks.insert(disks.broker, ObservedValue::new(disks, seen.as_of, seen.source));
                 }
             }
-            Observation::Groups(mut seen) => {
-                seen.value.0.sort_by(|a, b| a.id.cmp(&b.id));
-                self.groups = Some(seen);
+            Observation::Groups(seen) => self.observe_group_list(seen),
+            Observation::GroupDetails(ObservedValue { value, as_of, source }) => {
+                let details = value.into_iter().map(|detail| (detail, None)).collect();
+                self.observe_groups(ObservedValue::new(details, as_of, source));
             }
-            Observation::GroupDetails(seen) => self.observe_groups(seen),
+            Observation::GroupReports(seen) => self.observe_groups(seen),
             Observation::Transactions(seen) => self.diagnosis.transactions = seen.value,
             Observation::Rebalances(seen) => self.diagnosis.rebalances = seen.value,
             Observation::Hidden(seen) => self.diagnosis.hidden = seen.value,
-            Observation::UndescribedGroups(seen) => {
-                self.diagnosis.undescribed = seen.value.into_iter().collect()
-            }
+            Observation::UndescribedGroups(seen) => self.observe_undescribed(seen.value),
         }
     }
 
@@ -320,10 +308,14 @@ impl ClusterState {
     fn observe_ends(&mut self, seen: ObservedValue<Vec<PartitionEnds>>) {
         for ends in seen.value {
             let partition = ends.topic_partition.clone();
-            let mut samples = self.ends.remove(&partition).map(|track| track.samples).unwrap_or_default();
+            // A rate must not come from an earlier visit, or from a replica that has stopped answering.
+            let is_recent = |track: &EndsTrack| seen.as_of.since(track.latest.as_of) < OFFSETS_CURRENT;
+            let before = self.ends.remove(&partition).filter(is_recent);
+            let mut samples = before.map(|track| track.samples).unwrap_or_default();
             for (node, end) in &ends.ends {
-                if let Ok(end) = end {
-                    samples.entry(*node).or_default().push(seen.as_of, end.0);
+                match end {
+                    Ok(end) => samples.entry(*node).or_default().push(seen.as_of, end.0),
+                    Err(_) => drop(samples.remove(node)),
                 }
             }
             self.ends.insert(
@@ -332,26 +324,6 @@ impl ClusterState {
             );
         }
         bound(&mut self.ends, ENDS_MAX, |track| track.latest.as_of);
-    }
-
-    fn observe_groups(&mut self, seen: ObservedValue<Vec<GroupDetail>>) {
-        for detail in seen.value {
-            // Samples from an earlier visit say nothing about the present trend.
-            let before = self.group_details.remove(&detail.id).filter(|track| track.is_current(seen.as_of));
-            let (mut lag, mut ends) = before.map(|track| (track.lag, track.ends)).unwrap_or_default();
-            if let Some(total) = lag_of(&detail).exact() {
-                lag.push(seen.as_of, total);
-            }
-            if let Ok(offsets) = &detail.offsets {
-                let sum: i64 =
-                    offsets.iter().filter_map(|offset| offset.end.as_ref().ok()).map(|end| end.0).sum();
-                ends.push(seen.as_of, sum);
-            }
-            let id = detail.id.clone();
-            let latest = ObservedValue::new(detail, seen.as_of, seen.source);
-            self.group_details.insert(id, GroupTrack { latest, lag, ends });
-        }
-        bound(&mut self.group_details, ENDS_MAX, |track| track.latest.as_of);
     }
 
     /// Applies events.
@@ -501,12 +473,6 @@ impl ClusterState {
         silent.filter_map(|broker| self.loads.get(&broker.id)).map(|load| load.leads).sum()
     }
 
-    /// Returns the details of a group, unless they are outdated.
-    pub fn group_track(&self, id: &str) -> Option<&GroupTrack> {
-        let track = self.group_details.get(id).filter(|track| track.is_current(self.now));
-        track.filter(|_| !self.diagnosis.undescribed.contains_key(id))
-    }
-
     /// Returns the number of the oldest stored event.
     pub fn first_event(&self) -> u64 {
         self.events_seen - self.events.len() as u64
@@ -622,22 +588,6 @@ impl ClusterState {
     }
 }
 
-impl GroupTrack {
-    fn is_current(&self, now: Time) -> bool {
-        now.since(self.latest.as_of) < GROUP_OUTDATED
-    }
-
-    /// Returns the lag in all partitions according to the latest response.
-    pub fn total(&self) -> TotalLag {
-        lag_of(&self.latest.value)
-    }
-}
-
-/// Returns the lag of a group in all partitions that it consumes.
-pub fn lag_of(detail: &GroupDetail) -> TotalLag {
-    detail.offsets.iter().flatten().map(GroupOffset::unread).collect()
-}
-
 /// Removes the partitions of a topic. A map without any of them is not touched, because a change would copy a shared
 /// map.
 fn forget_partitions<V: Clone>(map: &mut Shared<BTreeMap<TopicPartition, V>>, topic: &Arc<str>) {
@@ -663,6 +613,7 @@ fn bound<K: Ord + Clone, V>(map: &mut BTreeMap<K, V>, max: usize, age: impl Fn(&
 }
 
 mod configs;
+mod groups;
 mod verdicts;
 
 #[cfg(test)]

@@ -17,7 +17,7 @@ pub struct Diagnosis {
     pub rebalances: Search<StuckRebalance>,
     /// Lists that may be incomplete.
     pub hidden: HiddenLists,
-    /// Displayed groups that could not be described, with the reasons.
+    /// Groups that could not be described, with the reasons.
     pub undescribed: BTreeMap<Arc<str>, UnknownReason>,
 }
 

@@ -2,12 +2,13 @@
 
 use std::time::Duration;
 
-use kr_client::health::{LagSample, Pace};
+use kr_client::admin::TotalLag;
+use kr_client::health::{GroupVerdict, LagSample, Pace, Since};
 
 use crate::snapshot::{Group, Time};
 use crate::theme::Tone;
 
-use super::cluster_state::{ClusterState, GroupTrack};
+use super::cluster_state::{ClusterState, GroupTrack, SAMPLE_INTERVAL};
 use super::measure::Measure;
 use super::table::{Column, Entity, Field, RowId, Table};
 
@@ -28,7 +29,7 @@ pub static GROUPS: Table = Table {
 };
 
 const COLUMNS: &[Column] = &[
-    Column::text("group", "GROUP", 18, |cluster_state, row| {
+    Column::text("group", "GROUP", 12, |cluster_state, row| {
         Field::maybe_text(group_of(cluster_state, row).map(|group| &*group.id), "-")
     })
     .growing()
@@ -38,27 +39,32 @@ const COLUMNS: &[Column] = &[
     Column::text("type", "TYPE", 8, |cluster_state, row| {
         Field::maybe_text(group_of(cluster_state, row).and_then(|group| group.group_type.as_deref()), "?")
     })
-    .ranked(3)
+    .ranked(4)
     .about("classic, consumer (KIP-848), share or streams"),
-    Column::text("state", "STATE", 8, |cluster_state, row| {
-        let told = track(cluster_state, row).map(|track| &*track.latest.value.state);
-        Field::maybe_text(told.or_else(|| group_of(cluster_state, row)?.state.as_deref()), "?")
+    Column::text("state", "STATE", 8, |cluster_state, row| Field::maybe_text(state(cluster_state, row), "?"))
+        .toned(|cluster_state, row| state(cluster_state, row).map_or(Tone::Dim, state_tone))
+        .aged(|cluster_state, row| {
+            cluster_state.group_list_age().filter(|_| track(cluster_state, row).is_none())
+        })
+        .about("state reported by its coordinator"),
+    Column::text("status", "STATUS", 9, |cluster_state, row| {
+        let status = group_of(cluster_state, row).and_then(|group| status(cluster_state, &group.id));
+        status.map_or(Field::Missing("-"), |status| Field::Ranked(status.rank, status.word))
     })
-    .toned(|cluster_state, row| match group_of(cluster_state, row).and_then(|group| group.state.as_deref()) {
-        Some("Stable") => Tone::Good,
-        Some("Empty") => Tone::Dim,
-        Some("Dead") => Tone::Bad,
-        _ => Tone::Warn,
+    .toned(|cluster_state, row| {
+        let status = group_of(cluster_state, row).and_then(|group| status(cluster_state, &group.id));
+        status.map_or(Tone::Plain, |status| status.tone)
     })
-    .about("state reported by its coordinator"),
+    .about("verdict of `kr group explain`: caught up, working, slow, stuck, blocked, rebalancing or dead"),
     Column::number("members", "MEMBERS", 7, |cluster_state, row| {
         Field::maybe(track(cluster_state, row).map(|track| track.latest.value.members.len() as i64), "-")
     })
+    .ranked(2)
     .about("number of members"),
     Column::number("epoch", "EPOCH", 6, |cluster_state, row| {
         Field::maybe(track(cluster_state, row).and_then(|track| track.latest.value.epoch).map(i64::from), "-")
     })
-    .ranked(2)
+    .ranked(6)
     .about("group epoch (KIP-848) or generation"),
     Column::number("target", "TARGET", 6, |cluster_state, row| {
         Field::maybe(
@@ -66,13 +72,28 @@ const COLUMNS: &[Column] = &[
             "-",
         )
     })
-    .ranked(4)
+    .ranked(8)
     .about("epoch of the target assignment (KIP-848)"),
     Column::number("lag", "LAG", 7, |cluster_state, row| {
-        let total = track(cluster_state, row).map(GroupTrack::total).unwrap_or_default();
-        Field::maybe(total.exact(), if total.at_least().is_some() { "unknown" } else { "-" })
+        let total = last_total(cluster_state, row);
+        let known = total.exact().or(total.at_least().filter(|lag| *lag > 0));
+        Field::maybe(known, if total.at_least().is_some() { "unknown" } else { "-" })
     })
-    .about("records that it has not read; unknown while a partition has no committed offset or no leader"),
+    .bounded(|cluster_state, row| last_total(cluster_state, row).exact().is_none())
+    .aged(|cluster_state, row| cluster_state.group_age(&group_of(cluster_state, row)?.id))
+    .about(
+        "records that it has not read; a lower bound while a partition has no committed offset or no leader",
+    ),
+    Column::number("behind", "BEHIND", 7, |cluster_state, row| {
+        let behind = |track: &GroupTrack| time_lag(track.unread_since()?, track.latest.as_of);
+        track(cluster_state, row).and_then(behind).map_or(Field::Missing("-"), Field::Span)
+    })
+    .bounded(|cluster_state, row| {
+        track(cluster_state, row).and_then(GroupTrack::unread_since).is_some_and(|since| !since.is_exact)
+    })
+    .measured(Measure::Seconds)
+    .ranked(1)
+    .about("lag in time: the age of the oldest unread record"),
     Column::number("eta", "ETA", 8, |cluster_state, row| {
         track(cluster_state, row).map_or(Field::Missing("-"), |track| match catch_up(track) {
             CatchUp::Done => Field::Span(Duration::ZERO),
@@ -82,7 +103,7 @@ const COLUMNS: &[Column] = &[
         })
     })
     .measured(Measure::Seconds)
-    .ranked(1)
+    .ranked(5)
     .about("time until it has caught up at the current rate"),
     Column::text("trend", "TREND", 8, |cluster_state, row| {
         Field::maybe_text(track(cluster_state, row).and_then(trend).map(Trend::word), "-")
@@ -92,14 +113,62 @@ const COLUMNS: &[Column] = &[
         Some(Trend::Falling) => Tone::Good,
         _ => Tone::Plain,
     })
-    .ranked(1)
+    .ranked(3)
     .about("direction of the lag: rising, falling or steady"),
     Column::number("coordinator", "COORD", 6, |cluster_state, row| {
         Field::maybe(group_of(cluster_state, row).map(|group| group.coordinator.0.into()), "-")
     })
-    .ranked(5)
+    .ranked(7)
     .about("broker that coordinates it"),
 ];
+
+/// Verdict about a group as the screen shows it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct GroupStatus {
+    /// Label. Problems have a mark, so that colour is not needed.
+    pub word: &'static str,
+    /// Severity.
+    pub tone: Tone,
+    /// Position in a sorted list; the worst status has the highest.
+    pub rank: u8,
+}
+
+/// Returns the verdict about a group, or `None` without a current report.
+pub fn status(cluster_state: &ClusterState, id: &str) -> Option<GroupStatus> {
+    let verdict = match cluster_state.stuck_rebalance(id) {
+        Some(_) => GroupVerdict::Stuck,
+        None => cluster_state.group_track(id)?.report()?.verdict,
+    };
+    let (rank, word, tone) = match verdict {
+        GroupVerdict::Stuck => (9, "stuck !!", Tone::Bad),
+        GroupVerdict::Blocked => (8, "blocked !!", Tone::Bad),
+        GroupVerdict::Slow => (7, "slow !", Tone::Warn),
+        GroupVerdict::Dead => (6, "dead !", Tone::Warn),
+        GroupVerdict::Rebalancing => (5, verdict.name(), Tone::Note),
+        GroupVerdict::Unknown => (4, verdict.name(), Tone::Plain),
+        GroupVerdict::Measuring => (3, verdict.name(), Tone::Dim),
+        GroupVerdict::Working => (2, verdict.name(), Tone::Good),
+        GroupVerdict::CaughtUp => (1, verdict.name(), Tone::Good),
+        GroupVerdict::Empty => (0, verdict.name(), Tone::Dim),
+    };
+    Some(GroupStatus { word, tone, rank })
+}
+
+/// Returns the tone of a state that a coordinator reports. Only the status says whether a stable group is healthy.
+pub fn state_tone(state: &str) -> Tone {
+    match state {
+        "Stable" => Tone::Plain,
+        "Empty" => Tone::Dim,
+        "Dead" => Tone::Bad,
+        _ => Tone::Warn,
+    }
+}
+
+/// Returns the time since a start, in whole seconds. `None` for a lower bound of zero, which says nothing.
+pub fn time_lag(since: Since, now: Time) -> Option<Duration> {
+    let seconds = now.since(Time(since.at_ms)).as_secs();
+    (since.is_exact || seconds > 0).then_some(Duration::from_secs(seconds))
+}
 
 kr_text::named_enum! {
     /// Direction in which the lag of a group changes.
@@ -124,7 +193,7 @@ pub enum CatchUp {
     Done,
     /// The group catches up after this time if the trend continues.
     In(Duration),
-    /// The group does not catch up, because its lag grows.
+    /// The group does not catch up, because its lag grows or it makes no progress.
     Never,
     /// The lag neither clearly grows nor shrinks, so there is no estimate.
     Steady,
@@ -136,6 +205,14 @@ pub enum CatchUp {
 pub fn catch_up(track: &GroupTrack) -> CatchUp {
     match (track.total().exact(), trend(track), track.lag.rate()) {
         (Some(0), ..) => CatchUp::Done,
+        // Other partitions may catch up, but not the one that makes no progress.
+        _ if matches!(
+            verdict(track),
+            Some(GroupVerdict::Stuck | GroupVerdict::Blocked | GroupVerdict::Dead)
+        ) =>
+        {
+            CatchUp::Never
+        }
         (Some(lag), Some(Trend::Falling), Some(rate)) if rate < 0.0 => {
             Duration::try_from_secs_f64(lag as f64 / -rate).map_or(CatchUp::Steady, CatchUp::In)
         }
@@ -155,6 +232,8 @@ const TREND_SAMPLES: usize = 6;
 /// group clearly falls behind, or if many newer samples are above all older ones. It falls if they are all below.
 pub fn trend(track: &GroupTrack) -> Option<Trend> {
     let samples = samples(track);
+    // There are no samples while the lag of a partition is unknown.
+    samples.last().filter(|last| track.latest.as_of.since(Time(last.at_ms)) < SAMPLE_INTERVAL)?;
     let pace = Pace::of(&samples).filter(|_| samples.len() >= 3)?;
     let (older, newer) = samples.split_at(samples.len() / 2);
     let range = |samples: &[LagSample]| {
@@ -167,6 +246,7 @@ pub fn trend(track: &GroupTrack) -> Option<Trend> {
         _ if new_high < low && was_behind => Trend::Falling,
         Pace::FallsBehind => Trend::Rising,
         Pace::Behind if new_low > high && samples.len() >= TREND_SAMPLES => Trend::Rising,
+        _ if verdict(track) == Some(GroupVerdict::Slow) && new_high > high => Trend::Rising,
         Pace::Behind | Pace::KeepsUp => Trend::Steady,
     })
 }
@@ -178,6 +258,20 @@ fn samples(track: &GroupTrack) -> Vec<LagSample> {
         Some(LagSample { at_ms: at.0, lag, end: *end })
     };
     track.lag.newest().filter_map(sample).collect()
+}
+
+fn verdict(track: &GroupTrack) -> Option<GroupVerdict> {
+    track.report().map(|report| report.verdict)
+}
+
+fn state(cluster_state: &ClusterState, row: RowId) -> Option<&str> {
+    cluster_state.group_state(&group_of(cluster_state, row)?.id)
+}
+
+/// Returns the last known lag, even if it is outdated.
+fn last_total(cluster_state: &ClusterState, row: RowId) -> TotalLag {
+    let track = group_of(cluster_state, row).and_then(|group| cluster_state.group_details.get(&group.id));
+    track.map(GroupTrack::total).unwrap_or_default()
 }
 
 fn all(cluster_state: &ClusterState) -> &[Group] {
@@ -221,7 +315,8 @@ mod tests {
             lag.push(Time(second * 1_000), *value);
             ends.push(Time(second * 1_000), 1_000_000 + second * written_per_second);
         }
-        GroupTrack { latest: ObservedValue::new(detail, Time(0), Source::Groups), lag, ends }
+        let latest = ObservedValue::new(detail, Time((lags.len() as i64 - 1) * 5_000), Source::Groups);
+        GroupTrack { latest, lag, ends, analysis: Default::default() }
     }
 
     #[test]
@@ -257,12 +352,20 @@ mod tests {
     }
 
     #[test]
-    fn outdated_lag_is_not_shown() {
+    fn outdated_details_are_not_current() {
         let mut cluster_state = ClusterState::default();
         cluster_state.group_details.insert("billing".into(), track(&[7], 1));
         assert!(cluster_state.group_track("billing").is_some());
         cluster_state.tick(Time(200_000));
         assert_eq!(cluster_state.group_track("billing"), None);
+    }
+
+    #[test]
+    fn trend_ends_when_the_lag_becomes_unknown() {
+        let mut track = track(&[4_000, 3_000, 2_000], 10);
+        assert_eq!(trend(&track), Some(Trend::Falling));
+        track.latest.as_of.0 += 5_000;
+        assert_eq!(trend(&track), None);
     }
 
     #[test]

@@ -1,6 +1,7 @@
 //! Model of the terminal UI: the state of the cluster and of the user interface. Pure data that only `update` changes.
 
 pub mod acls;
+pub mod age;
 pub mod alarms;
 pub mod brokers;
 pub mod clock;

@@ -85,12 +85,14 @@ const COLUMNS: &[Column] = &[
         Field::maybe(min.map(i64::from), "?")
     })
     .ranked(5)
+    .aged(|cluster_state, row| cluster_state.config_age(&cluster_state.topics.get(topic_of(row))?.columns.name))
     .about("min.insync.replicas"),
     Column::number("behind", "BEHIND", 7, |cluster_state, row| {
         Field::maybe(topic_partition(cluster_state, row).and_then(|topic_partition| cluster_state.worst_behind(&topic_partition)), "-")
     })
     .ranked(2)
     .filled(|cluster_state| rows_of(cluster_state, cluster_state.ends.keys()))
+    .aged(|cluster_state, row| cluster_state.ends_age(&topic_partition(cluster_state, row)?))
     .about("records that the slowest replica lacks"),
     Column::number("since", "SINCE", 6, |cluster_state, row| {
         let when = topic_partition(cluster_state, row).and_then(|topic_partition| cluster_state.changed.get(&topic_partition).copied());
@@ -107,6 +109,7 @@ const COLUMNS: &[Column] = &[
     })
     .measured(Measure::Bytes)
     .ranked(8)
+    .aged(|cluster_state, row| cluster_state.disks_age(facts(cluster_state, row)?.leader?))
     .about("size on the leader's disk"),
     Column::text("state", "STATE", 13, |cluster_state, row| {
         let health = health(cluster_state, row);

@@ -141,6 +141,10 @@ pub struct Column {
     pub value: for<'a> fn(&'a ClusterState, RowId) -> Field<'a>,
     /// Meaning of the value.
     pub tone: fn(&ClusterState, RowId) -> Tone,
+    /// Returns the age of the value in a row if it is outdated.
+    pub age: fn(&ClusterState, RowId) -> Option<Duration>,
+    /// Returns true if the real value in a row may be larger.
+    pub is_lower_bound: fn(&ClusterState, RowId) -> bool,
     /// Returns a number that sorts like the text and is equal for rows with equal text.
     pub order: Option<fn(RowId) -> u64>,
     /// All possible values, if the column has a fixed set of words.
@@ -184,6 +188,8 @@ impl Column {
             about: "",
             value,
             tone: plain,
+            age: |_, _| None,
+            is_lower_bound: |_, _| false,
             order: None,
             words: None,
             former_words: &[],
@@ -257,6 +263,24 @@ impl Column {
     /// Sets a function that searches all texts at once.
     pub const fn searched(self, search: fn(&ClusterState, &str) -> Vec<bool>) -> Self {
         Self { search: Some(search), ..self }
+    }
+
+    /// Sets a function that returns the age of outdated values.
+    pub const fn aged(self, age: fn(&ClusterState, RowId) -> Option<Duration>) -> Self {
+        Self { age, ..self }
+    }
+
+    /// Sets a function that recognizes lower bounds.
+    pub const fn bounded(self, is_lower_bound: fn(&ClusterState, RowId) -> bool) -> Self {
+        Self { is_lower_bound, ..self }
+    }
+
+    /// Returns the value in a row for output without room for a remark. It is unknown unless it is current and exact.
+    pub fn certain_value<'a>(&self, cluster_state: &'a ClusterState, row: RowId) -> Field<'a> {
+        match (self.age)(cluster_state, row).is_some() || (self.is_lower_bound)(cluster_state, row) {
+            true => Field::Missing("?"),
+            false => (self.value)(cluster_state, row),
+        }
     }
 
     /// Sets the tone.

@@ -52,6 +52,7 @@ const COLUMNS: &[Column] = &[
         Field::maybe(summary(cluster_state, row).and_then(|summary| summary.min_isr()).map(i64::from), "?")
     })
     .ranked(7)
+    .aged(|cluster_state, row| cluster_state.config_age(&topic_of(cluster_state, row)?.columns.name))
     .about("min.insync.replicas"),
     Column::number("urp", "URP", 6, |cluster_state, row| {
         count(cluster_state, row, |summary| summary.counts.under_replicated)
@@ -91,6 +92,7 @@ const COLUMNS: &[Column] = &[
     })
     .measured(Measure::Bytes)
     .ranked(5)
+    .aged(|cluster_state, row| cluster_state.topic_size_age(&topic_of(cluster_state, row)?.columns.name))
     .about("bytes of all replicas"),
     Column::text("state", "STATE", 13, |cluster_state, row| {
         let health = worst_health(cluster_state, row);

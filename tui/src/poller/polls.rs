@@ -7,6 +7,7 @@ use std::time::Duration;
 use kr_client::{Address, Client, Error};
 use kr_wire::ids::{LeaderEpoch, NodeId};
 
+use super::groups::GroupRequest;
 use super::hedge::Hedges;
 use super::requests::{self, EndOffsetsRequest};
 use super::throughput_scan::ThroughputRequest;
@@ -35,6 +36,7 @@ pub(super) struct PollInput {
     pub(super) searched: Vec<Arc<TopicColumns>>,
     pub(super) measured: ThroughputRequest,
     pub(super) hedges: Hedges,
+    pub(super) groups: GroupRequest,
     pub(super) job: Option<DataRequest>,
     pub(super) led: BTreeMap<LeaderEpoch, Option<NodeId>>,
     pub(super) latest: Option<LeaderEpoch>,
@@ -77,7 +79,9 @@ impl PollInput {
                 let groups = requests::groups(&self.client).await?;
                 seen(Observation::Groups(ObservedValue::new(groups, system_time(), Source::Groups)))
             }
-            PollTask::GroupDetails => Ok(group_details(&self.client, &self.focus.groups).await),
+            PollTask::GroupDetails | PollTask::OtherGroups => {
+                self.groups.send(&self.client).await.map(PollResult::Groups)
+            }
             PollTask::Transactions => {
                 seen(diagnosis::transactions(&self.client, &self.searched, &self.silent).await)
             }
@@ -139,14 +143,6 @@ async fn moves(client: &Client) -> Result<Observation, Error> {
         Err(error) => return Err(error),
     };
     Ok(Observation::OngoingReassignment(ObservedValue::new(moving, system_time(), Source::Reassignments)))
-}
-
-async fn group_details(client: &Client, ids: &[Arc<str>]) -> PollResult {
-    let (details, undescribed) = requests::group_details(client, ids).await;
-    PollResult::Observations(vec![
-        Observation::GroupDetails(ObservedValue::new(details, system_time(), Source::Groups)),
-        Observation::UndescribedGroups(ObservedValue::new(undescribed, system_time(), Source::Groups)),
-    ])
 }
 
 async fn run_job(

@@ -6,9 +6,7 @@ use std::io;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use kr_client::admin::{
-    ConfigDetail, ConfigTarget, GroupDescription, OffsetSpec, Subscription, TopicPartition,
-};
+use kr_client::admin::{ConfigDetail, ConfigTarget, OffsetSpec, TopicPartition};
 use kr_client::connection::probe::{self, Step};
 use kr_client::{Address, Client, Error, Route, Topics};
 use kr_wire::fetch::IsolationLevel;
@@ -284,47 +282,6 @@ pub async fn groups(client: &Client) -> Result<(Vec<crate::snapshot::Group>, Vec
     let (listed, failed) = client.list_groups().await?;
     let gaps = failed.iter().map(|(_, error)| convert::gap(error)).collect();
     Ok((listed.iter().map(convert::group).collect(), gaps))
-}
-
-/// Returns the details of groups, with their positions in all partitions that they consume. Also returns the groups that
-/// could not be described.
-pub async fn group_details(
-    client: &Client,
-    ids: &[Arc<str>],
-) -> (Vec<crate::snapshot::GroupDetail>, Vec<(Arc<str>, UnknownReason)>) {
-    let ids: Vec<String> = ids.iter().map(ToString::to_string).collect();
-    let mut described: BTreeMap<String, GroupDescription> = BTreeMap::new();
-    let mut undescribed = Vec::new();
-    for (id, group) in client.describe_groups(&ids).await {
-        match group {
-            Ok(group) => drop(described.insert(id, group)),
-            Err(error) => undescribed.push((id.into(), convert::gap(&error))),
-        }
-    }
-    let subscriptions = described.iter().map(|(id, group)| (id.clone(), Subscription::from(group))).collect();
-    let (mut consumed, mut gaps) = (BTreeMap::new(), BTreeMap::new());
-    match client.consumed_partitions(&subscriptions, None).await {
-        Ok(groups) => {
-            for (id, found) in groups {
-                match found {
-                    Ok(found) => drop(consumed.insert(id, found)),
-                    Err(error) => drop(gaps.insert(id, convert::gap(&error))),
-                }
-            }
-        }
-        Err(error) => gaps.extend(described.keys().map(|id| (id.clone(), convert::gap(&error)))),
-    }
-    let mut positions = client.positions(consumed, false).await;
-    let mut details = Vec::new();
-    for id in &ids {
-        let Some(group) = described.remove(id) else { continue };
-        let offsets = match positions.remove(id) {
-            Some(positions) => Ok(positions.into_iter().filter_map(convert::group_offset).collect()),
-            None => Err(gaps.remove(id).unwrap_or(UnknownReason::NotAsked)),
-        };
-        details.push(convert::group_detail(group, offsets));
-    }
-    (details, undescribed)
 }
 
 /// Returns the leader epochs of a partition, newest first, with the time of the first batch if it may be read.

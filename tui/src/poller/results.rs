@@ -63,6 +63,10 @@ impl Poller {
                 )))
                 .await
             }
+            PollResult::Groups(poll) => {
+                let [reports, undescribed] = self.groups.learn(poll);
+                self.report_observation(reports).await && self.report_observation(undescribed).await
+            }
             PollResult::Records(records) => self.sender.send(Msg::Records(records)).await.is_ok(),
             PollResult::Throughput(at, request, logs) => {
                 let seen = UnrecordedObservation::Throughput(self.throughput.learn(request, logs));
@@ -117,11 +121,13 @@ impl Poller {
             }
             _ => {}
         }
+        self.groups.observe(&seen);
         let mut events = self.infer.observe(&seen);
         self.remove_reported(&mut events);
         let due = self.now() + LOG_LATE;
         self.unsaid.extend(self.infer.take_held().into_iter().map(|event| (due, event)));
-        let is_shape = matches!(seen, Observation::Cluster(_) | Observation::Topics(_));
+        let is_shape =
+            matches!(seen, Observation::Cluster(_) | Observation::Topics(_) | Observation::Groups(_));
         if let Observation::Topics(seen) = &mut seen {
             self.configs.observe(self.infer.changed_topics());
             // Replace the parts of an outdated response by the known state.
@@ -250,7 +256,7 @@ fn subject(poll_task: PollTask) -> (Purpose, Option<NodeId>) {
         PollTask::Elr => (Purpose::Elr, None),
         PollTask::Moves => (Purpose::Reassignments, None),
         PollTask::Configs => (Purpose::Configs, None),
-        PollTask::GroupDetails => (Purpose::ShownGroups, None),
+        PollTask::GroupDetails | PollTask::OtherGroups => (Purpose::ShownGroups, None),
         PollTask::GroupList => (Purpose::AllGroups, None),
         PollTask::Disks(id) => (Purpose::LogDirs(id), Some(id)),
     }

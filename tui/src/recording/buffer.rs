@@ -244,6 +244,10 @@ impl RecordingBuffer {
                 RecordedEntry::Diagnosis(Box::new((*self.screen_state.cluster_state.diagnosis).clone()));
             stored::write(&(0_i64, diagnosis), &mut self.scratch);
         }
+        let analyses = self.screen_state.cluster_state.group_analyses();
+        if !analyses.is_empty() {
+            stored::write(&(0_i64, RecordedEntry::GroupAnalyses(analyses)), &mut self.scratch);
+        }
         self.write();
         self.flush();
         self.base_at = at;

@@ -28,7 +28,7 @@ use std::sync::Arc;
 use crate::act::{ChangeRequest, Fault};
 use crate::event::Event;
 use crate::model::Settings;
-use crate::model::cluster_state::ClusterState;
+use crate::model::cluster_state::{ClusterState, GroupAnalysis};
 use crate::model::diagnosis::Diagnosis;
 use crate::model::lab::{Lab, Node};
 use crate::model::topic_summary::TopicEntry;
@@ -113,6 +113,8 @@ enum RecordedEntry {
     Probe(Box<Report>),
     /// Results of the searches; follows a base frame if it is not empty.
     Diagnosis(Box<Diagnosis>),
+    /// Reports about groups by their ids; follows a base frame if there are any.
+    GroupAnalyses(Vec<(Arc<str>, GroupAnalysis)>),
 }
 
 impl RecordedEntry {
@@ -150,7 +152,7 @@ impl RecordedEntry {
     /// not messages.
     fn into_msg(self, cluster: &ClusterState) -> Option<Msg> {
         Some(match self {
-            Self::Base(_) | Self::Lab(_) | Self::Diagnosis(_) => return None,
+            Self::Base(_) | Self::Lab(_) | Self::Diagnosis(_) | Self::GroupAnalyses(_) => return None,
             Self::AllTopics(seen) => {
                 let topics = all_topics(&cluster.topics, seen.value);
                 Msg::Observed(Observation::Topics(ObservedValue::new(topics, seen.as_of, seen.source)))

@@ -112,6 +112,9 @@ impl RecordingReader {
                 Some((_, RecordedEntry::Diagnosis(found))) => {
                     self.screen_state.cluster_state.diagnosis = (*found).into()
                 }
+                Some((_, RecordedEntry::GroupAnalyses(analyses))) => {
+                    self.screen_state.cluster_state.restore_group_analyses(analyses);
+                }
                 Some(entry) => {
                     let at = entry.0;
                     self.ahead.push_front(entry);

@@ -113,14 +113,17 @@ impl<'de> Deserialize<'de> for TopicColumns {
 #[cfg(test)]
 mod tests {
     use kr_client::admin::TopicPartition;
-    use kr_client::health::{BlockingTransaction, StuckRebalance};
+    use kr_client::health::{BlockingTransaction, GroupVerdict, Since, StuckRebalance};
     use kr_wire::ids::PartitionId;
 
     use super::*;
+    use crate::model::cluster_state::GroupAnalysis;
     use crate::model::diagnosis::Diagnosis;
     use crate::model::unrecorded::Unrecorded;
     use crate::recording::RecordedEntry;
-    use crate::snapshot::{HiddenLists, Search, UnknownReason};
+    use crate::snapshot::{
+        GroupReport, HiddenLists, PartitionReport, ReportedFinding, ReportedOwner, Search, UnknownReason,
+    };
 
     /// Entries with random values in the format of release 0.1. Together they contain every field and every variant.
     const ENTRIES: &[u8] = include_bytes!("testdata/entries-0.1.bin");
@@ -159,6 +162,39 @@ mod tests {
         write(&RecordedEntry::Diagnosis(Box::new(diagnosis)), &mut written);
         let bytes =
             b"\x10\x01\x01t\x02\x04\x06\x08\x01\x01d\0\x01\x01g\x01s\x01\x01m\x01\0\x01\x01h\0\x01\x01u\0";
+        assert_eq!(written, bytes);
+    }
+
+    #[test]
+    fn entries_with_reports_about_groups_keep_their_bytes() {
+        let (since, text) = (Since { at_ms: 1, is_exact: true }, |text: &str| text.to_owned());
+        let finding = ReportedFinding {
+            is_problem: true,
+            what: text("w"),
+            evidence: vec![text("e")],
+            advice: text("a"),
+            members: vec![text("m")],
+        };
+        let partition = PartitionReport {
+            topic_partition: TopicPartition::new("t", PartitionId(1)),
+            owners: vec![ReportedOwner { member: 3, since, is_former: false }],
+            lag: Some(2),
+            unread_since: None,
+        };
+        let report = GroupReport {
+            group_type: "c".into(),
+            verdict: GroupVerdict::Measuring,
+            findings: vec![finding],
+            state_since: since,
+            stuck: None,
+            partitions: vec![partition],
+            time_gap: None,
+        };
+        let analysis = GroupAnalysis { report: Some(Arc::new(report)), ..GroupAnalysis::default() };
+        let mut written = Vec::new();
+        write(&RecordedEntry::GroupAnalyses(vec![("g".into(), analysis)]), &mut written);
+        let bytes = b"\x11\x01\x01g\x01\x01c\x09\x01\x01\x01w\x01\x01e\x01a\x01\x01m\x02\x01\0\
+            \x01\x01t\x02\x01\x03\x02\x01\0\x01\x04\0\0\0";
         assert_eq!(written, bytes);
     }
 

@@ -18,7 +18,7 @@ use crate::snapshot::{Known, Partition, Reachability};
 use crate::theme::{Part, Tone};
 use crate::why;
 
-use super::text::{TIE, section, shorten_middle, wrap};
+use super::text::{TIE, outdated, section, shorten_middle, wrap};
 use super::widgets::{DataTable, Heading, Pane, paragraph};
 
 /// Draws the details of an object, as a page or beside a list.
@@ -27,11 +27,17 @@ pub fn draw(frame: &mut Frame<'_>, model: &Model, entity: &Entity, area: Rect) {
     let width = area.inner(PANE_MARGIN).width;
     let (title, lines) = match entity {
         Entity::Topic(name) => return super::topic::draw(frame, model, name, area),
+        Entity::Group(id) => return super::group::draw(frame, model, id, area),
         _ => of(model, entity, width),
     };
+    let is_polled = matches!(entity, Entity::Partition(_) | Entity::Broker(_) | Entity::Voter(_));
+    let age = super::header::page_age(model).filter(|_| is_polled);
     let title = shorten_middle(&title, area.width.saturating_sub(6), theme.symbols().cut);
     let has_focus = model.in_detail || matches!(model.page(), Page::Detail(_));
-    let inner = Pane::new(theme, title).focused(has_focus && model.overlay.is_none()).draw(frame, area);
+    let inner = Pane::new(theme, title)
+        .note(outdated(theme, age))
+        .focused(has_focus && model.overlay.is_none())
+        .draw(frame, area);
     paragraph(frame, theme, inner, lines, model.detail_top);
 }
 
@@ -43,13 +49,10 @@ fn of(model: &Model, entity: &Entity, width: u16) -> (String, Vec<Line<'static>>
         }
         Entity::Broker(id) => (format!("broker {id}"), broker(model, *id, width)),
         Entity::Voter(id) => (format!("node {id}"), voter(model, *id, width)),
-        // A topic has several panes.
-        Entity::Topic(name) => (name.to_string(), Vec::new()),
+        // These have several panes.
+        Entity::Topic(name) | Entity::Group(name) => (name.to_string(), Vec::new()),
         Entity::Transaction(key) => (key.to_string(), super::transaction::lines(model, key, width)),
         Entity::Acl(acl) => ("ACL".to_owned(), super::acl::lines(model, acl, width)),
-        Entity::Group(id) => {
-            (id.to_string(), super::group::lines(model.theme, model.cluster_state(), id, width))
-        }
         Entity::Records(topic_partition) => super::records::of(model, topic_partition, width),
         Entity::Event(number) => ("event".to_owned(), event(model, *number, width)),
     }
@@ -102,13 +105,15 @@ fn facts(model: &Model, topic_partition: &TopicPartition, partition: &Partition<
         + theme.dim(format!("  replicas{TIE}"))
         + theme.plain(ids(partition.replicas))
         + theme.dim(format!("  min.isr{TIE}"))
-        + theme.plain(min);
+        + theme.plain(min)
+        + outdated(theme, cluster.config_age(&topic_partition.topic));
     if let Some(elr) = cluster.elr.get(topic_partition) {
         let told = |nodes: &Known<Vec<NodeId>>| match nodes {
             Ok(nodes) => ids(nodes),
             Err(gap) => format!("? ({gap})"),
         };
         line = line + theme.dim(format!("  ELR{TIE}")) + theme.plain(told(&elr.value.eligible));
+        line += outdated(theme, cluster.elr_age(topic_partition));
     }
     if let Some(track) = cluster.ends.get(topic_partition) {
         let mark = match &track.latest.value.high_watermark {
@@ -116,6 +121,7 @@ fn facts(model: &Model, topic_partition: &TopicPartition, partition: &Partition<
             Err(gap) => format!("? ({gap})"),
         };
         line = line + theme.dim(format!("  HW{TIE}")) + theme.plain(mark);
+        line += outdated(theme, cluster.ends_age(topic_partition));
     }
     line
 }
@@ -218,11 +224,11 @@ fn broker(model: &Model, id: NodeId, width: u16) -> Vec<Line<'static>> {
             Ok(took) => format!("metadata applied up to {applied}, round trip {}", clock::span(*took)),
             Err(gap) => format!("does not answer: {gap}"),
         };
-        add(&mut lines, theme.line(text, Tone::Plain), width, 0);
+        add(&mut lines, theme.plain(text) + outdated(theme, cluster.pulse_age(id)), width, 0);
     }
     if let Some(seen) = cluster.reach.get(&id) {
         let text = format!("connection from here: {}", describe_reachability(&seen.value));
-        add(&mut lines, theme.line(text, Tone::Plain), width, 0);
+        add(&mut lines, theme.plain(text) + outdated(theme, cluster.reach_age(id)), width, 0);
     }
     let title = if broker.is_fenced { "Effect of its failure" } else { "If it fails now" };
     lines.push(section(theme, title, width));
@@ -267,6 +273,9 @@ fn blast(model: &Model, id: NodeId, is_fenced: bool, width: u16, lines: &mut Vec
     let line = theme.plain(format!("another leader for {}, ", clock::counted(blast.leaders, "partition")))
         + theme.span(format!("{} fall below min ISR, {} go offline", blast.under_min, blast.offline), tone);
     add(lines, line, width, 0);
+    if let Some(reason) = why::no_failover(cluster, &[id]) {
+        add(lines, theme.line(format!("but {reason}"), Tone::Bad), width, 0);
+    }
     if blast.unknown > 0 {
         let text = format!(
             "min.insync.replicas of {} is unknown so far",
@@ -296,7 +305,12 @@ fn disks(model: &Model, id: NodeId, width: u16, lines: &mut Vec<Line<'static>>) 
                     clock::bytes(bytes),
                     counted(directory.replicas.len(), "replica")
                 );
-                add(lines, theme.line(text, tone), width, 2);
+                add(
+                    lines,
+                    theme.span(text, tone) + outdated(theme, model.cluster_state().disks_age(id)),
+                    width,
+                    2,
+                );
             }
         }
         Err(gap) => add(lines, theme.line(format!("unknown: {gap}"), Tone::Dim), width, 0),

@@ -1,166 +1,300 @@
-//! Details of a group as lines: members with their epochs, partitions with their lag.
+//! Page of a group: its verdict and lag with their trend, the explanation, the owner of each partition, and the members.
+//!
+//! ```text
+//!  +- summary ---------+- lag -----+- time lag -+     charts as far as there is room
+//!  +- why? ------------+- partitions -----------+     one scrolling pane below 140 columns
+//!  +- members ---------+                        |
+//! ```
 
-use kr_client::admin::TopicPartition;
-use kr_text::shell::operand;
+mod tables;
+
+use ratatui::Frame;
+use ratatui::layout::{Constraint, Layout, Rect};
 use ratatui::text::Line;
 
-use crate::model::clock;
-use crate::model::cluster_state::{ClusterState, GroupTrack};
-use crate::model::groups::{CatchUp, catch_up};
-use crate::snapshot::{GroupDetail, GroupMember, GroupOffset};
+use kr_client::health::{GroupVerdict, Since};
+
+use crate::layout::{PANE_MARGIN, below};
+use crate::model::cluster_state::GroupTrack;
+use crate::model::groups::{self, CatchUp, Trend};
+use crate::model::samples::Samples;
+use crate::model::{Model, Page, clock};
+use crate::snapshot::{ReportedFinding, Time};
 use crate::theme::{Part, Theme, Tone};
 
-use super::text::wrap;
+use super::text::{section, shorten_middle, wrap};
+use super::widgets::{Pane, paragraph, trend_chart};
+use tables::{GroupTable, GroupTables};
 
-/// Maximum number of listed partitions.
-const SHOWN_MAX: usize = 500;
+/// Minimum width to show the partitions beside the explanation.
+const TWO_COLUMNS: u16 = 140;
+/// Minimum width to show a chart beside the summary.
+const CHART_BESIDE: u16 = 76;
+/// Minimum height for charts in panes of [`TALL_CHART`] rows.
+const TALL: u16 = 28;
+/// Height of a chart's pane on a tall screen.
+const TALL_CHART: u16 = 10;
 
-/// Returns the lines of a group.
-pub fn lines(theme: Theme, cluster: &ClusterState, id: &str, width: u16) -> Vec<Line<'static>> {
-    let Some(track) = cluster.group_track(id) else {
-        let why = cluster.diagnosis.undescribed.get(id);
-        return wrap(theme.dim(why.map_or("loading".to_owned(), |why| format!("unknown: {why}"))), width, 0);
-    };
-    let detail = &track.latest.value;
-    let mut lines = wrap(head(theme, track), width, 0);
-    lines.extend(warnings(cluster, detail).flat_map(|text| wrap(theme.span(text, Tone::Warn), width, 0)));
-    lines.push(Line::default());
-    lines.push(theme.line(clock::counted(detail.members.len() as i64, "member"), Part::Title));
-    lines.extend(
-        detail.members.iter().flat_map(|member| wrap(self::member(theme, member, detail.epoch), width, 2)),
-    );
-    lines.push(Line::default());
-    match &detail.offsets {
-        Ok(offsets) => {
-            // If there is little room, omit the offsets so that the lag is visible.
-            let is_narrow = width < 63;
-            let head = row("partition", ["committed", "end", "lag"], is_narrow);
-            lines.push(theme.line(head, Part::Head));
-            lines.extend(offsets.iter().take(SHOWN_MAX).map(|offset| self::offset(theme, offset, is_narrow)));
-            // Assigned partitions without a committed offset are being read as well.
-            let is_new = |partition: &&TopicPartition| {
-                offsets.binary_search_by(|offset| offset.topic_partition.cmp(partition)).is_err()
-            };
-            let assigned = detail.members.iter().flat_map(|member| &member.assigned).filter(is_new);
-            let new = |partition: &TopicPartition| {
-                theme.line(row(&partition.to_string(), ["none", "-", "-"], is_narrow), Tone::Plain)
-            };
-            lines.extend(assigned.take(SHOWN_MAX).map(new));
-            if offsets.len() > SHOWN_MAX {
-                let more = offsets.len() - SHOWN_MAX;
-                lines.push(theme.line(
-                    format!("{} more: kr group lag --partitions {}", clock::count(more as i64), operand(id)),
-                    Tone::Dim,
-                ));
-            }
-        }
-        Err(gap) => lines.push(theme.line(format!("offsets unknown: {gap}"), Tone::Dim)),
-    }
-    lines
-}
-
-/// Returns a line if the rebalance of the group is stuck, and one if its lag may be incomplete.
-fn warnings(cluster: &ClusterState, detail: &GroupDetail) -> impl Iterator<Item = String> {
-    let mut rebalances = cluster.diagnosis.rebalances.found.iter();
-    let stuck = rebalances.find(|stuck| *stuck.group == *detail.id && *stuck.state == *detail.state);
-    let stuck = stuck.map(|stuck| format!("the rebalance is stuck: {} !", stuck.describe()));
-    let hidden = cluster.diagnosis.hidden.topics.as_ref();
-    stuck.into_iter().chain(hidden.map(|hidden| format!("the lag covers only visible topics; {hidden}")))
-}
-
-fn head(theme: Theme, track: &GroupTrack) -> Line<'static> {
-    let detail = &track.latest.value;
-    let total = track.total();
-    let lag = total.exact().map_or_else(|| total.to_string(), clock::count);
-    let left = match catch_up(track) {
-        CatchUp::Done => "caught up".to_owned(),
-        CatchUp::In(span) => format!("lag {lag}, falling: caught up in {}", clock::span(span)),
-        CatchUp::Never => format!("lag {lag}, rising !"),
-        CatchUp::Steady => format!("lag steady at {lag}"),
-        CatchUp::Unknown if total.at_least().is_some() => format!("lag {lag}"),
-        CatchUp::Unknown if has_nothing_committed(detail) => "no committed offsets".to_owned(),
-        CatchUp::Unknown => "lag unknown yet".to_owned(),
-    };
-    let mut line = theme.line(&*detail.state, Tone::Plain);
-    if let Some(assignor) = &detail.assignor {
-        line += theme.dim(format!("  assignor {assignor}"));
-    }
-    if let Some(epoch) = detail.epoch {
-        let is_late = detail.assignment_epoch.is_some_and(|assigned| assigned < epoch);
-        line += theme.plain(format!("  epoch {epoch}"));
-        if let Some(assigned) = detail.assignment_epoch {
-            line += theme
-                .span(format!("  assignment {assigned}"), if is_late { Tone::Warn } else { Tone::Plain });
-        }
-    }
-    let tone = if catch_up(track) == CatchUp::Never { Tone::Warn } else { Tone::Leader };
-    line + theme.span(format!("  {left}"), tone)
-}
-
-fn has_nothing_committed(detail: &GroupDetail) -> bool {
-    detail.offsets.as_ref().is_ok_and(|offsets| offsets.iter().all(|offset| offset.committed.is_none()))
-}
-
-/// Formats a member. Marks it if its epoch is behind that of the group, or if its assignment differs from the target.
-fn member(theme: Theme, member: &GroupMember, group_epoch: Option<i32>) -> Line<'static> {
-    let name = member.instance.as_deref().unwrap_or(&member.client);
-    let mut line = theme.line(
-        format!("{name}  {}  has {}", member.host, clock::counted(member.assigned.len() as i64, "partition")),
-        Tone::Plain,
-    );
-    if let Some(epoch) = member.epoch {
-        let is_late = group_epoch.is_some_and(|group| epoch < group);
-        line += theme.span(format!("  epoch {epoch}"), if is_late { Tone::Warn } else { Tone::Plain });
-    }
-    if let Some(target) = member.target.as_ref().filter(|target| **target != member.assigned) {
-        line += theme.span(format!("  will have {} !", target.len()), Tone::Warn);
-    }
-    line + theme.dim(format!("  {}", member.id))
-}
-
-/// Formats a partition with committed offset, end offset and lag, or only with the lag if there is little room.
-fn row(partition: &str, [committed, end, lag]: [&str; 3], is_narrow: bool) -> String {
-    match is_narrow {
-        true => format!("{partition:<28} {lag:>10}"),
-        false => format!("{partition:<24} {committed:>12} {end:>12} {lag:>10}"),
-    }
-}
-
-fn offset(theme: Theme, offset: &GroupOffset, is_narrow: bool) -> Line<'static> {
-    let committed = offset.committed.map_or("none".to_owned(), |at| clock::count(at.0));
-    let (end, lag) = match (&offset.end, offset.committed) {
-        (Ok(end), Some(_)) => (clock::count(end.0), offset.unread().map_or("?".to_owned(), clock::count)),
-        (Ok(end), None) => (clock::count(end.0), "-".to_owned()),
-        (Err(_), _) => ("?".to_owned(), "?".to_owned()),
-    };
-    theme.line(row(&offset.topic_partition.to_string(), [&committed, &end, &lag], is_narrow), Tone::Plain)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::snapshot::{Observation, ObservedValue, Source, Time};
-    use crate::theme::{Glyphs, Palette};
-
-    #[test]
-    fn group_without_committed_offsets_is_not_loading() {
-        let detail = GroupDetail {
-            id: "billing".into(),
-            state: "Empty".into(),
-            assignor: None,
-            epoch: None,
-            assignment_epoch: None,
-            members: Vec::new(),
-            offsets: Ok(Vec::new()),
+/// Draws a group, as a page or beside a list.
+pub fn draw(frame: &mut Frame<'_>, model: &Model, id: &str, area: Rect) {
+    let (theme, cluster) = (model.theme, model.cluster_state());
+    let pane = Pane::new(theme, shorten_middle(id, area.width / 3, theme.symbols().cut));
+    let Some(track) = cluster.group_details.get(id) else {
+        let inner = pane.focused(has_focus(model)).draw(frame, area);
+        let text = match (cluster.diagnosis.undescribed.get(id), cluster.stuck_rebalance(id)) {
+            (Some(why), _) => format!("unknown: {why}"),
+            (None, Some(stuck)) => format!("the rebalance is stuck: {}", stuck.describe()),
+            (None, None) if model.frozen.is_some() => "not recorded for this moment".to_owned(),
+            (None, None) => "loading".to_owned(),
         };
-        let mut cluster = ClusterState::default();
-        cluster.observe(Observation::GroupDetails(ObservedValue::new(
-            vec![detail],
-            Time(1),
-            Source::Metadata,
-        )));
-        let theme = Theme { palette: Palette::Mono, glyphs: Glyphs::Ascii, has_256: false };
-        let head = format!("{:?}", lines(theme, &cluster, "billing", 80)[0]);
-        assert!(head.contains("no committed offsets"), "{head}");
+        return paragraph(frame, theme, inner, wrap(theme.dim(text), inner.width, 0), 0);
+    };
+    let page = GroupPage { model, theme, id, track };
+    let rest = page.draw_head(frame, pane, area);
+    match area.width >= TWO_COLUMNS && area.height >= 20 {
+        true => page.draw_columns(frame, rest),
+        false => page.draw_stacked(frame, rest),
+    }
+}
+
+fn has_focus(model: &Model) -> bool {
+    (model.in_detail || matches!(model.page(), Page::Detail(_))) && model.overlay.is_none()
+}
+
+/// Formats the time since a start as `12s` or `at least 4m 10s`.
+fn lasting(since: Since, now: Time) -> String {
+    let span = clock::seconds(now.since(Time(since.at_ms)));
+    if since.is_exact { span } else { format!("at least {span}") }
+}
+
+/// Group with its last known details.
+struct GroupPage<'a> {
+    model: &'a Model,
+    theme: Theme,
+    id: &'a str,
+    track: &'a GroupTrack,
+}
+
+impl GroupPage<'_> {
+    /// Returns a pane that shows the age of the details if they are outdated.
+    fn aged(&self, pane: Pane) -> Pane {
+        pane.note(super::text::outdated(self.theme, self.model.cluster_state().group_age(self.id)))
+    }
+
+    /// Draws the summary and the charts. Returns the area below them.
+    fn draw_head(&self, frame: &mut Frame<'_>, pane: Pane, area: Rect) -> Rect {
+        let is_tall = area.height >= TALL;
+        let widths: &[u16] = match area.width {
+            TWO_COLUMNS.. => &[2, 2, 1],
+            CHART_BESIDE.. if !is_tall => &[3, 2],
+            _ => &[1],
+        };
+        let columns = Layout::horizontal(widths.iter().copied().map(Constraint::Fill)).split(area);
+        let lines = self.summary(columns[0].inner(PANE_MARGIN).width);
+        let least = match (columns.len(), is_tall) {
+            (1, _) => 0,
+            (_, true) => TALL_CHART,
+            (_, false) => 6,
+        };
+        let height = (lines.len() as u16 + 2).max(least).min(area.height / 2 + 1).min(area.height);
+        let row = |index: usize| columns.get(index).map(|column| Rect { height, ..*column });
+        let inner = self.aged(pane).draw(frame, Rect { height, ..columns[0] });
+        paragraph(frame, self.theme, inner, lines, 0);
+        let mut rest = below(area, height);
+        let under = (columns.len() == 1 && is_tall).then_some(Rect { height: TALL_CHART - 2, ..rest });
+        if let Some(area) = row(1).or(under) {
+            self.draw_chart(frame, area, "Lag in records", &self.track.lag, |lag| clock::count(lag as i64));
+            rest = below(rest, under.map_or(0, |under| under.height));
+        }
+        if let Some(area) = row(2) {
+            let label = |millis: f64| clock::seconds(std::time::Duration::from_millis(millis as u64));
+            self.draw_chart(frame, area, "Lag in time", &self.track.analysis.behind, label);
+        }
+        rest
+    }
+
+    fn draw_chart(
+        &self,
+        frame: &mut Frame<'_>,
+        area: Rect,
+        title: &str,
+        samples: &Samples,
+        label: fn(f64) -> String,
+    ) {
+        let inner = Pane::new(self.theme, title).draw(frame, area);
+        if samples.points.is_empty() {
+            let text = wrap(self.theme.dim("no chart without exact values"), inner.width, 0);
+            return paragraph(frame, self.theme, inner, text, 0);
+        }
+        let now = self.model.cluster_state().now;
+        let point = |(at, value): &(Time, i64)| (-now.since(*at).as_secs_f64(), *value as f64);
+        trend_chart(frame, self.theme, inner, &samples.points.iter().map(point).collect::<Vec<_>>(), label);
+    }
+
+    /// Returns the status, the lag, the state and the protocol.
+    fn summary(&self, width: u16) -> Vec<Line<'static>> {
+        let (theme, cluster, detail) = (self.theme, self.model.cluster_state(), &self.track.latest.value);
+        let report = self.track.report();
+        let mut state = Line::default();
+        if let Some(status) = groups::status(cluster, self.id) {
+            state += theme.span(format!("{} {}  ", theme.symbols().bullet, status.word), status.tone);
+        }
+        state += theme.span(&*detail.state, groups::state_tone(&detail.state));
+        let since = report.map(|report| report.state_since);
+        let since = since.filter(|since| groups::time_lag(*since, self.track.latest.as_of).is_some());
+        state.extend(
+            since.map(|since| theme.dim(format!(" for {}", lasting(since, self.track.latest.as_of)))),
+        );
+        let listed = cluster.listed_group(self.id);
+        let group_type =
+            report.map(|report| &report.group_type).or(listed.and_then(|group| group.group_type.as_ref()));
+        let target = detail.assignment_epoch.filter(|target| Some(*target) < detail.epoch);
+        let facts = [
+            group_type.map(ToString::to_string),
+            Some(clock::counted(detail.members.len() as i64, "member")),
+            detail.epoch.map(|epoch| format!("epoch {epoch}")),
+            target.map(|target| format!("assignment of epoch {target}")),
+            detail.assignor.as_ref().map(|assignor| format!("assignor {assignor}")),
+            listed.map(|group| format!("coordinator {}", group.coordinator)),
+        ];
+        let tied = facts.into_iter().flatten().map(|fact| fact.replace(' ', "\u{a0}"));
+        let facts = theme.line(tied.collect::<Vec<_>>().join(", "), Tone::Dim);
+        let lines = [Some(state), Some(self.lag()), self.outlook(), Some(facts)];
+        lines.into_iter().flatten().flat_map(|line| wrap(line, width, 0)).collect()
+    }
+
+    fn lag(&self) -> Line<'static> {
+        let (theme, total, as_of) = (self.theme, self.track.total(), self.track.latest.as_of);
+        let records = match (total.exact(), total.at_least(), &self.track.latest.value.offsets) {
+            (Some(lag), ..) => clock::counted(lag, "record"),
+            (None, Some(lag @ 1..), _) => format!("at least {}", clock::counted(lag, "record")),
+            (_, _, Ok(offsets)) if offsets.iter().all(|offset| offset.committed.is_none()) => {
+                return theme.line("no committed offsets", Tone::Dim);
+            }
+            _ => "unknown".to_owned(),
+        };
+        let mut line = theme.dim("lag ") + theme.span(records, Part::Title);
+        let since = self.track.unread_since().filter(|since| groups::time_lag(*since, as_of).is_some());
+        if let Some(since) = since.filter(|_| total.at_least() > Some(0)) {
+            line = line
+                + theme.dim(", ")
+                + theme.span(lasting(since, as_of), Part::Title)
+                + theme.dim(" behind");
+        }
+        line
+    }
+
+    /// Returns the trend of the lag and the time until the group has caught up, if the details are current.
+    fn outlook(&self) -> Option<Line<'static>> {
+        let track = self.model.cluster_state().group_track(self.id)?;
+        let (theme, symbols, trend) = (self.theme, self.theme.symbols(), groups::trend(track)?);
+        let rate =
+            track.lag.rate().map(|rate| format!(", {} records/s", clock::rate(rate))).unwrap_or_default();
+        Some(match (trend, groups::catch_up(track)) {
+            (_, CatchUp::Done) => return None,
+            (Trend::Rising, _) => theme.line(format!("{} rising{rate}", symbols.up), Tone::Warn),
+            (Trend::Falling, CatchUp::In(left)) => theme
+                .line(format!("{} falling, caught up in {}", symbols.down, clock::seconds(left)), Tone::Good),
+            (Trend::Falling, _) => theme.line(format!("{} falling{rate}", symbols.down), Tone::Plain),
+            (Trend::Steady, _) => theme.line("the lag is steady", Tone::Dim),
+        })
+    }
+
+    /// Returns the findings, and the reasons why there may be more.
+    fn explanation(&self, width: u16) -> Vec<Line<'static>> {
+        let (theme, cluster, report) = (self.theme, self.model.cluster_state(), self.track.report());
+        let mut lines = Vec::new();
+        let mut add = |text: String, tone| lines.extend(wrap(theme.span(text, tone), width, 2));
+        if let Some(age) = cluster.group_age(self.id) {
+            let why = cluster.diagnosis.undescribed.get(self.id).map(|why| format!(": {why}"));
+            add(
+                format!("this is the state of {} ago{}", clock::seconds(age), why.unwrap_or_default()),
+                Tone::Warn,
+            );
+        }
+        // The search through all groups may have watched the rebalance for longer.
+        let stuck =
+            cluster.stuck_rebalance(self.id).filter(|_| report.is_none_or(|report| report.stuck.is_none()));
+        let has_findings = stuck.is_some() || report.is_some_and(|report| !report.findings.is_empty());
+        if let Some(stuck) = stuck {
+            add(format!("the rebalance is stuck: {}", stuck.describe()), Tone::Bad);
+        }
+        match (report.map(|report| report.verdict), &self.track.latest.value.offsets) {
+            (None, Err(gap)) => add(format!("the offsets are unknown: {gap}"), Tone::Warn),
+            (None, Ok(_)) => add("not recorded for this moment".to_owned(), Tone::Dim),
+            (Some(GroupVerdict::Measuring), _) => {
+                add("measuring: a verdict needs the time of a few commits".to_owned(), Tone::Dim);
+            }
+            (Some(_), _) if !has_findings => add("no problems found".to_owned(), Tone::Good),
+            (Some(_), _) => {}
+        }
+        let is_estimated = self.track.unread_since().is_some_and(|since| !since.is_exact);
+        let gap = report.and_then(|report| report.time_gap.as_ref()).filter(|_| is_estimated);
+        let findings = report.iter().flat_map(|report| &report.findings);
+        lines.extend(findings.flat_map(|finding| self.finding(finding, width)));
+        let gap = gap.map(|gap| theme.dim(format!("the lag in time is a lower bound: {gap}")));
+        lines.extend(gap.into_iter().flat_map(|gap| wrap(gap, width, 2)));
+        lines
+    }
+
+    fn finding(&self, finding: &ReportedFinding, width: u16) -> Vec<Line<'static>> {
+        let theme = self.theme;
+        let title = match finding.is_problem {
+            true => theme.span(format!("{} !", finding.what), Tone::Warn),
+            false => theme.span(&*finding.what, Tone::Note),
+        };
+        let mut lines = wrap(title, width, 2);
+        lines.extend(
+            finding.evidence.iter().flat_map(|text| wrap(theme.plain(format!("  {text}")), width, 4)),
+        );
+        let arrow = theme.span(format!("  {} ", theme.symbols().arrow), Part::Key);
+        lines.extend(wrap(arrow + theme.dim(&*finding.advice), width, 4));
+        lines
+    }
+
+    /// Draws the explanation, the partitions and the members in one scrolling pane.
+    fn draw_stacked(&self, frame: &mut Frame<'_>, area: Rect) {
+        let (theme, tables) = (self.theme, GroupTables::of(self.theme, self.track));
+        let inner = self.aged(Pane::new(theme, "Why?")).focused(has_focus(self.model)).draw(frame, area);
+        let (mut lines, height) = (self.explanation(inner.width), usize::from(inner.height));
+        // Each table has a title and headings, unless it is empty.
+        let length = |rows: usize| if rows == 0 { 0 } else { rows + 2 };
+        let total =
+            lines.len() + GroupTable::ALL.map(|table| length(tables.len(table))).iter().sum::<usize>();
+        let top = self.model.detail_top.min(total.saturating_sub(height));
+        for table in GroupTable::ALL {
+            let (title, count) = (table.title(), tables.len(table));
+            if count == 0 {
+                continue;
+            }
+            lines.push(section(theme, format!("{title}: {}", clock::count(count as i64)), inner.width));
+            // Only visible rows are formatted, and the headings stay above them.
+            let first = top.saturating_sub(lines.len()).min(count);
+            let end = lines.len() + 1 + count;
+            lines.resize(lines.len() + first, Line::default());
+            lines.extend(tables.rows(table, first..count.min(first + height)).into_lines(inner.width));
+            lines.resize(end, Line::default());
+        }
+        paragraph(frame, theme, inner, lines, top);
+    }
+
+    /// Draws the explanation above the members, and the partitions beside both.
+    fn draw_columns(&self, frame: &mut Frame<'_>, area: Rect) {
+        let (theme, tables) = (self.theme, GroupTables::of(self.theme, self.track));
+        let [left, right] = Layout::horizontal([Constraint::Fill(2), Constraint::Fill(3)]).areas(area);
+        let lines = self.explanation(left.inner(PANE_MARGIN).width);
+        let members =
+            (tables.len(GroupTable::Members).min(usize::from(left.height / 3)) as u16 + 3).min(left.height);
+        let height = (lines.len().min(1_000) as u16 + 2).min(left.height - members);
+        let inner = self.aged(Pane::new(theme, "Why?")).draw(frame, Rect { height, ..left });
+        paragraph(frame, theme, inner, lines, self.model.detail_top);
+        for (table, area) in GroupTable::ALL.into_iter().zip([right, below(left, height)]) {
+            let (title, count) = (table.title(), tables.len(table));
+            let pane = Pane::new(theme, format!("{title}: {}", clock::count(count as i64)));
+            let inner = self.aged(pane).focused(has_focus(self.model) && area == right).draw(frame, area);
+            let rows = usize::from(inner.height.saturating_sub(1));
+            let top = self.model.detail_top.min(count.saturating_sub(rows));
+            tables.rows(table, top..count.min(top + rows)).scrolled(top, count).draw(frame, inner);
+        }
     }
 }

@@ -5,12 +5,15 @@
 //! ```
 //! The state is never left out. While an earlier moment is shown, the whole line has a colour of its own.
 
+use std::time::Duration;
+
 use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 
 use crate::layout::{MIN_COLUMNS, MIN_ROWS};
+use crate::model::age::{DETAILS_CURRENT, OFFSETS_CURRENT};
 use crate::model::alarms::{self, Alarm};
 use crate::model::cluster_state::ClusterState;
 use crate::model::table::Entity;
@@ -18,7 +21,7 @@ use crate::model::{Model, Page, Screen, clock};
 use crate::snapshot::{Mode, Time};
 use crate::theme::{Part, Tone};
 
-use super::text::{STALE_AFTER, columns_of, shorten_middle};
+use super::text::{columns_of, shorten_middle};
 use super::widgets::paragraph;
 
 /// Maximum time for the data of a newly opened page.
@@ -216,7 +219,7 @@ fn state(model: &Model) -> (Vec<String>, Tone) {
         (None, None) if cluster.failures.is_empty() => ("connecting", String::new(), Tone::Dim),
         (None, None) => ("NO CONNECTION", String::new(), Tone::Bad),
         (None, Some(oldest)) => {
-            let (word, tone) = match cluster.now.since(oldest) < STALE_AFTER {
+            let (word, tone) = match page_age(model).is_none() {
                 true => ("LIVE", Tone::Good),
                 // Data that is as old as the last visit of the page is being requested.
                 false if model.clock.since(model.arrived).as_secs() < ANSWERED_AFTER_S => {
@@ -255,14 +258,27 @@ fn describe_playback(model: &Model, frozen: &ClusterState) -> Vec<String> {
     ]
 }
 
+/// Returns the age of the page's main data if it is outdated. Values with polls of their own have their own ages.
+pub fn page_age(model: &Model) -> Option<Duration> {
+    let cluster = model.cluster_state();
+    // Before the start of the screen, all data comes from the metadata log, and is valid until its next record.
+    if cluster.follows_log() && cluster.quorum.is_none() {
+        return None;
+    }
+    let is_polled_rarely = matches!(model.screen(), Screen::Groups | Screen::Transactions | Screen::Acls)
+        || matches!(model.page(), Page::Detail(Entity::Group(_)));
+    cluster.outdated(oldest(model)?, if is_polled_rarely { DETAILS_CURRENT } else { OFFSETS_CURRENT })
+}
+
 /// Returns the time of the oldest displayed data.
 fn oldest(model: &Model) -> Option<Time> {
     let state = model.cluster_state();
     let cluster = state.cluster.as_ref().map(|seen| seen.as_of);
-    let quorum = state.quorum.as_ref().map(|seen| seen.as_of);
+    // A quorum that is absent or hidden from the user is asked rarely, and has no data that could age.
+    let quorum = state.quorum.as_ref().filter(|seen| seen.value.is_ok()).map(|seen| seen.as_of);
     // While the metadata log is followed, its data remains valid until the next record.
-    let is_exact = model.live.traffic.is_exact;
-    let topics = if is_exact { quorum } else { state.topics_as_of };
+    let is_exact = state.follows_log();
+    let topics = if is_exact { quorum.or(cluster) } else { state.topics_as_of };
     match (model.page(), model.screen()) {
         (Page::Detail(Entity::Partition(_)) | Page::List { .. }, Screen::Topics | Screen::Partitions)
             if is_exact =>

@@ -10,7 +10,8 @@ use crate::model::{Model, Screen, clock, words};
 use crate::snapshot::HiddenLists;
 use crate::theme::{Part, Tone};
 
-use super::text::wrap;
+use super::header::page_age;
+use super::text::{outdated, wrap};
 use super::unrecorded;
 use super::widgets::{DataTable, Heading, Pane, fitting_columns, paragraph};
 
@@ -27,15 +28,22 @@ pub fn format_value(field: Field<'_>) -> String {
     }
 }
 
-/// Returns the value of a column in a row, in its tone.
+/// Returns the value of a column in a row, in its tone. An outdated value has its age.
 pub fn cell(model: &Model, column: &Column, row: RowId) -> Span<'static> {
     let cluster = model.cluster_state();
     let value = (column.value)(cluster, row);
-    let tone = match (column.tone)(cluster, row) {
-        Tone::Plain if matches!(value, Field::Missing(_)) => Tone::Dim,
-        tone => tone,
-    };
-    model.theme.span(format_value(value), tone)
+    let tone = (column.tone)(cluster, row);
+    if matches!(value, Field::Missing(_)) {
+        return model.theme.span(format_value(value), if tone == Tone::Plain { Tone::Dim } else { tone });
+    }
+    let mut text = format_value(value);
+    if (column.is_lower_bound)(cluster, row) {
+        text.insert(0, '>');
+    }
+    match (column.age)(cluster, row) {
+        Some(age) => model.theme.dim(format!("{text} ({} old)", clock::seconds(age))),
+        None => model.theme.span(text, tone),
+    }
 }
 
 /// Returns the heading of a column, with the arrow if the list is sorted by it.
@@ -113,6 +121,7 @@ pub fn pane(model: &Model) -> Pane {
         false => Pane::new(theme, format!("{name}: {} of {total}", clock::count(list.rows.len() as i64)))
             .subtitle(theme.span(format!("  filter: {}", list.filter.text()), Tone::Note)),
     };
+    pane = pane.note(outdated(theme, page_age(model)));
     if !list.marks.is_empty() {
         pane = pane.subtitle(theme.span(format!("  {} marked", list.marks.len()), Tone::Note));
     }

@@ -62,7 +62,10 @@ fn age(model: &Model, as_of: Option<Time>) -> Span<'static> {
     let cluster = model.cluster_state();
     match cluster.lost_since().or_else(|| cluster.quorum_lost_since()) {
         Some(since) => text::age_after(model.theme, cluster.now, since, std::time::Duration::ZERO),
-        None => as_of.map(|as_of| text::age(model.theme, cluster.now, as_of)).unwrap_or_default(),
+        None => match as_of {
+            Some(as_of) => text::age(model.theme, cluster.now, as_of),
+            None => text::outdated(model.theme, super::header::page_age(model)),
+        },
     }
 }
 
@@ -251,7 +254,8 @@ fn excerpt(model: &Model, screen: Screen, columns: Columns, area: Rect) -> (Data
 
 fn draw_quorum(frame: &mut Frame<'_>, model: &Model, area: Rect) {
     let (theme, cluster) = (model.theme, model.cluster_state());
-    let pane = Pane::new(theme, "Quorum").note(age(model, cluster.quorum.as_ref().map(|seen| seen.as_of)));
+    let pane = Pane::new(theme, "Quorum")
+        .note(age(model, cluster.quorum.as_ref().filter(|seen| seen.value.is_ok()).map(|seen| seen.as_of)));
     let inner = area.inner(PANE_MARGIN);
     let mut lines = quorum::summary(model, inner.width);
     let rest = below(inner, lines.len() as u16);
@@ -290,7 +294,7 @@ fn draw_groups(frame: &mut Frame<'_>, model: &Model, area: Rect) {
     let extent = if is_complete { "" } else { " (incomplete)" };
     let (table, hint) = excerpt(model, Screen::Groups, GROUP_COLUMNS, area.inner(PANE_MARGIN));
     let inner = Pane::new(theme, format!("Groups: {}{extent}", clock::count(groups.len() as i64)))
-        .note(text::age_after(theme, cluster.now, seen.as_of, 3 * text::STALE_AFTER))
+        .note(text::outdated(theme, cluster.group_list_age()))
         .hint(hint)
         .draw(frame, area);
     match groups.is_empty() {

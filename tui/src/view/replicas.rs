@@ -11,7 +11,7 @@ use crate::model::{Model, clock};
 use crate::snapshot::{EpochStart, Partition};
 use crate::theme::Tone;
 
-use super::text::wrap;
+use super::text::{outdated, wrap};
 use super::widgets::{DataTable, Heading};
 
 /// Returns a table of the replicas, and the reasons for unknown log ends.
@@ -34,6 +34,9 @@ pub fn lines(
     ];
     let rows = partition.replicas.iter().map(|id| cells(model, topic_partition, partition, *id)).collect();
     let mut lines = DataTable::new(theme, headings, rows).into_lines(width);
+    if let Some(age) = cluster.ends_age(topic_partition) {
+        lines.push(theme.dim("log ends and rates are") + outdated(theme, Some(age)));
+    }
     for (id, end) in cluster.ends.get(topic_partition).iter().flat_map(|track| &track.latest.value.ends) {
         if let Err(gap) = end {
             lines.extend(wrap(theme.dim(format!("log end of broker {id}: {gap}")), width, 2));
@@ -70,7 +73,10 @@ fn cells(
         theme.plain(text_or(behind.map(clock::count), "-")),
         theme.plain(text_or(rate(id).map(clock::rate), "-")),
         theme.plain(catch_up(behind, rate(id), partition.leader.and_then(rate))),
-        theme.plain(text_or(cluster.size(topic_partition, id).map(clock::bytes), "-")),
+        match (cluster.size(topic_partition, id).map(clock::bytes), cluster.disks_age(id)) {
+            (Some(size), Some(age)) => theme.dim(format!("{size} ({} old)", clock::seconds(age))),
+            (size, _) => theme.plain(text_or(size, "-")),
+        },
     ]
 }
 

@@ -16,7 +16,7 @@ use crate::theme::{Part, Theme, Tone};
 /// Non-breaking space. [`wrap`] replaces it with a normal one.
 pub const TIE: char = '\u{a0}';
 /// Age from which a value that is polled every few seconds counts as outdated.
-pub const STALE_AFTER: Duration = Duration::from_secs(10);
+pub const STALE_AFTER: Duration = crate::model::age::OFFSETS_CURRENT;
 
 /// Returns the width of a text in columns.
 pub fn columns_of(text: &str) -> usize {
@@ -44,10 +44,12 @@ pub fn age(theme: Theme, now: Time, as_of: Time) -> Span<'static> {
 
 /// Like [`age`], for a value that is current for this long.
 pub fn age_after(theme: Theme, now: Time, as_of: Time, current_for: Duration) -> Span<'static> {
-    match now.since(as_of) {
-        age if age < current_for => Span::default(),
-        age => theme.span(format!(" {} old", clock::span(age)), Tone::Warn),
-    }
+    outdated(theme, Some(now.since(as_of)).filter(|age| *age >= current_for))
+}
+
+/// Like [`age`], for an age from [`crate::model::age`].
+pub fn outdated(theme: Theme, age: Option<Duration>) -> Span<'static> {
+    age.map(|age| theme.span(format!(" {} old", clock::span(age)), Tone::Warn)).unwrap_or_default()
 }
 
 /// Wraps a line at spaces to fit the width. Continuation lines are indented. The line is never broken at a [`TIE`].

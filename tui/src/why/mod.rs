@@ -5,15 +5,20 @@
 mod partition;
 mod quorum;
 
+use std::time::Duration;
+
 use kr_client::health::Confidence;
 use kr_wire::ids::NodeId;
 
 use crate::event::{Change, Event, EventTime};
 use crate::model::cluster_state::ClusterState;
-use crate::snapshot::Reachability;
+use crate::snapshot::{ObservedValue, Reachability, Source};
 
 pub use partition::{blast, explain, findings, next_failure};
-pub use quorum::margin;
+pub use quorum::{margin, no_failover};
+
+/// Time for which an unclean election remains an alarm and a finding of its partition.
+const UNCLEAN_FOR: Duration = Duration::from_secs(3_600);
 
 /// Explanation of a problem with its evidence.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -49,6 +54,21 @@ impl Evidence {
     }
 }
 
+/// Returns the recent unclean elections, newest first.
+pub fn unclean_elections(cluster: &ClusterState) -> impl Iterator<Item = &Event> {
+    let events = cluster.event_index.unclean().filter_map(|number| cluster.event(number));
+    events.map(|event| &**event).take_while(|event| cluster.now.since(event.when.latest()) < UNCLEAN_FOR)
+}
+
+/// Returns the last connection attempt to a broker that is out of service. An answer from before its failure does not
+/// count.
+fn last_attempt(cluster: &ClusterState, id: NodeId) -> Option<&ObservedValue<Reachability>> {
+    let seen = cluster.reach.get(&id)?;
+    let has_failed_since = cluster.is_silent(id) && cluster.pulses[&id].as_of > seen.as_of;
+    let is_overtaken = seen.source != Source::Probe || has_failed_since;
+    (!(is_overtaken && matches!(seen.value, Reachability::Answers(_)))).then_some(seen)
+}
+
 /// Returns the event by which the broker was fenced, if it has not been unfenced since.
 fn fence_of(cluster: &ClusterState, id: NodeId) -> Option<&Event> {
     let is_wanted = |event: &&Event| matches!(event.change, Change::Fence(_) | Change::Unfence(_));
@@ -64,8 +84,8 @@ fn shutdown_before<'a>(cluster: &'a ClusterState, fence: &Event) -> Option<&'a E
 }
 
 /// Result of a connection attempt to a broker, and the conclusion for its process.
-fn reach_of(cluster: &ClusterState, id: NodeId) -> Option<(Evidence, &'static str)> {
-    let seen = cluster.reach.get(&id)?;
+fn reach_of(cluster: &ClusterState, id: NodeId) -> Option<(Evidence, String)> {
+    let seen = last_attempt(cluster, id)?;
     let address =
         cluster.broker(id).map_or_else(|| format!("broker {id}"), |broker| broker.address.to_string());
     let span = crate::model::clock::span;
@@ -88,5 +108,6 @@ fn reach_of(cluster: &ClusterState, id: NodeId) -> Option<(Evidence, &'static st
         Reachability::Failed(error) => (error.to_string(), "cannot be reached from this machine"),
     };
     let text = format!("connect to {address} from here: {found}");
-    Some((Evidence::at(EventTime::At(seen.as_of), text), follows))
+    let age = cluster.reach_age(id).map(|age| format!(" (checked {} ago)", span(age))).unwrap_or_default();
+    Some((Evidence::at(EventTime::At(seen.as_of), text), format!("{follows}{age}")))
 }

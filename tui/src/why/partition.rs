@@ -14,7 +14,10 @@ use crate::model::scope::Scope;
 use crate::model::words::ids;
 use crate::snapshot::{Partition, Reachability, Source};
 
-use super::{Confidence, Evidence, Explanation, fence_of, reach_of, shutdown_before};
+use super::{
+    Confidence, Evidence, Explanation, fence_of, last_attempt, no_failover, reach_of, shutdown_before,
+    unclean_elections,
+};
 
 /// Returns explanations of a partition's state, most certain first. Empty for a healthy partition.
 pub fn explain(cluster: &ClusterState, topic_partition: &TopicPartition) -> Vec<Explanation> {
@@ -34,6 +37,7 @@ pub fn explain(cluster: &ClusterState, topic_partition: &TopicPartition) -> Vec<
     let blocking =
         cluster.diagnosis.transactions.found.iter().filter(|found| found.topic_partition == *topic_partition);
     explanations.extend(blocking.map(transaction));
+    explanations.extend(unclean_election(cluster, topic_partition));
     if health == Health::NotPreferred {
         explanations.push(not_preferred(cluster, topic_partition, &partition));
     }
@@ -48,7 +52,8 @@ pub fn findings(cluster: &ClusterState, topic_partition: &TopicPartition) -> Vec
     let adding = cluster.reassignment(topic_partition).map_or(&[][..], |moving| &moving.adding);
     let (leader, replicas, isr) = (partition.leader, partition.replicas, partition.isr);
     let replication = Replication { leader, replicas, isr, adding };
-    let elr = cluster.elr.get(topic_partition).and_then(|seen| seen.value.eligible.as_ref().ok());
+    let elr = cluster.elr.get(topic_partition).filter(|_| cluster.elr_age(topic_partition).is_none());
+    let elr = elr.and_then(|seen| seen.value.eligible.as_ref().ok());
     health::diagnose(replication, elr.map(Vec::as_slice), |id| {
         facts(cluster, topic_partition, &partition, id)
     })
@@ -61,17 +66,28 @@ fn facts(
     partition: &Partition<'_>,
     id: NodeId,
 ) -> ReplicaFacts {
-    let rate = |node: NodeId| cluster.ends.get(topic_partition)?.samples.get(&node)?.rate();
+    let rate = |node: NodeId| current_rate(cluster, topic_partition, node);
     let of_leader = partition.leader.and_then(rate).unwrap_or(0.0);
     let own = rate(id);
     ReplicaFacts {
         broker: broker_state(cluster, id),
         is_offline: partition.offline.contains(&id),
-        behind: cluster.behind(topic_partition, id),
+        behind: current_lag(cluster, topic_partition, id),
         gain: own.map(|own| own - of_leader),
         is_copying: own.is_some_and(|own| own > 0.01),
         ..ReplicaFacts::default()
     }
+}
+
+/// Returns the number of records that a replica lacks, unless the offsets are outdated.
+fn current_lag(cluster: &ClusterState, topic_partition: &TopicPartition, id: NodeId) -> Option<i64> {
+    cluster.behind(topic_partition, id).filter(|_| cluster.ends_age(topic_partition).is_none())
+}
+
+/// Returns the records per second by which a replica grows, unless the offsets are outdated.
+fn current_rate(cluster: &ClusterState, topic_partition: &TopicPartition, id: NodeId) -> Option<f64> {
+    let track = cluster.ends.get(topic_partition).filter(|_| cluster.ends_age(topic_partition).is_none())?;
+    track.samples.get(&id)?.rate()
 }
 
 fn broker_state(state: &ClusterState, id: NodeId) -> BrokerState {
@@ -134,7 +150,7 @@ fn cause(
 
 /// Returns the next step for a broker that is out of service, if a connection attempt has shown the state of its process.
 fn next_for_process(cluster: &ClusterState, id: NodeId) -> Option<String> {
-    match cluster.reach.get(&id).filter(|_| is_down(cluster, id))?.value {
+    match last_attempt(cluster, id).filter(|_| is_down(cluster, id))?.value {
         Reachability::Refused => Some(format!("start broker {id}")),
         Reachability::Answers(_) => Some(format!("check the link from broker {id} to the controller")),
         Reachability::Stuck(_) => Some(format!("check the process and the disks of broker {id}")),
@@ -153,6 +169,30 @@ fn transaction(found: &BlockingTransaction) -> Explanation {
     }
 }
 
+/// Explains R10: the partition has recently had an unclean election, for which there is an alarm.
+fn unclean_election(cluster: &ClusterState, topic_partition: &TopicPartition) -> Option<Explanation> {
+    let event =
+        unclean_elections(cluster).find(|event| event.change.topic_partition() == Some(topic_partition))?;
+    let Change::Leader { to: Some(leader), .. } = event.change else { return None };
+    let conclusion = match cluster.partition(topic_partition)?.replicas {
+        [_] => {
+            "unclean leader election: its only replica returned after a crash, so records that were not flushed may be lost"
+        }
+        _ => "unclean leader election: records that the new leader had not copied or flushed may be lost",
+    };
+    let text = format!("broker {leader} became the leader without being known to have all committed records");
+    Some(Explanation {
+        rule: "R10",
+        confidence: Confidence::Certain,
+        evidence: vec![Evidence::at(event.when, text)],
+        conclusion: conclusion.to_owned(),
+        next: vec![
+            "compare the end of the log with what producers wrote, and check the offsets of its groups"
+                .to_owned(),
+        ],
+    })
+}
+
 /// Returns the evidence for R1: the partition has no leader.
 fn offline(cluster: &ClusterState, partition: &Partition<'_>, can_lead: &[NodeId]) -> Vec<Evidence> {
     let mut evidence = vec![Evidence::now(format!(
@@ -162,7 +202,7 @@ fn offline(cluster: &ClusterState, partition: &Partition<'_>, can_lead: &[NodeId
     ))];
     if can_lead != partition.isr && !can_lead.is_empty() {
         evidence.push(Evidence::now(format!(
-            "eligible leader replicas: {} (they can lead without data loss)",
+            "eligible leader replicas: {} (they had all committed records when they stopped)",
             ids(can_lead)
         )));
     }
@@ -196,8 +236,8 @@ fn lagging(
     let left =
         |event: &Event| Evidence::at(event.when, format!("broker {id} left the ISR without being fenced"));
     let mut evidence: Vec<Evidence> = shrink.map(left).into_iter().collect();
-    let rate = |node: NodeId| cluster.ends.get(topic_partition)?.samples.get(&node)?.rate();
-    evidence.push(Evidence::now(match (cluster.behind(topic_partition, id), rate(id)) {
+    let rate = |node: NodeId| current_rate(cluster, topic_partition, node);
+    evidence.push(Evidence::now(match (current_lag(cluster, topic_partition, id), rate(id)) {
         (None, _) => "its log end offset is not known yet".to_owned(),
         (Some(behind), None) => {
             format!("it is {} behind; its rate is not known yet", clock::counted(behind, "record"))
@@ -298,7 +338,7 @@ fn reassignment(
     let copying: Vec<NodeId> =
         moving.adding.iter().filter(|id| !partition.isr.contains(id)).copied().collect();
     for id in &copying {
-        if let Some(behind) = cluster.behind(topic_partition, *id) {
+        if let Some(behind) = current_lag(cluster, topic_partition, *id) {
             let text = format!("broker {id} still has {} to copy", clock::counted(behind, "record"));
             evidence.push(Evidence::now(text));
         }
@@ -405,6 +445,12 @@ pub fn next_failure(cluster: &ClusterState, topic_partition: &TopicPartition) ->
         return Some("offline: it can be neither read nor written".to_owned());
     }
     let in_sync = partition.isr.len() as i64;
+    // Such a broker may be the failure that the ISR seems to tolerate.
+    if let Some(id) = partition.isr.iter().find(|id| cluster.is_silent(**id)) {
+        return Some(format!(
+            "broker {id} is in the ISR but does not answer: writes may fail until it is removed"
+        ));
+    }
     let isr = ids(partition.isr);
     let Some(min) = cluster.min_isr(topic_partition).map(i64::from) else {
         return Some(match in_sync {
@@ -413,7 +459,11 @@ pub fn next_failure(cluster: &ClusterState, topic_partition: &TopicPartition) ->
         });
     };
     let counts = format!("{in_sync} in sync, min.insync.replicas {min}");
-    Some(match in_sync - min.max(1) {
+    let spare = in_sync - min.max(1);
+    if let Some(reason) = no_failover(cluster, partition.isr).filter(|_| spare > 0) {
+        return Some(format!("{counts}, but {reason}"));
+    }
+    Some(match spare {
         ..0 if in_sync == 1 => {
             format!("writes with acks=all are refused ({counts}); if broker {isr} fails, it goes offline")
         }

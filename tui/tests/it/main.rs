@@ -8,6 +8,8 @@ mod fixture;
 mod frames;
 mod frozen;
 mod gates;
+mod groups;
+mod honesty;
 mod keys;
 mod large;
 mod many;

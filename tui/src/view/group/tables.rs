@@ -1,0 +1,211 @@
+//! Tables of a group: its partitions with their owners and lag, and its members.
+
+use std::borrow::Cow;
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
+
+use kr_client::admin::{TopicPartition, TotalLag};
+use kr_client::health::{Since, is_rebalancing};
+use ratatui::text::Span;
+
+use crate::model::cluster_state::GroupTrack;
+use crate::model::{clock, groups};
+use crate::snapshot::{GroupMember, GroupOffset, PartitionReport, ReportedOwner};
+use crate::theme::{Theme, Tone};
+use crate::view::widgets::{DataTable, Heading};
+
+use super::lasting;
+
+kr_text::named_enum! {
+    /// Tables in the order of the page.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+    pub enum GroupTable {
+        /// A row per consumed partition.
+        Partitions = "Partitions",
+        /// A row per member.
+        Members = "Members",
+    }
+
+    /// Returns the title of the table.
+    pub fn title;
+}
+
+/// Source of the rows of a group's tables.
+pub struct GroupTables<'a> {
+    theme: Theme,
+    track: &'a GroupTrack,
+    partitions: Cow<'a, [PartitionReport]>,
+    /// Ids of the members that cause a problem.
+    at_fault: BTreeSet<&'a str>,
+}
+
+impl<'a> GroupTables<'a> {
+    /// Prepares the tables of a group.
+    pub fn of(theme: Theme, track: &'a GroupTrack) -> Self {
+        let findings = track.report().into_iter().flat_map(|report| &report.findings);
+        let at_fault = findings.flat_map(|finding| &finding.members).map(String::as_str).collect();
+        let partitions = match track.report() {
+            Some(report) => report.partitions.as_slice().into(),
+            None => unreported(track).into(),
+        };
+        Self { theme, track, partitions, at_fault }
+    }
+
+    /// Returns the number of rows of a table.
+    pub fn len(&self, table: GroupTable) -> usize {
+        match table {
+            GroupTable::Partitions => self.partitions.len(),
+            GroupTable::Members => self.members().len(),
+        }
+    }
+
+    /// Returns some rows of a table.
+    pub fn rows(&self, table: GroupTable, rows: Range<usize>) -> DataTable {
+        match table {
+            GroupTable::Partitions => {
+                let headings = vec![
+                    Heading::left("PARTITION").names(),
+                    Heading::left("OWNER").names(),
+                    Heading::left("HOST").rank(4),
+                    Heading::right("OWNED FOR").rank(2),
+                    Heading::right("COMMITTED").rank(3),
+                    Heading::right("END").rank(5),
+                    Heading::right("LAG"),
+                    Heading::right("BEHIND").rank(1),
+                ];
+                let rows = self.partitions[rows].iter().map(|partition| self.partition(partition));
+                DataTable::new(self.theme, headings, rows.collect())
+            }
+            GroupTable::Members => self.member_rows(rows),
+        }
+    }
+
+    fn members(&self) -> &'a [GroupMember] {
+        &self.track.latest.value.members
+    }
+
+    /// Returns the name of a member, with a mark if it causes a problem.
+    fn name(&self, member: &GroupMember, remark: &str) -> Span<'static> {
+        let name = member.instance.as_deref().unwrap_or(&member.client);
+        match self.at_fault.contains(&*member.id) {
+            true => self.theme.span(format!("{name}{remark} !"), Tone::Bad),
+            false => self.theme.plain(format!("{name}{remark}")),
+        }
+    }
+
+    fn partition(&self, partition: &PartitionReport) -> Vec<Span<'static>> {
+        let (theme, as_of) = (self.theme, self.track.latest.as_of);
+        let number = |number: Option<i64>, missing| {
+            number.map_or_else(|| theme.dim(missing), |number| theme.plain(clock::count(number)))
+        };
+        let owner =
+            partition.owners.first().and_then(|owner| Some((owner, self.members().get(owner.member)?)));
+        let [name, host, owned] = match owner {
+            Some((owner, member)) => {
+                let remark = match partition.owners.len() - 1 {
+                    0 if owner.is_former => " (former)".to_owned(),
+                    0 => String::new(),
+                    others => format!(" and {others} more"),
+                };
+                let owned = match self.track.report() {
+                    Some(_) => theme.plain(lasting(owner.since, as_of)),
+                    None => theme.dim("-"),
+                };
+                [self.name(member, &remark), theme.dim(&*member.host), owned]
+            }
+            // Kafka hides the assignments of a classic group while it rebalances.
+            None if is_rebalancing(&self.track.latest.value.state) => {
+                ["unknown", "-", "-"].map(|text| theme.dim(text))
+            }
+            None => ["none", "-", "-"].map(|text| theme.dim(text)),
+        };
+        let offset = offset_of(self.track, &partition.topic_partition);
+        let behind = match partition.unread_since {
+            Some(since) if groups::time_lag(since, as_of).is_some() => theme.plain(lasting(since, as_of)),
+            _ => theme.dim("-"),
+        };
+        let no_offset = if self.track.latest.value.offsets.is_ok() { "none" } else { "?" };
+        vec![
+            theme.plain(partition.topic_partition.to_string()),
+            name,
+            host,
+            owned,
+            number(offset.and_then(|offset| offset.committed).map(|committed| committed.0), no_offset),
+            number(offset.and_then(|offset| offset.end.as_ref().ok()).map(|end| end.0), "-"),
+            number(partition.lag, "unknown"),
+            behind,
+        ]
+    }
+
+    /// Returns rows of members. Those that cause a problem come first.
+    fn member_rows(&self, rows: Range<usize>) -> DataTable {
+        let (theme, group_epoch) = (self.theme, self.track.latest.value.epoch);
+        let mut order: Vec<(usize, &GroupMember)> = self.members().iter().enumerate().collect();
+        order.sort_by_key(|(_, member)| !self.at_fault.contains(&*member.id));
+        let mut lags: BTreeMap<usize, Vec<Option<i64>>> = BTreeMap::new();
+        for partition in self.partitions.iter() {
+            partition
+                .owners
+                .iter()
+                .for_each(|owner| lags.entry(owner.member).or_default().push(partition.lag));
+        }
+        let row = |(index, member): &(usize, &GroupMember)| {
+            let lag: TotalLag = lags.get(index).into_iter().flatten().copied().collect();
+            let partitions = match member.target.as_ref().filter(|target| **target != member.assigned) {
+                Some(target) => {
+                    let text =
+                        format!("{} {} {}", member.assigned.len(), theme.symbols().arrow, target.len());
+                    theme.span(text, Tone::Warn)
+                }
+                None => theme.plain(member.assigned.len().to_string()),
+            };
+            let mut cells = vec![
+                self.name(member, ""),
+                theme.dim(&*member.host),
+                partitions,
+                theme.plain(lag.exact().map_or_else(|| lag.to_string(), clock::count)),
+                theme.dim(&*member.id),
+            ];
+            if group_epoch.is_some() {
+                let tone = if member.epoch < group_epoch { Tone::Warn } else { Tone::Plain };
+                cells.insert(
+                    4,
+                    theme.span(member.epoch.map_or("-".to_owned(), |epoch| epoch.to_string()), tone),
+                );
+            }
+            cells
+        };
+        let mut headings = vec![
+            Heading::left("MEMBER").names(),
+            Heading::left("HOST").rank(2),
+            Heading::right("PARTITIONS"),
+            Heading::right("LAG"),
+        ];
+        headings.extend(group_epoch.map(|_| Heading::right("EPOCH").rank(1)));
+        headings.push(Heading::left("MEMBER ID").names().rank(3));
+        DataTable::new(theme, headings, order[rows].iter().map(row).collect())
+    }
+}
+
+fn offset_of<'a>(track: &'a GroupTrack, partition: &TopicPartition) -> Option<&'a GroupOffset> {
+    let offsets = track.latest.value.offsets.as_ref().ok()?;
+    offsets.binary_search_by(|offset| offset.topic_partition.cmp(partition)).ok().map(|index| &offsets[index])
+}
+
+/// Returns the partitions of a group without a report. They have owners and lag, but no times.
+fn unreported(track: &GroupTrack) -> Vec<PartitionReport> {
+    let detail = &track.latest.value;
+    let mut owners: BTreeMap<&TopicPartition, Vec<ReportedOwner>> =
+        detail.offsets.iter().flatten().map(|offset| (&offset.topic_partition, Vec::new())).collect();
+    for (member, assigned) in detail.members.iter().map(|member| &member.assigned).enumerate() {
+        let owner = ReportedOwner { member, since: Since::default(), is_former: false };
+        assigned.iter().for_each(|partition| owners.entry(partition).or_default().push(owner));
+    }
+    let partition = |(topic_partition, owners): (&TopicPartition, _)| PartitionReport {
+        topic_partition: topic_partition.clone(),
+        owners,
+        lag: offset_of(track, topic_partition).and_then(GroupOffset::unread),
+        unread_since: None,
+    };
+    owners.into_iter().map(partition).collect()
+}

@@ -1,0 +1,211 @@
+//! Tests of the pages of groups, from the observations of the poller to the screen.
+
+use kr_client::admin::{CommittedOffset, GroupDescription, GroupMember, GroupType, LogRange, Position};
+use kr_client::health::{GroupHistory, GroupObservation, StuckRebalance};
+use kr_tui::model::playback::PlaybackPosition;
+use kr_tui::msg::Msg;
+use kr_tui::poller::groups::report;
+use kr_tui::snapshot::{Group, Observation, ObservedValue, Search, Source, Time, UnknownReason};
+use kr_tui::theme::Palette;
+use kr_wire::ids::{NodeId, Offset};
+
+use crate::fixture::{NOW, Robot, topic_partition};
+
+/// Screen that watches the group `billing`, while 10 records a second arrive in each partition of `orders`.
+struct Watch {
+    robot: Robot,
+    history: GroupHistory,
+    group_type: GroupType,
+    /// Lag of each partition according to the broker, as for share groups.
+    counted: Option<i64>,
+}
+
+fn member(name: &str, partitions: &[i32]) -> GroupMember {
+    GroupMember {
+        id: format!("id-{name}"),
+        client_id: name.to_owned(),
+        host: "/10.0.0.1".to_owned(),
+        assignment: Some(partitions.iter().map(|partition| topic_partition("orders", *partition)).collect()),
+        ..GroupMember::default()
+    }
+}
+
+fn time(second: i64) -> Time {
+    Time(NOW.0 + second * 1_000)
+}
+
+impl Watch {
+    fn new(columns: u16, rows: u16) -> Self {
+        let robot = Robot::fresh(columns, rows, Palette::Mono);
+        Self { robot, history: GroupHistory::default(), group_type: GroupType::Classic, counted: None }
+    }
+
+    fn observe(&mut self, observation: Observation) {
+        self.robot.send(Msg::Observed(observation));
+    }
+
+    /// Advances the clock and lists the group.
+    fn list(&mut self, second: i64, state: &str) {
+        self.robot.send(Msg::Tick(time(second)));
+        let (id, state) = ("billing".into(), Some(state.into()));
+        let listed = vec![Group { id, group_type: None, state, coordinator: NodeId(1) }];
+        self.observe(Observation::Groups(ObservedValue::new(
+            (listed, Vec::new()),
+            time(second),
+            Source::Groups,
+        )));
+    }
+
+    /// Polls the group. `committed` has, for each partition, the second up to which its records are committed.
+    fn poll(&mut self, second: i64, state: &str, members: Vec<GroupMember>, committed: &[i64]) {
+        self.list(second, state);
+        let position = |(partition, committed): (i32, &i64)| {
+            let (offset, end) = (Offset(1_000 + committed * 10), Some(Offset(1_000 + second * 10)));
+            let committed =
+                CommittedOffset { offset, leader_epoch: None, metadata: String::new(), lag: self.counted };
+            let log = LogRange { start: Some(Offset(0)), end, stable_end: end };
+            (topic_partition("orders", partition), Position { committed: Some(committed), log })
+        };
+        let (id, state, at) = ("billing".to_owned(), state.to_owned(), time(second));
+        let group =
+            GroupDescription { id, state, group_type: self.group_type, members, ..Default::default() };
+        let positions = (0..).zip(committed).map(position).collect();
+        let seen = GroupObservation::new(at.0, group, positions, self.history.before(at.0));
+        let reports = vec![report(self.history.add(seen))];
+        self.observe(Observation::GroupReports(ObservedValue::new(reports, at, Source::Groups)));
+    }
+
+    /// Polls for 30 seconds, in which one of two members commits nothing.
+    fn freeze(&mut self) {
+        for second in (0..=30).step_by(5) {
+            self.poll(
+                second,
+                "Stable",
+                vec![member("frozen-pod", &[0]), member("healthy-pod", &[1])],
+                &[0, second],
+            );
+        }
+    }
+
+    /// Returns the words of the last line that contains a text.
+    fn line(&self, text: &str) -> String {
+        let screen = self.robot.text();
+        let line = screen.lines().rfind(|line| line.contains(text));
+        let line = line.unwrap_or_else(|| panic!("{text:?} is not on the screen:\n{screen}"));
+        line.split_whitespace().collect::<Vec<_>>().join(" ")
+    }
+
+    fn expect_line(&self, text: &str, wanted: &str) {
+        assert!(self.line(text).contains(wanted), "no {wanted:?} beside {text:?}:\n{}", self.robot.text());
+    }
+}
+
+#[test]
+fn partition_has_its_owner_the_time_since_the_assignment_and_its_lag() {
+    for (columns, rows) in [(80, 24), (200, 50)] {
+        let mut watch = Watch::new(columns, rows);
+        watch.poll(0, "Stable", vec![member("old-pod", &[0, 1])], &[0, 0]);
+        for second in (5..=30).step_by(5) {
+            watch.poll(
+                second,
+                "Stable",
+                vec![member("new-pod", &[1]), member("old-pod", &[0])],
+                &[second - 3, second],
+            );
+        }
+        watch.robot.press("6 enter").expect("lag 30 records, 2s behind").expect("Lag in records");
+        watch.expect_line("orders-0", "orders-0 old-pod /10.0.0.1 at least 30s");
+        watch.expect_line("orders-0", " 30 2s");
+        watch.expect_line("orders-1", "orders-1 new-pod /10.0.0.1 25s");
+    }
+}
+
+#[test]
+fn explanation_names_the_member_that_does_not_commit() {
+    let mut watch = Watch::new(80, 24);
+    watch.freeze();
+    watch.robot.press("6");
+    watch.expect_line("billing", "stuck !!");
+    watch.robot.press("e").expect("no progress").expect("rising").expect("kr group explain billing");
+    watch.expect_line("orders-0", "frozen-pod !");
+    assert!(!watch.line("orders-1").contains('!'));
+}
+
+#[test]
+fn stuck_rebalance_is_an_alarm_exactly_while_the_explanation_reports_it() {
+    let mut watch = Watch::new(200, 50);
+    watch.freeze();
+    let waiting = || ["frozen-pod", "healthy-pod", "new-pod"].map(|name| member(name, &[])).to_vec();
+    watch.poll(35, "PreparingRebalance", waiting(), &[0, 33]);
+    watch.robot.press("6 e").expect("rebalance in progress");
+    assert!(!watch.robot.text().contains("stuck"));
+    watch.poll(45, "PreparingRebalance", waiting(), &[0, 33]);
+    watch.robot.expect("stuck rebalance of group billing").expect("frozen-pod at /10.0.0.1 stopped first");
+    watch.expect_line("orders-1", "healthy-pod (former)");
+    let state = "PreparingRebalance".to_owned();
+    let found = vec![StuckRebalance { group: "billing".to_owned(), state, waits_for: Vec::new() }];
+    watch.observe(Observation::Rebalances(ObservedValue::new(
+        Search { found, gap: None },
+        time(46),
+        Source::Groups,
+    )));
+    watch.poll(50, "Stable", vec![member("healthy-pod", &[1]), member("new-pod", &[0])], &[50, 50]);
+    assert!(!watch.robot.text().contains("stuck"), "{}", watch.robot.text());
+}
+
+#[test]
+fn share_group_has_the_lag_of_the_broker_and_several_owners() {
+    let mut watch = Watch { group_type: GroupType::Share, counted: Some(7), ..Watch::new(200, 50) };
+    watch.poll(20, "Stable", vec![member("a-pod", &[0]), member("b-pod", &[0])], &[0]);
+    watch.robot.press("6 enter").expect("lag 7 records").expect("share, 2 members");
+    watch.expect_line("orders-0", "a-pod and 1 more");
+}
+
+/// The list of groups stays current while the requests for the offsets fail.
+#[test]
+fn old_lag_has_its_age_on_every_page_and_in_the_past() {
+    let mut watch = Watch::new(200, 50);
+    watch.freeze();
+    watch.list(254, "Stable");
+    for page in ["1", "6"] {
+        watch.robot.press(page).expect("300 (3m 44s old)");
+        assert!(!watch.robot.text().contains("stuck !!"));
+    }
+    let why = UnknownReason::Unreachable("its coordinator does not answer".into());
+    let undescribed = ObservedValue::new(vec![("billing".into(), why)], time(254), Source::Groups);
+    watch.observe(Observation::UndescribedGroups(undescribed));
+    watch
+        .robot
+        .press("enter")
+        .expect("3m 44s old")
+        .expect("state of 3m 44s ago: its coordinator does not answer");
+    watch.poll(300, "Stable", vec![member("healthy-pod", &[0, 1])], &[300, 300]);
+    assert!(!watch.robot.press("6").text().contains(" old"));
+    let past = watch.robot.buffer.state_at(PlaybackPosition::at(time(260))).unwrap();
+    watch.robot.press("space");
+    watch.robot.model.frozen = Some(past.cluster_state);
+    watch.robot.expect("300 (3m 50s old)");
+}
+
+#[test]
+fn report_is_restored_from_a_later_base_of_the_recording() {
+    let mut watch = Watch::new(80, 24);
+    watch.freeze();
+    watch.robot.buffer.keep_fresh(false);
+    watch.list(31, "Stable");
+    let past = watch.robot.buffer.state_at(PlaybackPosition::at(time(32))).unwrap().cluster_state;
+    assert!(past.group_details["billing"].report().is_some());
+    assert_eq!(past.group_details, watch.robot.model.live.group_details);
+}
+
+#[test]
+fn last_of_many_partitions_and_the_members_can_be_reached() {
+    for (columns, rows) in [(60, 15), (80, 24), (200, 50)] {
+        let mut watch = Watch::new(columns, rows);
+        watch.poll(0, "Stable", vec![member("pod", &Vec::from_iter(0..3_000))], &[0; 3_000]);
+        watch.robot.press("6 enter G").expect("Members: 1");
+        if rows > 15 {
+            watch.robot.expect("orders-2999").expect("OWNED FOR");
+        }
+    }
+}
