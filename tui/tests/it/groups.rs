@@ -18,6 +18,8 @@ struct Watch {
     group_type: GroupType,
     /// Lag of each partition according to the broker, as for share groups.
     counted: Option<i64>,
+    /// Reports that were sent to the screen.
+    reports: Vec<Msg>,
 }
 
 fn member(name: &str, partitions: &[i32]) -> GroupMember {
@@ -37,7 +39,13 @@ fn time(second: i64) -> Time {
 impl Watch {
     fn new(columns: u16, rows: u16) -> Self {
         let robot = Robot::fresh(columns, rows, Palette::Mono);
-        Self { robot, history: GroupHistory::default(), group_type: GroupType::Classic, counted: None }
+        Self {
+            robot,
+            history: GroupHistory::default(),
+            group_type: GroupType::Classic,
+            counted: None,
+            reports: Vec::new(),
+        }
     }
 
     fn observe(&mut self, observation: Observation) {
@@ -72,7 +80,9 @@ impl Watch {
         let positions = (0..).zip(committed).map(position).collect();
         let seen = GroupObservation::new(at.0, group, positions, self.history.before(at.0));
         let reports = vec![report(self.history.add(seen))];
-        self.observe(Observation::GroupReports(ObservedValue::new(reports, at, Source::Groups)));
+        let seen = Observation::GroupReports(ObservedValue::new(reports, at, Source::Groups));
+        self.reports.push(Msg::Observed(seen.clone()));
+        self.observe(seen);
     }
 
     /// Polls for 30 seconds, in which one of two members commits nothing.
@@ -98,6 +108,31 @@ impl Watch {
     fn expect_line(&self, text: &str, wanted: &str) {
         assert!(self.line(text).contains(wanted), "no {wanted:?} beside {text:?}:\n{}", self.robot.text());
     }
+}
+
+/// Returns the reports of the last 90 seconds about `billing`. One of its three members stopped a minute ago.
+pub fn story() -> Vec<Msg> {
+    let mut watch = Watch { group_type: GroupType::Consumer, ..Watch::new(80, 24) };
+    for second in (-90..=0).step_by(5) {
+        let members = match second {
+            ..-75 => vec![member("billing-1", &[0, 1, 2]), member("billing-2", &[3, 4, 5])],
+            _ => {
+                vec![member("billing-1", &[0, 1]), member("billing-2", &[3, 4]), member("billing-3", &[2, 5])]
+            }
+        };
+        let (well, stopped) = (second - 2, (second - 2).min(-60));
+        watch.poll(second, "Stable", members, &[well, well, stopped, well, well, stopped]);
+    }
+    watch.reports
+}
+
+#[test]
+fn members_that_cause_a_problem_are_listed_first() {
+    let mut watch = Watch::new(200, 50);
+    watch.list(0, "Stable");
+    story().into_iter().for_each(|report| watch.robot.send(report));
+    let text = watch.robot.press("6 e").expect("2 partitions: no progress").text();
+    assert!(text.find("id-billing-3").unwrap() < text.find("id-billing-1").unwrap(), "{text}");
 }
 
 #[test]
