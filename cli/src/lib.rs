@@ -18,7 +18,6 @@ pub mod error;
 mod help;
 mod hint;
 pub mod io;
-mod log_position;
 mod mistyped;
 pub mod output;
 mod output_schema;

@@ -15,6 +15,7 @@ pub mod filter;
 pub mod format;
 pub mod input;
 pub mod json;
+pub mod log_position;
 pub mod output;
 pub mod rate;
 pub mod recipe;

@@ -19,13 +19,13 @@ use std::time::Duration;
 use jiff::Timestamp;
 use kr_client::admin::OffsetSpec;
 use kr_client::{Consumer, ConsumerOptions, ErrorClass, GroupConsumer, GroupOptions, ReadPlan, StartAt};
+use kr_records::log_position::{check_offset, may_be_time};
 use kr_wire::fetch::IsolationLevel;
 
 use super::produce::PartitionerArg;
 use super::topic::partition_set::PartitionSet;
 use super::topic::select::TopicSelection;
 use crate::commands::prelude::*;
-use crate::log_position::{check_offset, may_be_time};
 use kr_records::filter::Filter;
 use kr_records::format as record_format;
 use kr_records::output::{RecordOutput, RecordSelection};

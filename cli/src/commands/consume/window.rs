@@ -5,9 +5,9 @@
 
 use jiff::Timestamp;
 use kr_client::StartAt;
+use kr_records::log_position::{LogPosition, PositionError};
 use kr_wire::ids::Offset;
 
-use crate::log_position::{LogPosition, PositionError};
 use crate::spans::parse_time;
 
 /// Error in a position.

@@ -15,6 +15,7 @@ use std::time::Duration;
 
 use jiff::Timestamp;
 use kr_client::admin::{Offsets, TopicPartition};
+use kr_records::log_position::{PositionError, check_offset};
 
 use super::changeable::{self, ChangeableGroup};
 use super::offsets_file::{self, FileOffsets};
@@ -22,7 +23,6 @@ use super::select::GroupSelection;
 use super::topics::{self, TopicChoice};
 use crate::commands::names::read_text;
 use crate::commands::prelude::*;
-use crate::log_position::{PositionError, check_offset};
 use crate::spans::parse_duration;
 use crate::suggest;
 

@@ -7,8 +7,7 @@
 use std::path::PathBuf;
 
 use jiff::Timestamp;
-
-use crate::log_position::{LogPosition, PositionError};
+use kr_records::log_position::{LogPosition, PositionError};
 
 /// New position of a group.
 #[derive(Clone, Debug, PartialEq, Eq)]

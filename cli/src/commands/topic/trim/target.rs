@@ -8,11 +8,11 @@ use std::collections::BTreeMap;
 
 use jiff::Timestamp;
 use kr_client::admin::TopicPartition;
+use kr_records::log_position::{LogPosition, PositionError};
 use kr_wire::ids::{Offset, PartitionId};
 use serde::Deserialize;
 
 use crate::error::CliError;
-use crate::log_position::{LogPosition, PositionError};
 use kr_text::whole::Whole;
 
 /// Position in a partition. All records before it are deleted.

@@ -16,8 +16,7 @@ use std::fmt;
 use jiff::Timestamp;
 use jiff::civil::Date;
 use kr_text::time::{self, TimeError};
-
-use crate::spans::parse_time;
+use kr_text::zone;
 
 /// A position in a partition.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -69,7 +68,7 @@ impl LogPosition {
         if let Some(offset) = text.strip_prefix("offset:") {
             return offset.parse().ok().filter(|offset| *offset >= 0).map(Self::Offset).ok_or_else(unknown);
         }
-        let time = || match parse_time(text, now) {
+        let time = || match time::parse_time(text, now, &zone::current()) {
             Ok(ms) => Ok(Self::Time(ms)),
             Err(error @ TimeError::Ambiguous { .. }) => Err(PositionError::Ambiguous(error.to_string())),
             Err(TimeError::Unknown { .. }) => Err(unknown()),
