@@ -51,6 +51,20 @@ pub fn json(record: &RecordRef<'_>) -> serde_json::Result<Vec<u8>> {
     json::line(&line)
 }
 
+/// Returns key and value of a record of an internal topic as JSON, with the record type in the key. Returns `None` for
+/// other records.
+pub(crate) fn fields(record: &RecordRef<'_>) -> Option<(Value, Value)> {
+    if !TOPICS.contains(&&**record.topic) {
+        return None;
+    }
+    let Decoded { name, key, value, .. } = decode(record);
+    let mut typed = Map::from_iter([("type".to_owned(), name?.into())]);
+    if let Value::Object(fields) = key {
+        typed.extend(fields);
+    }
+    Some((Value::Object(typed), value))
+}
+
 /// Formats a record as a line of text: partition, offset, time, type, key and value.
 pub fn text(record: &RecordRef<'_>) -> String {
     let Decoded { name, key, value, error } = decode(record);

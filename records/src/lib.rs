@@ -6,16 +6,20 @@
 //!   [`deliveries`] collects the results.
 //! - Reading: [`output`] selects and prints records, with [`filter`] for `--where` and [`decode`] for Kafka's internal
 //!   topics.
+//! - Browsing in `kr tui`: [`search`] finds a page of records, and [`display`] converts them to text.
 //! - Both: [`format`](mod@format) is the language of `-f`, [`json`] that of `-J`, and [`rate`] implements `--rate`.
 
 pub mod decode;
 pub mod deliveries;
+pub mod display;
 pub mod feed;
 pub mod filter;
 pub mod format;
 pub mod input;
 pub mod json;
 pub mod log_position;
+pub mod notice;
 pub mod output;
 pub mod rate;
 pub mod recipe;
+pub mod search;

@@ -15,8 +15,10 @@ use std::fmt;
 
 use jiff::Timestamp;
 use jiff::civil::Date;
+use kr_client::StartAt;
 use kr_text::time::{self, TimeError};
 use kr_text::zone;
+use kr_wire::ids::Offset;
 
 /// A position in a partition.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -80,6 +82,19 @@ impl LogPosition {
             Some(b'-') => Ok(Self::Back(number.saturating_neg())),
             _ if time::is_fine_epoch(number) => Err(ambiguous(number)),
             _ => Ok(Self::Offset(number)),
+        }
+    }
+}
+
+impl From<LogPosition> for StartAt {
+    fn from(position: LogPosition) -> Self {
+        match position {
+            LogPosition::Earliest => Self::Earliest,
+            LogPosition::Latest => Self::Latest,
+            LogPosition::Offset(offset) => Self::Offset(Offset(offset)),
+            LogPosition::Forward(count) => Self::Skip(count),
+            LogPosition::Back(count) => Self::Tail(count),
+            LogPosition::Time(ms) => Self::Timestamp(ms),
         }
     }
 }

@@ -50,7 +50,7 @@ fn order(expr: &mut Expr) {
 fn cost(expr: &Expr) -> u8 {
     let of = |operand: &Operand| match operand {
         Operand::Key => 1,
-        Operand::Header(_) => 2,
+        Operand::Header(_) | Operand::Headers => 2,
         Operand::Value => 3,
         Operand::KeyPath(_) => 4,
         Operand::ValuePath(_) => 5,
@@ -119,6 +119,10 @@ impl Subject<'_> {
                 Some(first) => std::iter::once(first).chain(values).any(|value| test(&Found::of(value))),
             };
         }
+        if *operand == Operand::Headers && self.record.headers.len() > 0 {
+            let mut headers = self.record.headers.clone();
+            return headers.any(|(name, value)| test(&Found::of(Some(name))) || test(&Found::of(value)));
+        }
         test(&self.find(operand))
     }
 
@@ -140,7 +144,7 @@ impl Subject<'_> {
             Operand::Key => Found::of(record.key),
             Operand::Value => Found::of(record.value),
             // `any_of` tests each header.
-            Operand::Header(_) => Found::Null,
+            Operand::Header(_) | Operand::Headers => Found::Null,
             Operand::KeyPath(steps) => walk(self.key.get_or_init(|| json(record.key)), steps),
             Operand::ValuePath(steps) => walk(self.value.get_or_init(|| json(record.value)), steps),
         }
@@ -285,6 +289,7 @@ mod tests {
             "value.nothing == null && value.user.tags == '[\"a\",\"b c\"]'",
             "(key == 'b' || key =~ '^a[0-9]+$') && not value.amount < 12",
             "value.amount == '12.5'",
+            "headers == 'green' && headers == 'n' && headers != 'blue' && headers.x == 'red'",
             "value.paid == true && value.paid != false",
         ] {
             assert!(holds(expr), "{expr}");

@@ -6,6 +6,7 @@
 //! operand = key | value | topic | partition | offset | timestamp | size
 //!         | key.a.b | value.a[0]["b c"]  (a path into JSON)
 //!         | header("name")               (true if any header with this name matches)
+//!         | headers                      (true if the name or value of any header matches)
 //!         | "text" | 12.5 | true | false | null | ( expr )
 //! ```
 //! `and`, `or`, `not` and a single `=` are accepted as well. A missing value is null. Values that cannot be compared do
@@ -17,5 +18,7 @@
 mod eval;
 mod lex;
 mod parse;
+mod query;
 
 pub use eval::Filter;
+pub use query::Query;

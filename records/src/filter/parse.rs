@@ -67,6 +67,8 @@ pub enum Operand {
     Value,
     /// Header with this name.
     Header(String),
+    /// Names and values of all headers.
+    Headers,
     /// Value in the JSON of the key.
     KeyPath(Vec<Step>),
     /// Value in the JSON of the value.
@@ -266,6 +268,7 @@ impl Parser {
             "offset" => Ok(Operand::Offset),
             "timestamp" | "time" => Ok(Operand::Timestamp),
             "size" => Ok(Operand::Size),
+            "headers" if !matches!(self.peek(), Lexeme::Sign("." | "[" | "(")) => Ok(Operand::Headers),
             "header" | "headers" => self.header(),
             "key" => Ok(match self.steps()? {
                 steps if steps.is_empty() => Operand::Key,

@@ -6,7 +6,6 @@
 use jiff::Timestamp;
 use kr_client::StartAt;
 use kr_records::log_position::{LogPosition, PositionError};
-use kr_wire::ids::Offset;
 
 use crate::spans::parse_time;
 
@@ -152,18 +151,12 @@ fn end_word(text: &str) -> Option<Until> {
 }
 
 fn parse_start(text: &str, now: Timestamp) -> Result<StartAt, PositionError> {
-    Ok(match LogPosition::parse(text, now)? {
-        LogPosition::Earliest => StartAt::Earliest,
-        LogPosition::Latest => StartAt::Latest,
-        LogPosition::Offset(offset) => StartAt::Offset(Offset(offset)),
-        LogPosition::Forward(count) => StartAt::Skip(count),
-        LogPosition::Back(count) => StartAt::Tail(count),
-        LogPosition::Time(ms) => StartAt::Timestamp(ms),
-    })
+    LogPosition::parse(text, now).map(StartAt::from)
 }
 
 #[cfg(test)]
 mod tests {
+    use kr_wire::ids::Offset;
     use proptest::prelude::*;
 
     use super::*;
