@@ -1,7 +1,6 @@
 //! Event loop: passes messages from the terminal, the poller, the clock and signals to the core, and executes the
 //! commands that the core returns. It contains no decisions.
 
-use std::future::Future;
 use std::io;
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -15,17 +14,17 @@ use crate::clock::system_time;
 use crate::export::{self, format::ExportFormat};
 use crate::model::clock::Zone;
 use crate::model::cluster_state::ClusterState;
-use crate::model::playback::PlaybackPosition;
+use crate::model::contexts::ContextSummary;
 use crate::model::{Model, Settings};
-use crate::msg::{Cmd, Msg, PollerCommand};
-use crate::recording::{Recorder, RecordingBuffer, RecordingError, RecordingStore, ScreenState};
+use crate::msg::{Cmd, Msg};
+use crate::record_browser::PrivateState;
+use crate::recording::{RecordingBuffer, RecordingStore};
+use crate::session::{ClusterAccess, Contexts, MESSAGES, Session};
 use crate::snapshot::Time;
 use crate::terminal::{self, Renderer, RendererMessage};
 use crate::theme::Theme;
-use crate::update;
+use crate::{context_switch, update};
 
-/// Capacity of the core's message queue. Senders wait while it is full.
-const MESSAGES: usize = 1_024;
 /// Maximum number of messages that are processed before the screen is drawn again.
 const BATCH: usize = 256;
 /// Minimum time between two frames, so that the effect of a key is visible within 20 ms.
@@ -34,10 +33,7 @@ pub const GAP: Duration = Duration::from_millis(16);
 const GAP_REMOTE: Duration = Duration::from_millis(100);
 
 /// Options of the terminal UI.
-#[derive(Debug)]
 pub struct AppOptions {
-    /// Names and permissions.
-    pub settings: Settings,
     /// Colours and symbols.
     pub theme: Theme,
     /// Time zone of displayed times.
@@ -53,12 +49,20 @@ pub struct AppOptions {
 }
 
 /// Content of the screen: a cluster or a recording.
-#[derive(Debug)]
 pub enum ScreenSource {
-    /// A cluster. The session is recorded to a file if there is a store.
-    Live(Option<RecordingStore>),
+    /// A cluster.
+    Live {
+        /// Cluster to start with.
+        access: Box<ClusterAccess>,
+        /// Clusters that the user can switch to.
+        contexts: Arc<dyn Contexts>,
+        /// Directory to which each session is recorded, if any.
+        store: Option<RecordingStore>,
+    },
     /// A recording.
     Replay {
+        /// Name of its cluster.
+        settings: Settings,
         /// Contents of the recording.
         buffer: Box<RecordingBuffer>,
         /// Time at which playback starts.
@@ -68,92 +72,57 @@ pub enum ScreenSource {
     },
 }
 
-/// Runs until the user quits. `poll` observes the cluster in its own thread, so that large responses do not delay keys.
-/// It ends when the receiver of its messages is dropped.
-///
-/// Returns an error if the terminal cannot be used.
-pub async fn run<P, F>(options: AppOptions, poll: P) -> io::Result<()>
-where
-    P: FnOnce(mpsc::UnboundedReceiver<PollerCommand>, mpsc::Sender<Msg>) -> F + Send + 'static,
-    F: Future<Output = ()>,
-{
-    let title = format!("kr {}", options.settings.cluster);
-    let gap = if options.is_remote { GAP_REMOTE } else { GAP };
-    let (sender, messages) = mpsc::channel(MESSAGES);
+/// Runs until the user quits. Returns an error if the terminal cannot be used.
+pub async fn run(options: AppOptions) -> io::Result<()> {
     let cluster = ClusterState { zone: options.zone, now: system_time(), ..ClusterState::default() };
-    let mut model = Model::new(options.settings, options.theme, cluster);
+    let mut model = Model::new(Settings::default(), options.theme, cluster);
     model.size = crossterm::terminal::size().unwrap_or((80, 24));
-    let recorder = start_recorder(&mut model, options.show, sender.clone())?;
+    let (session, contexts, store) = match options.show {
+        ScreenSource::Live { access, contexts, store } => {
+            model.settings = access.settings.clone();
+            (Session::live(&model, *access, store.clone())?, Some(contexts), store)
+        }
+        ScreenSource::Replay { settings, buffer, from, speed } => {
+            model.settings = settings;
+            (Session::replay(&mut model, *buffer, from, speed)?, None, None)
+        }
+    };
+    let gap = if options.is_remote { GAP_REMOTE } else { GAP };
     terminal::install_panic_hook();
-    terminal::enter(&title, options.with_mouse)?;
-    let renderer = Renderer::start(title, options.with_mouse, gap).inspect_err(|_| terminal::leave())?;
-    let (intents, wanted) = mpsc::unbounded_channel();
-    let (notes, noted) = mpsc::channel(8);
-    let core = Core { model, renderer, recorder, intents, notes, directory: options.directory };
-    match start_poller(poll, wanted, sender.clone()).and_then(|()| terminal::read(sender)) {
-        Ok(()) => core.run(messages, noted).await,
-        Err(error) => {
-            core.renderer.leave();
-            Err(error)
-        }
-    }
+    terminal::enter(&title(&model), options.with_mouse)?;
+    let renderer =
+        Renderer::start(title(&model), options.with_mouse, gap).inspect_err(|_| terminal::leave())?;
+    let (sender, inputs) = mpsc::channel(MESSAGES);
+    terminal::read(sender).inspect_err(|_| renderer.leave())?;
+    let (results, finished) = mpsc::channel(8);
+    Core { model, renderer, session, contexts, store, results, directory: options.directory }
+        .run(inputs, finished)
+        .await
 }
 
-/// Prepares the model for the cluster or recording, and starts the thread that records or plays.
-fn start_recorder(model: &mut Model, show: ScreenSource, sender: mpsc::Sender<Msg>) -> io::Result<Recorder> {
-    match show {
-        ScreenSource::Live(store) => {
-            let (settings, size) = (model.settings.clone(), model.size);
-            Recorder::record(
-                ScreenState { settings, size, cluster_state: (*model.live).clone() },
-                store,
-                sender,
-            )
-        }
-        ScreenSource::Replay { mut buffer, from, speed } => {
-            let end = buffer.span().map_or(from, |(_, last)| last);
-            let damaged = |error: RecordingError| io::Error::new(io::ErrorKind::InvalidData, error);
-            let zone = model.live.zone.clone();
-            let cluster_with = |screen_state: ScreenState| {
-                let mut cluster = ClusterState { zone: zone.clone(), ..screen_state.cluster_state };
-                cluster.settle();
-                Arc::new(cluster)
-            };
-            model.live =
-                cluster_with(buffer.reader_at(PlaybackPosition::at(end)).map_err(damaged)?.screen_state);
-            model.frozen = Some(cluster_with(
-                buffer.reader_at(PlaybackPosition::at(from)).map_err(damaged)?.screen_state,
-            ));
-            model.playback.moment = Some(PlaybackPosition::at(from));
-            model.playback.replay = Some(speed);
-            model.playback.is_playing = true;
-            Recorder::play(*buffer, from, speed, sender)
-        }
-    }
-}
-
-fn start_poller<P, F>(
-    poll: P,
-    wanted: mpsc::UnboundedReceiver<PollerCommand>,
-    sender: mpsc::Sender<Msg>,
-) -> io::Result<()>
-where
-    P: FnOnce(mpsc::UnboundedReceiver<PollerCommand>, mpsc::Sender<Msg>) -> F + Send + 'static,
-    F: Future<Output = ()>,
-{
-    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
-    let thread = std::thread::Builder::new().name("kr-tui-poll".to_owned());
-    thread.spawn(move || runtime.block_on(poll(wanted, sender)))?;
-    Ok(())
+fn title(model: &Model) -> String {
+    format!("kr {}", kr_text::escape::escape(&model.settings.cluster))
 }
 
 struct Core {
     model: Model,
     renderer: Renderer,
-    recorder: Recorder,
-    intents: mpsc::UnboundedSender<PollerCommand>,
-    notes: mpsc::Sender<String>,
+    session: Session,
+    /// Absent in a replay.
+    contexts: Option<Arc<dyn Contexts>>,
+    store: Option<RecordingStore>,
+    results: mpsc::Sender<TaskResult>,
     directory: PathBuf,
+}
+
+/// Result of work that is too slow for the event loop.
+enum TaskResult {
+    /// Notice about an export.
+    Exported(String),
+    /// Contexts of the configuration.
+    Listed(Result<Vec<ContextSummary>, String>),
+    /// Name of a context, and the access to its cluster.
+    Connected(String, Result<Box<ClusterAccess>, String>),
 }
 
 /// Signals that terminate, suspend or resume the program.
@@ -183,33 +152,15 @@ impl Signals {
 impl Core {
     async fn run(
         mut self,
-        mut messages: mpsc::Receiver<Msg>,
-        mut noted: mpsc::Receiver<String>,
+        mut inputs: mpsc::Receiver<Msg>,
+        mut finished: mpsc::Receiver<TaskResult>,
     ) -> io::Result<()> {
         let mut signals = Signals::listen().inspect_err(|_| self.renderer.leave())?;
         let mut second = tokio::time::interval(Duration::from_secs(1));
         second.set_missed_tick_behavior(MissedTickBehavior::Skip);
-        let mut drawn = None;
+        let (mut drawn, mut wanted) = (None, Vec::new());
         loop {
-            let mut wanted = update::update_lists(&mut self.model);
-            if drawn != Some(self.model.revision) {
-                drawn = Some(self.model.revision);
-                self.renderer.order(RendererMessage::Draw(Arc::new(self.model.clone())));
-            }
-            wanted.extend(tokio::select! {
-                Some(msg) = messages.recv() => self.fold(msg, &mut messages),
-                Some(note) = noted.recv() => {
-                    self.model.show_notice(note);
-                    self.model.revision += 1;
-                    Vec::new()
-                }
-                _ = second.tick() => self.take(Msg::Tick(system_time())),
-                _ = signals.terminate.recv() => vec![Cmd::Quit],
-                _ = signals.hang_up.recv() => vec![Cmd::Quit],
-                _ = signals.interrupt.recv() => vec![Cmd::Quit],
-                _ = signals.stop.recv() => vec![Cmd::Suspend],
-                _ = signals.go_on.recv() => self.resume_after_suspend(),
-            });
+            wanted.extend(update::update_lists(&mut self.model));
             for cmd in wanted {
                 if cmd == Cmd::Quit {
                     self.renderer.leave();
@@ -217,15 +168,30 @@ impl Core {
                 }
                 self.carry_out(cmd);
             }
+            if drawn != Some(self.model.revision) {
+                drawn = Some(self.model.revision);
+                self.renderer.order(RendererMessage::Draw(Arc::new(self.model.clone())));
+            }
+            wanted = tokio::select! {
+                Some(msg) = inputs.recv() => self.fold(msg, &mut inputs),
+                Some(msg) = self.session.messages.recv() => self.fold(msg, &mut inputs),
+                Some(result) = finished.recv() => self.finish(result),
+                _ = second.tick() => self.take(Msg::Tick(system_time())),
+                _ = signals.terminate.recv() => vec![Cmd::Quit],
+                _ = signals.hang_up.recv() => vec![Cmd::Quit],
+                _ = signals.interrupt.recv() => vec![Cmd::Quit],
+                _ = signals.stop.recv() => vec![Cmd::Suspend],
+                _ = signals.go_on.recv() => self.resume_after_suspend(),
+            };
         }
     }
 
     /// Processes a message and those queued behind it, so that many messages cause only one frame.
-    fn fold(&mut self, first: Msg, messages: &mut mpsc::Receiver<Msg>) -> Vec<Cmd> {
+    fn fold(&mut self, first: Msg, inputs: &mut mpsc::Receiver<Msg>) -> Vec<Cmd> {
         let mut wanted = self.take(first);
         for _ in 1..BATCH {
+            let Ok(msg) = inputs.try_recv().or_else(|_| self.session.messages.try_recv()) else { break };
             // Keys refer to the lists on the screen, so update the lists first.
-            let Ok(msg) = messages.try_recv() else { break };
             if matches!(msg, Msg::Key(_) | Msg::Mouse(_)) {
                 wanted.extend(update::update_lists(&mut self.model));
             }
@@ -240,37 +206,90 @@ impl Core {
             terminal::panic_if_wanted("core");
         }
         if let Msg::Traffic(traffic) = &mut msg {
-            traffic.recorded = self.recorder.bytes();
+            traffic.recorded = self.session.recorder.bytes();
         }
-        if self.model.playback.replay.is_none() && !self.recorder.record_message(system_time(), &msg) {
+        if !matches!(msg, Msg::Key(_) | Msg::Mouse(_) | Msg::Paste(_)) {
+            self.record(&msg);
+            return update::fold(&mut self.model, msg);
+        }
+        let before = PrivateState::of(&self.model);
+        let wanted = update::fold(&mut self.model, msg.clone());
+        if !before.hides_input(PrivateState::of(&self.model)) {
+            self.record(&msg);
+        }
+        wanted
+    }
+
+    fn record(&mut self, msg: &Msg) {
+        if self.model.playback.replay.is_none() && !self.session.recorder.record_message(system_time(), msg) {
             self.model.show_notice("the recording ended: the disk does not keep up");
         }
-        update::fold(&mut self.model, msg)
     }
 
     fn carry_out(&mut self, cmd: Cmd) {
         match cmd {
-            // Sending fails only if the poller has ended, which the growing ages on the screen show.
-            Cmd::Poll(intent) => _ = self.intents.send(intent),
+            // Sending fails only without a poller, which the growing ages on the screen show.
+            Cmd::Poll(intent) => _ = self.session.intents.send(intent),
             Cmd::Copy(text) => self.renderer.order(RendererMessage::Copy(text)),
-            Cmd::Playback(request) => self.recorder.request(request),
+            Cmd::Playback(request) => self.session.recorder.request(request),
             Cmd::Export(format) => self.export(format),
+            Cmd::ListContexts => self.with_contexts(|contexts| TaskResult::Listed(contexts.list())),
+            Cmd::ConnectTo(name) => self.with_contexts(move |contexts| {
+                let access = contexts.connect(&name).map(Box::new);
+                TaskResult::Connected(name, access)
+            }),
             Cmd::Suspend => self.suspend(),
             Cmd::Quit => {}
         }
+    }
+
+    /// Runs a task in its own thread, which does not delay the end of the program.
+    fn with_contexts(&self, task: impl FnOnce(&dyn Contexts) -> TaskResult + Send + 'static) {
+        // The core does not ask for contexts in a replay.
+        let Some(contexts) = self.contexts.clone() else { return };
+        let results = self.results.clone();
+        std::thread::spawn(move || _ = results.blocking_send(task(&*contexts)));
+    }
+
+    fn finish(&mut self, result: TaskResult) -> Vec<Cmd> {
+        match result {
+            TaskResult::Exported(note) => {
+                self.model.revision += 1;
+                self.model.notify(note)
+            }
+            TaskResult::Listed(contexts) => self.take(Msg::Contexts(contexts)),
+            TaskResult::Connected(name, access) => {
+                let is_awaited = context_switch::awaits(&self.model, &name);
+                let failure =
+                    is_awaited.then(|| access.and_then(|access| self.switch(*access)).err()).flatten();
+                // A command that prints a password may also have written to the terminal.
+                self.renderer.order(RendererMessage::Reset { title: title(&self.model) });
+                self.model.revision += 1;
+                failure.map_or(Vec::new(), |reason| self.take(Msg::ContextFailed(reason)))
+            }
+        }
+    }
+
+    /// Replaces the model and the session by those of another cluster.
+    fn switch(&mut self, access: ClusterAccess) -> Result<(), String> {
+        let model = context_switch::switched(&self.model, access.settings.clone());
+        self.session =
+            Session::live(&model, access, self.store.clone()).map_err(|error| error.to_string())?;
+        self.model = model;
+        Ok(())
     }
 
     fn export(&self, format: ExportFormat) {
         // The core only asks for formats that the page has.
         let Some((name, text)) = export::file(&self.model, format) else { return };
         let path = self.directory.join(&name);
-        let notes = self.notes.clone();
+        let results = self.results.clone();
         tokio::spawn(async move {
             let note = match write_new(&path, &text).await {
                 Ok(()) => format!("written: {}", path.display()),
                 Err(error) => format!("cannot write {}: {error}", path.display()),
             };
-            let _ = notes.send(note).await;
+            let _ = results.send(TaskResult::Exported(note)).await;
         });
     }
 

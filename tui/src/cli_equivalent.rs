@@ -1,7 +1,9 @@
 //! The `kr` command that prints the content of the current page. It is shown in the `$` line, so that users can copy it
 //! into a script or use it with a screen reader.
 
+use kr_records::search::{PAGE_RECORDS, SearchStart};
 use kr_text::shell::{self, operand};
+use kr_wire::fetch::IsolationLevel;
 
 use crate::model::health::Health;
 use crate::model::scope::Scope;
@@ -46,12 +48,38 @@ fn command_of_page(model: &Model) -> String {
             format!("acl list {}", shell::option("--principal", &acl.principal))
         }
         Page::Detail(Entity::Event(_)) => "watch --since-start --all".to_owned(),
-        Page::Detail(Entity::Records(topic_partition)) => with_operand(
-            "consume",
-            &topic_partition.topic,
-            &format!(" -p {} --tail 100 -J", topic_partition.partition),
-        ),
+        Page::Detail(Entity::Records(source)) => {
+            with_operand("consume", &source.topic, &search_options(model))
+        }
+        Page::Detail(Entity::Record(at, offset)) => {
+            let options = format!(" -p {} -o {offset} -n 1{} -J", at.partition, isolation_option(model));
+            with_operand("consume", &at.topic, &options)
+        }
     }
+}
+
+/// Returns the options of `kr consume` for the records on the page.
+fn search_options(model: &Model) -> String {
+    let Some(browser) = &model.records else { return String::new() };
+    let request = &browser.request;
+    let partition = request.partition.map(|id| format!(" -p {id}")).unwrap_or_default();
+    let times =
+        browser.found().into_iter().flat_map(|found| &found.records).filter_map(|record| record.timestamp_ms);
+    let range = match (&request.start, &browser.from, times.clone().min().zip(times.max())) {
+        (SearchStart::Before(_) | SearchStart::After(_), _, Some((first, last))) => {
+            format!("-o @{first}:{}", last.saturating_add(1))
+        }
+        (_, Some((from, _)), _) => format!("{} -n {PAGE_RECORDS}", shell::option("-o", from)),
+        _ => format!("--tail {PAGE_RECORDS}{}", if browser.is_following() { " -F" } else { "" }),
+    };
+    let condition =
+        request.query.as_ref().map(|query| format!(" {}", shell::option("--where", &query.expression)));
+    format!("{partition} {range}{} -J{}", isolation_option(model), condition.unwrap_or_default())
+}
+
+fn isolation_option(model: &Model) -> &'static str {
+    let isolation = model.records.as_ref().map(|browser| browser.request.isolation);
+    if isolation == Some(IsolationLevel::ReadUncommitted) { " --uncommitted" } else { "" }
 }
 
 fn list_command(model: &Model, screen: Screen, scope: Option<&Scope>) -> String {

@@ -1,5 +1,5 @@
 //! Executes the changes of the terminal UI: runs `kr` commands, monitors the nodes of the development cluster, and runs
-//! the probe of the Lab.
+//! searches for records and the probe of the Lab.
 //!
 //! The caller provides the commands and the supervisor as a [`CommandRunner`], because this crate depends on neither.
 //!
@@ -7,6 +7,7 @@
 //!  Intent ──► run ──Focus, Ask──► poller ───────────────Msg──────────────► core
 //!              ├──Act────────► CommandRunner::run ───Msg::CommandEnded──────┤
 //!              ├──Focus.lab──► CommandRunner::nodes ─Msg::Nodes─────────────┤
+//!              ├──Search─────► poller::records ──────Msg::Records───────────┤
 //!              └──Probe──────► probe::run ───────────Msg::Probe─────────────┘
 //! ```
 
@@ -23,6 +24,7 @@ use crate::act::{ChangeRequest, Command, CommandResult};
 use crate::clock::system_time;
 use crate::model::lab::Node;
 use crate::msg::{Msg, PollerCommand, RunningCommand};
+use crate::poller::records;
 use crate::probe;
 
 /// Interval between checks of the nodes while the Lab is open.
@@ -52,8 +54,15 @@ pub async fn run<P, F>(
     let (pass_on, passed) = mpsc::unbounded_channel();
     let polling = poll(passed, sender.clone());
     tokio::pin!(polling);
-    let mut acts =
-        ChangeExecutor { runner, client, sender, looks: None, probe: None, errands: JoinSet::new() };
+    let mut acts = ChangeExecutor {
+        runner,
+        client,
+        sender,
+        looks: None,
+        probe: None,
+        search: None,
+        errands: JoinSet::new(),
+    };
     let mut look = interval(NODES_EVERY);
     look.set_missed_tick_behavior(MissedTickBehavior::Skip);
     let mut sees_lab = false;
@@ -64,6 +73,10 @@ pub async fn run<P, F>(
                 None => return,
                 Some(PollerCommand::Act(command_run)) => acts.act(command_run),
                 Some(PollerCommand::Probe(is_wanted)) => acts.probe(is_wanted),
+                Some(PollerCommand::Search(serial, request)) => {
+                    acts.search = Some(records::start(acts.client.clone(), serial, *request, acts.sender.clone()));
+                }
+                Some(PollerCommand::CancelSearch) => drop(acts.search.take()),
                 Some(intent) => {
                     if let PollerCommand::Focus(focus) = &intent {
                         sees_lab = focus.lab;
@@ -85,6 +98,8 @@ struct ChangeExecutor {
     looks: Option<JoinHandle<()>>,
     /// Stops the probe when dropped.
     probe: Option<oneshot::Sender<()>>,
+    /// Cancels the search when dropped.
+    search: Option<oneshot::Sender<()>>,
     errands: JoinSet<()>,
 }
 

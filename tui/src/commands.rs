@@ -2,10 +2,11 @@
 //! generated from it, and keys are looked up in it.
 
 use crate::act::Fault;
+pub use crate::key_names::parse_key;
 use crate::model::scope::Scope;
 use crate::model::table::Entity;
 use crate::model::{Model, Page, Screen};
-use crate::msg::{Key, KeyCode};
+use crate::msg::Key;
 
 /// Action of a command.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -64,10 +65,12 @@ pub enum CommandAction {
     History,
     /// Shows the events of the selected row.
     EventsOf,
-    /// Shows the newest records of a partition.
+    /// Shows the newest records of a topic or partition.
     Records,
-    /// Shows the records before those on the page.
-    OlderRecords,
+    /// Runs a command of the records page.
+    Browse(RecordAction),
+    /// Opens the list of contexts.
+    Contexts,
     /// Opens the actions for the selected row.
     Actions,
     /// Injects or undoes a fault on the selected node.
@@ -106,6 +109,29 @@ pub enum CommandAction {
     Suspend,
     /// Quits.
     Quit,
+}
+
+/// Action of a command on the records page.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub enum RecordAction {
+    /// Edits the text or expression to search for.
+    Search,
+    /// Edits the start position.
+    From,
+    /// Starts or stops following new records.
+    Follow,
+    /// Shows the page of older records.
+    Older,
+    /// Shows the page of newer records.
+    Newer,
+    /// Extends the search from a partition to its topic.
+    AllPartitions,
+    /// Shows or hides records of open and aborted transactions.
+    Uncommitted,
+    /// Copies the value of the selected record.
+    CopyValue,
+    /// Copies the selected record as JSON.
+    CopyRecord,
 }
 
 kr_text::named_enum! {
@@ -199,6 +225,16 @@ const fn of_lab(
     Command { danger: CommandRisk::Lab, hint: Some(hint), is_possible: is_in_lab, ..command }
 }
 
+/// Creates a command of the list of records.
+const fn of_records(
+    action: RecordAction,
+    name: &'static str,
+    keys: &'static [&'static str],
+    title: &'static str,
+) -> Command {
+    command(CommandAction::Browse(action), name, keys, RECORDS, title).when(Model::lists_records)
+}
+
 impl Command {
     const fn hint(self, hint: &'static str) -> Self {
         Self { hint: Some(hint), ..self }
@@ -217,6 +253,7 @@ impl Command {
 const MOVE: &str = "Move";
 const OPEN: &str = "Pages";
 const TIME: &str = "Time travel";
+const RECORDS: &str = "Records";
 const LIST: &str = "Lists";
 const VIEW: &str = "View";
 const CHANGE: &str = "Actions";
@@ -347,9 +384,51 @@ pub static COMMANDS: &[Command] = &[
         "zoom",
         &["z"],
         MOVE,
-        "enlarge the pane, or show whole record values; again to undo",
+        "enlarge the pane, or show or hide the selected record; again to undo",
     )
-    .when(has_two_panes),
+    .when(|model| has_two_panes(model) || model.lists_records()),
+    of_records(
+        RecordAction::Search,
+        "search",
+        &["/"],
+        "search records for text or a --where expression; esc stops",
+    )
+    .hint("search"),
+    of_records(RecordAction::From, "from", &["t"], "read records from a time or an offset").hint("from"),
+    of_records(RecordAction::Follow, "follow", &["f"], "follow new records; again to stop").hint("follow"),
+    of_records(RecordAction::CopyValue, "copy-value", &["c"], "copy the value of the record")
+        .hint("copy")
+        .when(shows_records),
+    of_records(RecordAction::CopyRecord, "copy-record", &["J"], "copy the whole record as JSON")
+        .hint("copy all")
+        .when(shows_records),
+    of_records(RecordAction::Older, "older", &["o"], "page of older records").hint("older"),
+    of_records(RecordAction::Newer, "newer", &["n"], "page of newer records").hint("newer"),
+    of_records(
+        RecordAction::AllPartitions,
+        "all-partitions",
+        &["a"],
+        "records of all partitions of the topic",
+    )
+    .hint("all partitions")
+    .when(
+        |model| matches!(model.page(), Page::Detail(Entity::Records(source)) if source.partition.is_some()),
+    ),
+    of_records(
+        RecordAction::Uncommitted,
+        "uncommitted",
+        &["u"],
+        "show or hide records of open and aborted transactions",
+    ),
+    command(
+        CommandAction::Records,
+        "records",
+        &["r"],
+        RECORDS,
+        "newest records of the selected topic or partition, or `:records TOPIC`",
+    )
+    .hint("records")
+    .when(|model| model.subject_records().is_some()),
     command(
         CommandAction::Explain,
         "explain",
@@ -364,12 +443,6 @@ pub static COMMANDS: &[Command] = &[
         .when(|model| model.subject_partition().is_some()),
     command(CommandAction::EventsOf, "events-of", &["E"], VIEW, "events of the selected row")
         .when(|model| model.screen() != Screen::Events && scope_of(model).is_some()),
-    command(CommandAction::Records, "records", &["r"], VIEW, "newest records of the partition")
-        .hint("records")
-        .when(|model| model.subject_partition().is_some()),
-    command(CommandAction::OlderRecords, "older", &["o"], VIEW, "older records")
-        .hint("older")
-        .when(|model| matches!(model.page(), Page::Detail(Entity::Records(_)))),
     command(CommandAction::Pause, "pause", &["space"], VIEW, "pause the display; again to go live")
         .hint("pause"),
     command(CommandAction::Refresh, "refresh", &["ctrl-r"], VIEW, "refresh everything"),
@@ -472,6 +545,13 @@ pub static COMMANDS: &[Command] = &[
         PROGRAM,
         "find a command, or go to `topic orders`, `broker 3`",
     ),
+    command(
+        CommandAction::Contexts,
+        "ctx",
+        &["ctrl-x"],
+        PROGRAM,
+        "switch to another context (cluster), or `:ctx NAME`",
+    ),
     command(CommandAction::Help, "help", &["?"], PROGRAM, "this list of keys").hint("help"),
     command(CommandAction::Theme, "theme", &["T"], PROGRAM, "next color theme"),
     command(CommandAction::Suspend, "suspend", &["ctrl-z"], PROGRAM, "suspend; return with `fg`"),
@@ -488,9 +568,12 @@ pub fn scope_of(model: &Model) -> Option<crate::model::scope::Scope> {
     match model.subject()? {
         Entity::Broker(id) | Entity::Voter(id) => Some(Scope::Broker(*id)),
         Entity::Topic(name) => Some(Scope::Topic(name.clone())),
-        Entity::Partition(partition) | Entity::Records(partition) => {
+        Entity::Partition(partition) | Entity::Record(partition, _) => {
             Some(Scope::Partition(partition.clone()))
         }
+        Entity::Records(source) => Some(
+            source.topic_partition().map_or_else(|| Scope::Topic(source.topic.clone()), Scope::Partition),
+        ),
         Entity::Group(_) | Entity::Event(_) | Entity::Transaction(_) | Entity::Acl(_) => None,
     }
 }
@@ -502,8 +585,13 @@ fn can_open(model: &Model) -> bool {
             model.cluster_state().event(*number).is_some_and(|event| Page::of_change(&event.change).is_some())
         }
         Page::Detail(Entity::Topic(_)) => true,
+        Page::Detail(Entity::Records(_)) => model.records.as_ref().is_some_and(|browser| browser.count() > 0),
         Page::Detail(_) => false,
     }
+}
+
+fn shows_records(model: &Model) -> bool {
+    matches!(model.page(), Page::Detail(Entity::Records(_) | Entity::Record(..)))
 }
 
 fn is_held(model: &Model) -> bool {
@@ -530,45 +618,11 @@ fn can_explain(model: &Model) -> bool {
 }
 
 fn has_two_panes(model: &Model) -> bool {
-    if matches!(model.page(), Page::Detail(Entity::Records(_))) {
-        return true;
+    if model.lists_records() {
+        return crate::record_layout::RecordPanes::of(model).record.is_some();
     }
     let is_zoomed_list = model.is_zoomed;
     crate::layout::Layout::of(model).is_some_and(|layout| layout.detail.is_some() || is_zoomed_list)
-}
-
-/// Parses a key in the notation of [`COMMANDS`], such as `ctrl-d`.
-pub fn parse_key(text: &str) -> Option<Key> {
-    let (ctrl, name) = match text.strip_prefix("ctrl-") {
-        Some(rest) => (true, rest),
-        None => (false, text),
-    };
-    let code = match name {
-        "enter" => KeyCode::Enter,
-        "esc" => KeyCode::Esc,
-        "tab" => KeyCode::Tab,
-        "backtab" => KeyCode::BackTab,
-        "backspace" => KeyCode::Backspace,
-        "delete" => KeyCode::Delete,
-        "up" => KeyCode::Up,
-        "down" => KeyCode::Down,
-        "left" => KeyCode::Left,
-        "right" => KeyCode::Right,
-        "home" => KeyCode::Home,
-        "end" => KeyCode::End,
-        "pageup" => KeyCode::PageUp,
-        "pagedown" => KeyCode::PageDown,
-        "space" => KeyCode::Char(' '),
-        _ => {
-            let mut characters = name.chars();
-            let (first, rest) = (characters.next()?, characters.next());
-            if rest.is_some() {
-                return None;
-            }
-            KeyCode::Char(first)
-        }
-    };
-    Some(Key { code, ctrl, alt: false })
 }
 
 #[cfg(test)]
@@ -577,8 +631,8 @@ mod tests {
 
     use super::*;
 
-    /// Keys with a second meaning while the screen is paused.
-    const SHARED: [&str; 1] = ["end"];
+    /// Keys with a second meaning while the screen is paused, or on the records page.
+    const SHARED: [&str; 6] = ["end", "/", "t", "c", "n", "a"];
 
     #[test]
     fn every_key_belongs_to_one_command() {

@@ -15,6 +15,7 @@
 use ratatui::layout::Constraint::{self, Fill, Length};
 use ratatui::layout::{Margin, Rect};
 
+use crate::model::table::Entity;
 use crate::model::{Model, Page, Screen, overview};
 
 /// Minimum width. Smaller screens show a few lines of text.
@@ -73,6 +74,7 @@ impl Layout {
                 (areas.events, areas.timeline) = (panes.events, panes.timeline);
             }
             Page::List { screen: Screen::Lab, .. } => {}
+            Page::Detail(Entity::Records(_) | Entity::Record(..)) => {}
             _ => areas.split_main(model),
         }
         Some(areas)

@@ -13,7 +13,8 @@ use std::sync::Arc;
 
 pub use crossterm::event::KeyCode;
 use kr_client::admin::TopicPartition;
-use kr_wire::ids::{NodeId, Offset};
+use kr_records::search::SearchRequest;
+use kr_wire::ids::NodeId;
 use serde::{Deserialize, Serialize};
 use serde_with::As;
 
@@ -22,14 +23,18 @@ use crate::displayed::DisplayedContent;
 use crate::event::Event;
 use crate::export::format::ExportFormat;
 use crate::model::cluster_state::ClusterState;
+use crate::model::contexts::ContextSummary;
 use crate::model::lab::Node;
 use crate::model::playback::{PlaybackPosition, Recording};
-use crate::model::records::Records;
+use crate::model::records::SearchUpdate;
 use crate::model::unrecorded::UnrecordedObservation;
 use crate::probe::report::Report;
 use crate::requests::{Failure, TrafficSummary};
 use crate::snapshot::{Observation, Time};
 use crate::stored_as::KeyNumber;
+
+/// Maximum number of characters copied to the clipboard. Many terminals ignore longer texts.
+pub const COPY_MAX: usize = 70_000;
 
 /// Event that the core processes.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -71,8 +76,12 @@ pub enum Msg {
     Nodes(Time, Result<Vec<Node>, Arc<str>>),
     /// Report of the Lab's probe.
     Probe(Box<Report>),
-    /// Records were read.
-    Records(Records),
+    /// Report of a search for records.
+    Records(SearchUpdate),
+    /// Contexts of the configuration, or the reason why it cannot be read.
+    Contexts(Result<Vec<ContextSummary>, String>),
+    /// The connection to the selected context failed for this reason.
+    ContextFailed(String),
     /// Data that recordings do not contain was observed at this time.
     Unrecorded(Time, UnrecordedObservation),
     /// The program should end because of SIGTERM or SIGHUP.
@@ -144,6 +153,10 @@ pub enum Cmd {
     Export(ExportFormat),
     /// Sends a request to the recording.
     Playback(PlaybackRequest),
+    /// Reads the contexts of the configuration.
+    ListContexts,
+    /// Connects to a context, and shows its cluster if that succeeds.
+    ConnectTo(String),
     /// Suspends the program, as Ctrl-Z does in a shell.
     Suspend,
     /// Quits.
@@ -174,6 +187,10 @@ pub enum PollerCommand {
     Act(RunningCommand),
     /// Starts or stops the probe.
     Probe(bool),
+    /// Starts the search for records with this number, and cancels the previous one.
+    Search(u64, Box<SearchRequest>),
+    /// Cancels the search for records.
+    CancelSearch,
 }
 
 /// Single request.
@@ -189,8 +206,6 @@ pub enum DataRequest {
     Config(Arc<str>),
     /// `min.insync.replicas` of topics.
     Minimums(Vec<Arc<str>>),
-    /// Records of a partition: those before an offset, or the newest.
-    Records(TopicPartition, Option<Offset>),
 }
 
 /// Command that is being executed, either as a dry run or after the user confirmed it.

@@ -6,13 +6,13 @@ use std::sync::Arc;
 use kr_client::admin::TopicPartition;
 use kr_wire::ids::{NodeId, PartitionId};
 
-use crate::commands::{COMMANDS, Command};
+use crate::commands::{COMMANDS, Command, CommandAction};
 use crate::export::format::ExportFormat;
 use crate::model::scope::Scope;
-use crate::model::table::Entity;
+use crate::model::table::{Entity, RecordSource};
 use crate::model::{Model, Overlay, Page, Screen};
 use crate::msg::{Cmd, Key, KeyCode, PlaybackRequest};
-use crate::{change_dialog, text_input, update};
+use crate::{change_dialog, context_switch, record_browser, text_input, update};
 
 /// Handles a key while an overlay is open.
 ///
@@ -41,6 +41,10 @@ pub fn key(model: &mut Model, key: Key) -> Vec<Cmd> {
         }
         Overlay::Palette { input, cursor } => return palette_key(model, key, input, cursor),
         Overlay::Filter { input, .. } => filter_key(model, key, input),
+        Overlay::RecordInput { field, input, .. } => {
+            return record_browser::input_key(model, key, field, input);
+        }
+        Overlay::Contexts(picker) => return context_switch::key(model, key, picker),
         Overlay::Sort { cursor } => sort_key(model, key, cursor),
         Overlay::Columns { cursor } => columns_key(model, key, cursor),
         Overlay::Export => return export_key(model, key),
@@ -57,17 +61,25 @@ pub fn key(model: &mut Model, key: Key) -> Vec<Cmd> {
     Vec::new()
 }
 
-/// Inserts pasted text into the current input. Without an input it is ignored.
+/// Inserts pasted text into the current input. Without an input, a notice says that it is ignored.
 pub fn paste(model: &mut Model, text: &str) {
     let text: String = text.chars().filter(|c| !c.is_control()).take(text_input::INPUT_MAX).collect();
     // Confirmations must be typed, because pasting is too easy.
     let input = match &mut model.overlay {
-        Some(Overlay::Palette { input, .. } | Overlay::Filter { input, .. }) => input,
+        Some(
+            Overlay::Palette { input, .. }
+            | Overlay::Filter { input, .. }
+            | Overlay::RecordInput { input, .. },
+        ) => input,
+        Some(Overlay::Contexts(picker)) if picker.connecting.is_none() => {
+            picker.cursor = 0;
+            &mut picker.input
+        }
         Some(Overlay::Form(form)) => form.input(),
         Some(Overlay::Change(_)) => {
             return model.show_notice("pasted text confirms nothing: please type it");
         }
-        _ => return,
+        _ => return model.show_notice("pasted text is ignored: no input is open"),
     };
     input.push_str(&text);
     input.truncate(input.char_indices().nth(text_input::INPUT_MAX).map_or(input.len(), |(at, _)| at));
@@ -198,6 +210,9 @@ fn palette_key(model: &mut Model, key: Key, mut input: String, cursor: usize) ->
 }
 
 fn chosen(model: &mut Model, input: &str, cursor: usize) -> Vec<Cmd> {
+    if let Some(("ctx" | "context", name)) = input.trim().split_once(' ') {
+        return context_switch::open(model, Some(name.trim()));
+    }
     if let Some(page) = jump(input) {
         if let Some(missing) = missing(model, &page) {
             return not_found(model, input, missing);
@@ -206,6 +221,7 @@ fn chosen(model: &mut Model, input: &str, cursor: usize) -> Vec<Cmd> {
             Page::List { screen, .. } => *screen,
             Page::Detail(Entity::Broker(_) | Entity::Voter(_)) => Screen::Brokers,
             Page::Detail(Entity::Group(_)) => Screen::Groups,
+            Page::Detail(Entity::Records(_)) => Screen::Topics,
             Page::Detail(_) => Screen::Partitions,
         };
         let parent = match &page {
@@ -216,8 +232,26 @@ fn chosen(model: &mut Model, input: &str, cursor: usize) -> Vec<Cmd> {
         return Vec::new();
     }
     match matching_commands(model, input).get(cursor) {
-        Some(command) => update::run(model, command.what),
-        None => not_found(model, input, format!("no command \"{input}\"")),
+        Some(command) => update::run_command(model, command),
+        None => not_found(model, input, explain_no_match(model, input)),
+    }
+}
+
+/// Describes an input of the palette that matches no available command.
+pub fn explain_no_match(model: &Model, input: &str) -> String {
+    let input = input.trim();
+    if jump(input).is_some() || matches!(input.split_once(' '), Some(("ctx" | "context", _))) {
+        return format!("enter opens {input}");
+    }
+    let unavailable = COMMANDS.iter().filter(|command| !(command.is_possible)(model));
+    let similar =
+        unavailable.filter_map(|command| Some((distance(command, &input.to_lowercase())?, command)));
+    match similar.min_by_key(|(distance, _)| *distance) {
+        Some((_, command)) if matches!(command.what, CommandAction::Records | CommandAction::Browse(_)) => {
+            format!("{} needs a topic: type `records TOPIC`, or press r on a topic", command.name)
+        }
+        Some((_, command)) => format!("{} is not available on this page: {}", command.name, command.title),
+        None => format!("no command \"{input}\""),
     }
 }
 
@@ -230,6 +264,10 @@ fn not_found(model: &mut Model, input: &str, why: String) -> Vec<Cmd> {
 /// Returns the available commands whose name or title contains the typed letters in order, best match first.
 pub fn matching_commands(model: &Model, input: &str) -> Vec<&'static Command> {
     let wanted = input.trim().to_lowercase();
+    // The name of a command that is not available must not run another one that happens to match.
+    if COMMANDS.iter().any(|command| command.name == wanted && !(command.is_possible)(model)) {
+        return Vec::new();
+    }
     let mut found: Vec<(usize, &'static Command)> = COMMANDS
         .iter()
         .filter(|command| (command.is_possible)(model))
@@ -259,7 +297,8 @@ fn missing(model: &Model, page: &Page) -> Option<String> {
     let state = model.cluster_state();
     let is_listed = state.topics_as_of.is_some();
     match page {
-        Page::List { scope: Some(Scope::Topic(name)), .. } => {
+        Page::List { scope: Some(Scope::Topic(name)), .. }
+        | Page::Detail(Entity::Records(RecordSource { topic: name, .. })) => {
             let is_like = |known: &&Arc<str>| known.contains(&**name);
             let like: Vec<&str> = state
                 .topics
@@ -287,12 +326,13 @@ fn missing(model: &Model, page: &Page) -> Option<String> {
     }
 }
 
-/// Parses the name of an object, such as `topic orders`, `partition orders-7`, `broker 3` or `group billing`.
+/// Parses the name of an object, such as `topic orders`, `records orders`, `partition orders-7`, `broker 3` or `group billing`.
 fn jump(input: &str) -> Option<Page> {
     let (kind, name) = input.trim().split_once(' ')?;
     let name = name.trim();
     Some(match kind {
         "topic" => Page::List { screen: Screen::Partitions, scope: Some(Scope::Topic(Arc::from(name))) },
+        "records" => Page::Detail(Entity::Records(RecordSource { topic: Arc::from(name), partition: None })),
         "broker" => Page::Detail(Entity::Broker(NodeId(name.parse().ok()?))),
         "group" => Page::Detail(Entity::Group(Arc::from(name))),
         "partition" => {

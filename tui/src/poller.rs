@@ -18,7 +18,7 @@ pub mod groups;
 pub mod hedge;
 pub mod observer;
 mod polls;
-mod records;
+pub mod records;
 pub mod requests;
 mod results;
 mod throughput;
@@ -43,7 +43,6 @@ use crate::clock::system_time;
 use crate::displayed::DisplayedContent;
 use crate::event::Event;
 use crate::event_detector::EventDetector;
-use crate::model::records::Records;
 use crate::model::unrecorded::UnrecordedObservation;
 use crate::msg::{DataRequest, Msg, PollerCommand};
 use crate::poll_schedule::{Budget, IdleLogRate, PollInstruction, PollSchedule, PollTask};
@@ -171,7 +170,7 @@ async fn connect(
                     // Keep the displayed content. Single requests are dropped, because the user can repeat them.
                     PollerCommand::Focus(wanted) => focus = Some(wanted),
                     PollerCommand::Ask(DataRequest::Everything) => break,
-                    PollerCommand::Ask(_) | PollerCommand::Act(_) | PollerCommand::Probe(_) => {}
+                    _ => {}
                 },
             }
         }
@@ -191,7 +190,6 @@ enum PollResult {
     Topics(crate::snapshot::Topics, u64),
     Quorum(Box<Known<kr_client::admin::QuorumStatus>>),
     Groups(GroupPoll),
-    Records(Records),
     /// Configs of topics for which only the minimum was requested.
     Minimums(Vec<TopicConfig>),
     /// Logs of the measured topics, with the time of the request.
@@ -520,14 +518,16 @@ impl Poller {
             }
             PollerCommand::Ask(request) => self.ask(request),
             // These are handled by [`crate::command_runner`] before they reach the poller.
-            PollerCommand::Act(_) | PollerCommand::Probe(_) => true,
+            PollerCommand::Act(_)
+            | PollerCommand::Probe(_)
+            | PollerCommand::Search(..)
+            | PollerCommand::CancelSearch => true,
         }
     }
 
     fn ask(&mut self, job: DataRequest) -> bool {
         let is_under_way = |known: &DataRequest| match known {
             DataRequest::Minimums(_) => matches!(job, DataRequest::Minimums(_)),
-            DataRequest::Records(..) => false,
             _ => *known == job,
         };
         if !self.asked.values().any(is_under_way) {
@@ -591,7 +591,7 @@ fn contains_failure(learned: &PollResult) -> bool {
         PollResult::Unrecorded(seen) => matches!(seen, UnrecordedObservation::Acls(Err(_))),
         PollResult::Throughput(..) => false,
         PollResult::Groups(_) => false,
-        PollResult::Topics(..) | PollResult::Records(_) | PollResult::Minimums(_) => false,
+        PollResult::Topics(..) | PollResult::Minimums(_) => false,
     }
 }
 

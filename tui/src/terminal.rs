@@ -29,7 +29,7 @@ use ratatui::layout::Rect;
 use ratatui::{Terminal, TerminalOptions, Viewport};
 
 use crate::model::Model;
-use crate::msg::{Key, Mouse, MouseAction, Msg};
+use crate::msg::{COPY_MAX, Key, Mouse, MouseAction, Msg};
 use crate::stored_as::is_known_key;
 use crate::view;
 
@@ -39,8 +39,6 @@ const MOUSE_OFF: &str = "\x1b[?1006l\x1b[?1000l";
 /// Saves the title on the terminal's stack (xterm).
 const TITLE_KEEP: &str = "\x1b[22;0t";
 const TITLE_BACK: &str = "\x1b[23;0t";
-/// Maximum number of characters copied to the clipboard. Many terminals ignore longer texts.
-const COPY_MAX: usize = 70_000;
 
 /// True between [`enter`] and [`leave`].
 static IS_ENTERED: AtomicBool = AtomicBool::new(false);
@@ -114,6 +112,11 @@ pub enum RendererMessage {
     Copy(String),
     /// Restores the terminal and confirms it.
     Leave(mpsc::SyncSender<()>),
+    /// Sets the title, and draws the next frame completely.
+    Reset {
+        /// Title of the terminal.
+        title: String,
+    },
     /// Prepares the terminal again.
     Enter,
 }
@@ -243,6 +246,12 @@ impl Screen {
                 self.is_ours = false;
                 leave();
                 let _ = done.send(());
+            }
+            RendererMessage::Reset { title } => {
+                (self.writer, self.title) = (None, title);
+                if self.is_ours {
+                    let _ = execute!(io::stdout(), SetTitle(&self.title));
+                }
             }
             RendererMessage::Enter => {
                 leave();

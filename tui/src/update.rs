@@ -9,7 +9,7 @@ use kr_wire::ids::NodeId;
 
 use crate::act::form::FormKind;
 use crate::act::{ChangeRequest, Fault, RiskLevel, menu};
-use crate::commands::{self, CommandAction};
+use crate::commands::{self, Command, CommandAction};
 use crate::displayed::DisplayedContent;
 use crate::event::Change;
 use crate::layout::{self, Layout};
@@ -18,8 +18,12 @@ use crate::model::filter::Filter;
 use crate::model::table::{Column, Entity};
 use crate::model::{Model, Overlay, Page, Screen, events};
 use crate::msg::{Cmd, DataRequest, Key, KeyCode, Mouse, MouseAction, Msg, PollerCommand};
+use crate::record_layout::RecordPanes;
 use crate::snapshot::{Observation, Time};
-use crate::{change_dialog, cli_equivalent, overlay, page_needs, time_travel};
+use crate::{
+    change_dialog, cli_equivalent, context_switch, overlay, page_needs, record_browser, stray_text,
+    time_travel,
+};
 
 /// Maximum number of partitions whose end offsets are requested at once.
 const FOCUS_MAX: usize = 200;
@@ -34,6 +38,16 @@ pub fn update(model: &mut Model, msg: Msg) -> Vec<Cmd> {
 /// Processes a message without updating totals and lists. [`update_lists`] does that.
 pub fn fold(model: &mut Model, msg: Msg) -> Vec<Cmd> {
     model.revision += 1;
+    let is_cancel = matches!(msg, Msg::Key(Key { code: KeyCode::Esc, .. } | Key { ctrl: true, .. }));
+    let was_in_dialog = stray_text::is_dialog(model.overlay.as_ref());
+    let wanted = process(model, msg);
+    if was_in_dialog && model.overlay.is_none() && !is_cancel {
+        stray_text::expect(model);
+    }
+    wanted
+}
+
+fn process(model: &mut Model, msg: Msg) -> Vec<Cmd> {
     match msg {
         Msg::Key(key) => return key_pressed(model, key),
         Msg::Mouse(mouse) => return mouse_pressed(model, mouse),
@@ -81,11 +95,13 @@ pub fn fold(model: &mut Model, msg: Msg) -> Vec<Cmd> {
                 live_state(model).lab.probe = Some(*report);
             }
         }
-        Msg::Records(records) => live_state(model).records = Some(records),
         Msg::Unrecorded(at, seen) => {
             model.is_stale |= matches!(model.screen(), Screen::Topics | Screen::Transactions | Screen::Acls);
             live_state(model).unrecorded.observe(at, seen);
         }
+        Msg::Records(update) => record_browser::updated(model, update),
+        Msg::Contexts(contexts) => context_switch::listed(model, contexts),
+        Msg::ContextFailed(reason) => context_switch::failed(model, &reason),
         Msg::Stop => return vec![Cmd::Quit],
     }
     Vec::new()
@@ -103,12 +119,13 @@ pub fn update_lists(model: &mut Model) -> Vec<Cmd> {
         let height = usize::from(layout.list(model).height);
         model.list_mut().scroll(height);
     }
+    let mut wanted = record_browser::synchronize(model);
     let focus = displayed_content(model);
-    if focus == model.focus {
-        return Vec::new();
+    if focus != model.focus {
+        model.focus = focus.clone();
+        wanted.push(Cmd::Poll(PollerCommand::Focus(focus)));
     }
-    model.focus = focus.clone();
-    vec![Cmd::Poll(PollerCommand::Focus(focus))]
+    wanted
 }
 
 /// Returns the live state for modification.
@@ -161,27 +178,45 @@ fn tick(model: &mut Model, now: Time) {
     if model.playback.replay.is_none() {
         live_state(model).tick(now);
     }
+    stray_text::tick(model);
     if model.notice.as_ref().is_some_and(|(since, _)| now.since(*since).as_secs() >= 5) {
         model.notice = None;
     }
 }
 
 fn key_pressed(model: &mut Model, key: Key) -> Vec<Cmd> {
+    if model.overlay.is_none() && stray_text::swallows(model, key) {
+        return Vec::new();
+    }
     if Layout::of(model).is_none() {
         return key_on_small_screen(model, key);
     }
     if model.overlay.is_some() {
         return overlay::key(model, key);
     }
-    match commands::of_key(model, key) {
-        Some(command) => run(model, command.what),
-        None => Vec::new(),
+    let Some(command) = commands::of_key(model, key) else {
+        stray_text::reject(model, key);
+        return Vec::new();
+    };
+    run_command(model, command)
+}
+
+/// Runs the command that the user has chosen by its key or in the palette.
+pub fn run_command(model: &mut Model, command: &Command) -> Vec<Cmd> {
+    stray_text::accept(model);
+    let wanted = run(model, command.what);
+    if stray_text::opens_dialog(command) && model.overlay.is_none() {
+        stray_text::expect(model);
     }
+    wanted
 }
 
 /// Handles a key while the screen is too small for a page. Commands with invisible effects are not allowed, so the user
 /// can only quit or suspend.
 fn key_on_small_screen(model: &mut Model, key: Key) -> Vec<Cmd> {
+    if model.overlay.is_none() && matches!(key.code, KeyCode::Char('/' | ':')) {
+        stray_text::open(model, "the terminal is too small");
+    }
     match commands::of_key(model, key).map(|command| command.what) {
         // While an input is open, letters are text.
         Some(CommandAction::Quit) if key.ctrl || model.overlay.is_none() => run(model, CommandAction::Quit),
@@ -194,20 +229,13 @@ fn key_on_small_screen(model: &mut Model, key: Key) -> Vec<Cmd> {
 pub fn run(model: &mut Model, what: CommandAction) -> Vec<Cmd> {
     match what {
         CommandAction::Move(by) => move_cursor(model, by),
-        CommandAction::MovePage(pages) => {
-            let height = Layout::of(model).map_or(1, |layout| layout.list(model).height.max(1));
-            move_cursor(model, pages * isize::from(i16::try_from(height).unwrap_or(i16::MAX)));
-        }
+        CommandAction::MovePage(pages) => move_cursor(model, pages * page_rows(model)),
         CommandAction::First => move_cursor(model, isize::MIN),
         CommandAction::Last => move_cursor(model, isize::MAX),
         CommandAction::Open => return open_selected(model),
-        CommandAction::Back => back(model),
+        CommandAction::Back => return record_browser::back(model).unwrap_or_else(|| back(model)),
         CommandAction::Go(screen) => open_pages(model, vec![Page::whole(screen)]),
-        CommandAction::Previous => {
-            if let Some(path) = model.previous.take() {
-                open_pages(model, path);
-            }
-        }
+        CommandAction::Previous => model.previous.take().into_iter().for_each(|path| open_pages(model, path)),
         CommandAction::NextPane => model.in_detail = !model.in_detail,
         CommandAction::Zoom => model.is_zoomed = !model.is_zoomed,
         CommandAction::Filter
@@ -232,8 +260,9 @@ pub fn run(model: &mut Model, what: CommandAction) -> Vec<Cmd> {
         CommandAction::History => return history(model),
         CommandAction::EventsOf => events_of(model),
         CommandAction::Records => return newest_records(model),
-        CommandAction::OlderRecords => return older_records(model),
         CommandAction::DescribeTopic => return describe_topic(model),
+        CommandAction::Browse(action) => return record_browser::run(model, action),
+        CommandAction::Contexts => return context_switch::open(model, None),
         CommandAction::ElectPreferred
         | CommandAction::CreateTopic
         | CommandAction::AddPartitions
@@ -241,9 +270,7 @@ pub fn run(model: &mut Model, what: CommandAction) -> Vec<Cmd> {
         | CommandAction::Actions
         | CommandAction::InjectFault(_)
         | CommandAction::BringBack
-        | CommandAction::Probe => {
-            return run_change_command(model, what);
-        }
+        | CommandAction::Probe => return run_change_command(model, what),
         CommandAction::Refresh => {
             model.show_notice("refreshing");
             return vec![Cmd::Poll(PollerCommand::Ask(DataRequest::Everything))];
@@ -330,8 +357,22 @@ fn run_change_command(model: &mut Model, what: CommandAction) -> Vec<Cmd> {
     }
 }
 
+/// Returns the number of rows that a page key moves by.
+fn page_rows(model: &Model) -> isize {
+    let rows = match model.lists_records() {
+        true => RecordPanes::of(model).rows(),
+        false => Layout::of(model).map_or(1, |layout| usize::from(layout.list(model).height)),
+    };
+    isize::try_from(rows.max(1)).unwrap_or(1)
+}
+
 /// Moves the cursor, or scrolls the detail if it has the focus.
 fn move_cursor(model: &mut Model, by: isize) {
+    if model.lists_records() && !model.in_detail {
+        model.records.iter_mut().for_each(|browser| browser.step(by));
+        model.detail_top = 0;
+        return;
+    }
     if model.in_detail || matches!(model.page(), Page::Detail(_)) {
         model.detail_top = model.detail_top.saturating_add_signed(by);
         return;
@@ -363,6 +404,7 @@ fn open_selected(model: &mut Model) -> Vec<Cmd> {
             model.cluster_state().event(*number).and_then(|event| Page::of_change(&event.change))
         }
         Page::Detail(Entity::Topic(name)) => Some(Page::partitions_of(name)),
+        Page::Detail(Entity::Records(_)) => record_browser::selected(model).map(Page::Detail),
         Page::Detail(_) => None,
         Page::List { .. } => match model.list().cursor.clone() {
             Some(Entity::Topic(name)) => Some(Page::partitions_of(&name)),
@@ -433,28 +475,16 @@ fn history(model: &mut Model) -> Vec<Cmd> {
 }
 
 fn newest_records(model: &mut Model) -> Vec<Cmd> {
-    let Some(partition) = model.subject_partition().cloned() else { return Vec::new() };
-    let page = Page::Detail(Entity::Records(partition.clone()));
-    let mut wanted = Vec::new();
-    if *model.page() != page {
-        wanted = open_subpage(model, page);
+    if model.lists_records() {
+        return record_browser::reload(model);
     }
-    model.detail_top = 0;
-    wanted.push(Cmd::Poll(PollerCommand::Ask(DataRequest::Records(partition, None))));
-    wanted
-}
-
-fn older_records(model: &mut Model) -> Vec<Cmd> {
-    let Some(records) = &model.cluster_state().records else {
-        return model.notify("no records have been read yet");
-    };
-    let first = records.records.as_ref().ok().and_then(|records| records.first());
-    let Some(first) = first.map(|record| record.offset).filter(|first| Some(*first) > records.start) else {
-        return model.notify("these are the oldest records of the partition");
-    };
-    let partition = records.topic_partition.clone();
-    model.detail_top = 0;
-    vec![Cmd::Poll(PollerCommand::Ask(DataRequest::Records(partition, Some(first))))]
+    let Some(source) = model.subject_records() else { return Vec::new() };
+    // There is only one search, so a path has at most one records page.
+    let is_records = |page: &Page| matches!(page, Page::Detail(Entity::Records(_)));
+    let before = model.path.iter().take_while(|page| !is_records(page)).cloned();
+    let path = before.chain([Page::Detail(Entity::Records(source))]).collect();
+    open_pages(model, path);
+    Vec::new()
 }
 
 fn inject_fault(model: &mut Model, fault: Fault) -> Vec<Cmd> {
@@ -482,7 +512,8 @@ fn probe(model: &mut Model) -> Vec<Cmd> {
 fn copy_name(model: &mut Model) -> Vec<Cmd> {
     let name = match model.subject() {
         Some(Entity::Topic(name) | Entity::Group(name)) => name.to_string(),
-        Some(Entity::Partition(partition) | Entity::Records(partition)) => partition.to_string(),
+        Some(Entity::Partition(partition) | Entity::Record(partition, _)) => partition.to_string(),
+        Some(Entity::Records(source)) => source.to_string(),
         Some(Entity::Broker(id) | Entity::Voter(id)) => id.to_string(),
         Some(Entity::Transaction(key)) => key.to_string(),
         Some(Entity::Acl(acl)) => acl.to_string(),
@@ -509,21 +540,18 @@ fn events_of(model: &mut Model) {
 }
 
 /// Goes back one step: from the other pane, the filter or the page.
-fn back(model: &mut Model) {
+fn back(model: &mut Model) -> Vec<Cmd> {
     if model.in_detail {
         model.in_detail = false;
-        return;
-    }
-    if matches!(model.page(), Page::List { .. }) && !model.list().filter.is_empty() {
+    } else if matches!(model.page(), Page::List { .. }) && !model.list().filter.is_empty() {
         model.list_mut().filter = Filter::default();
         model.is_stale = true;
-        return;
-    }
-    if model.path.len() > 1 {
+    } else if model.path.len() > 1 {
         let mut path = model.path.clone();
         path.pop();
         open_pages(model, path);
     }
+    Vec::new()
 }
 
 fn mark_selected(model: &mut Model) {
@@ -589,6 +617,9 @@ fn mouse_press(model: &mut Model, mouse: Mouse) -> Vec<Cmd> {
         let tab = layout::tab_at(model, mouse.column);
         return tab.map(|screen| run(model, CommandAction::Go(screen))).unwrap_or_default();
     }
+    if model.lists_records() {
+        return if record_browser::click(model, mouse) { open_selected(model) } else { Vec::new() };
+    }
     if layout.detail.is_some_and(is_in) {
         model.in_detail = true;
         return Vec::new();
@@ -632,8 +663,12 @@ fn displayed_content(model: &Model) -> DisplayedContent {
             }
             Entity::Topic(name) => focus.topics.push(name),
             Entity::Group(id) => focus.groups.push(id),
-            Entity::Broker(_) | Entity::Voter(_) | Entity::Event(_) | Entity::Records(_) => {}
             Entity::Transaction(_) | Entity::Acl(_) => {}
+            Entity::Broker(_)
+            | Entity::Voter(_)
+            | Entity::Event(_)
+            | Entity::Records(_)
+            | Entity::Record(..) => {}
         }
     }
     focus.topics.sort();

@@ -2,26 +2,20 @@
 //!
 //! It starts before a broker responds, so that it can also show a cluster that is down.
 
+mod contexts;
 mod replay;
 
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use kr_client::safety::Guard;
 use kr_tui::app::{self, AppOptions, ScreenSource};
-use kr_tui::command_runner;
-use kr_tui::model::Settings;
 use kr_tui::model::clock::Zone;
-use kr_tui::msg::{Msg, PollerCommand};
-use kr_tui::poller::{self, PollOptions};
 use kr_tui::recording::RecordingStore;
 use kr_tui::theme::{Glyphs, Palette, Theme};
-use tokio::sync::mpsc;
 
-use crate::command_runner::CommandRunner;
 use crate::commands::prelude::*;
 use crate::environment::Environment;
-use crate::hint::cluster_options;
+use contexts::ConfiguredContexts;
 use kr_text::zone;
 
 const EXAMPLES: &str = "Examples:
@@ -119,87 +113,31 @@ pub async fn run(args: &TuiArgs, context: &mut Context) -> Result<Exit, CliError
         return Err(CliError::usage("`kr tui` needs a terminal for input and output")
             .hint("without a terminal, use `kr watch` for events and `kr doctor` for problems"));
     }
-    match recording {
-        Some(mut recording) => {
-            let settings = recording.settings()?;
-            let options = options(args, context, settings, recording.show(args.speed));
-            // A replay needs no poller.
-            show(options, |mut wanted, _tell| async move { while wanted.recv().await.is_some() {} }).await
+    let show = match recording {
+        Some(recording) => recording.show(args.speed)?,
+        None => {
+            let contexts = ConfiguredContexts::new(context, args.read_only)?;
+            let directory = context.environment.state_dir().map(|state| state.join("recordings"));
+            let store = directory.filter(|_| !args.no_record).map(|directory| RecordingStore { directory });
+            ScreenSource::Live {
+                access: Box::new(contexts.first.clone()),
+                contexts: Arc::new(contexts),
+                store,
+            }
         }
-        None => live(args, context).await,
-    }
-}
-
-async fn live(args: &TuiArgs, context: &mut Context) -> Result<Exit, CliError> {
-    let mut client = context.client_options()?;
-    let is_read_only = args.read_only || context.config.safety.read_only;
-    client.guard = Arc::new(Guard::strict(is_read_only));
-    let chosen = context.config.context.as_ref().map(|context| &context.value);
-    let dev_name = chosen.filter(|chosen| chosen.is_dev).map(|chosen| chosen.cluster().to_owned());
-    let settings = Settings {
-        cluster: chosen
-            .map_or_else(|| context.config.bootstrap.value.join(","), |chosen| chosen.name.clone()),
-        is_dev: chosen.is_some_and(|chosen| chosen.is_dev),
-        is_read_only,
-        may_delete: context.config.safety.tui_deletes || chosen.is_some_and(|chosen| chosen.is_dev),
-        has_lab: chosen.is_some_and(|chosen| chosen.is_dev),
-        dev_name: dev_name.clone().unwrap_or_default(),
-        cli_options: cluster_options(&context.global).trim_start().to_owned(),
     };
-    let directory = context.environment.state_dir().map(|state| state.join("recordings"));
-    let store = directory.filter(|_| !args.no_record).map(|directory| RecordingStore { directory });
-    let runner = runner_for(context, &client, dev_name.as_deref(), is_read_only);
-    let poll = PollOptions::new(client.clone());
-    let options = options(args, context, settings, ScreenSource::Live(store));
-    let act_and_poll = move |intents, sender| {
-        command_runner::run(runner, client, intents, sender, move |intents, sender| {
-            poller::run(poll, intents, sender)
-        })
-    };
-    show(options, act_and_poll).await
-}
-
-fn options(args: &TuiArgs, context: &Context, settings: Settings, show: ScreenSource) -> AppOptions {
     let environment = &context.environment;
-    AppOptions {
-        settings,
+    let options = AppOptions {
         theme: theme(args, context.is_coloured(), environment),
         zone: Zone(zone::current()),
         with_mouse: !args.no_mouse,
         is_remote: environment.var("SSH_CONNECTION").is_some(),
         directory: environment.current_dir().map_or_else(|| PathBuf::from("."), PathBuf::from),
         show,
-    }
-}
-
-async fn show<P, F>(options: AppOptions, poll: P) -> Result<Exit, CliError>
-where
-    P: FnOnce(mpsc::UnboundedReceiver<PollerCommand>, mpsc::Sender<Msg>) -> F + Send + 'static,
-    F: Future<Output = ()>,
-{
+    };
     crate::signals::stop_handling();
-    app::run(options, poll)
-        .await
-        .map_err(|error| CliError::usage(format!("cannot use the terminal: {error}")))?;
+    app::run(options).await.map_err(|error| CliError::usage(format!("cannot use the terminal: {error}")))?;
     Ok(Exit::DONE)
-}
-
-/// Creates the command runner of the terminal UI with the safety rules of its context.
-fn runner_for(
-    context: &Context,
-    client: &kr_client::Options,
-    dev_name: Option<&str>,
-    is_read_only: bool,
-) -> Arc<CommandRunner> {
-    let mut config = context.config.clone();
-    config.safety.read_only = is_read_only;
-    Arc::new(CommandRunner {
-        global: context.global.clone(),
-        config,
-        environment: context.environment.clone(),
-        client: client.clone(),
-        supervisor: dev_name.and_then(|name| super::dev::supervisor(context, name)),
-    })
 }
 
 /// Returns the colours and symbols that the terminal supports.

@@ -364,3 +364,66 @@ fn recording_contains_the_frames_that_were_displayed() {
     let shown = std::fs::read_to_string(&page).unwrap();
     assert!(same >= 5, "{same} of {} pages were on the screen; the last one is\n{shown}", moments.len());
 }
+
+#[test]
+fn ctx_switches_cluster_rules_and_recording_and_survives_a_broken_context() {
+    let (first, second, home) = (cluster(), FakeCluster::start(1), tempfile::tempdir().unwrap());
+    second.state().add_topic("invoices", 1);
+    let config = format!(
+        "[contexts.prod]\nbootstrap_servers = \"{}\"\nprotected = [\"*\"]\nread_only = true\n\
+         [contexts.broken]\nbootstrap_servers = \"{0}\"\nproperties = {{ \"sasl.password\" = \"env:UNSET\" }}\n",
+        second.bootstrap()[0]
+    );
+    std::fs::create_dir_all(home.path().join(".config/kr")).unwrap();
+    std::fs::write(home.path().join(".config/kr/config.toml"), config).unwrap();
+    let arguments = arguments(&first);
+    let mut terminal =
+        Terminal::start_at(home, env!("CARGO_BIN_EXE_kr"), &arguments.each_ref().map(|arg| &**arg), &[]);
+    terminal.wait_text("LIVE");
+    terminal.write("4:ctx broken\r");
+    terminal.wait_text("$UNSET is not set");
+    terminal.wait_text("orders");
+    terminal.write("prod\r");
+    terminal.wait_text("PROTECTED");
+    terminal.write("4");
+    terminal.wait_text("invoices");
+    terminal.wait_text("$ kr -c prod topic list");
+    assert!(!terminal.output.0.lock().unwrap().screen.screen().contents().contains("orders"));
+    terminal.write("!");
+    terminal.wait_text("opened read-only");
+    terminal.write("\x03");
+    assert!(terminal.end().success());
+    let recordings = recorded_messages(terminal.home.path());
+    let topics = |text: &String| (text.contains("orders"), text.contains("invoices"));
+    assert_eq!(recordings.iter().map(topics).collect::<BTreeSet<_>>(), [(true, false), (false, true)].into());
+}
+
+#[test]
+fn recording_contains_neither_records_nor_the_text_of_a_search() {
+    let cluster = cluster();
+    let batch = crate::fake::batch(&["pin-4711"], kr_wire::compression::Codec::None);
+    cluster.state().partition("orders", 0).append(&batch).unwrap();
+    let mut terminal = Terminal::tui(&cluster, &[]);
+    terminal.write("4");
+    terminal.wait_text("orders");
+    terminal.write("r/\x1b[200~pin-\x1b[201~7\x7f\r");
+    terminal.wait_text("1 match in");
+    terminal.write("\r");
+    terminal.wait_text("Value: text");
+    terminal.write("q");
+    assert!(terminal.end().success());
+    let [recorded] = &recorded_messages(terminal.home.path())[..] else {
+        panic!("one recording is expected")
+    };
+    assert!(recorded.contains("Char('/')") && !recorded.contains("pin-") && !recorded.contains("Char('7')"));
+}
+
+/// Returns the messages of each recording as text.
+fn recorded_messages(home: &Path) -> Vec<String> {
+    let text = |file: std::io::Result<std::fs::DirEntry>| {
+        let buffer = kr_tui::recording::read(&file.unwrap().path()).unwrap().buffer;
+        let mut head = buffer.head();
+        std::iter::from_fn(|| head.read(&buffer).unwrap()).map(|(_, msg)| format!("{msg:?}\n")).collect()
+    };
+    std::fs::read_dir(home.join(".local/state/kr/recordings")).unwrap().map(text).collect()
+}

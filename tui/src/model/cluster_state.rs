@@ -30,7 +30,6 @@ use super::event_index::EventIndex;
 use super::health::Counts;
 use super::lab::{InjectedFault, Lab};
 use super::partition_columns::PartitionColumns;
-use super::records::Records;
 use super::samples::Samples;
 use super::scope::Scope;
 use super::shared::Shared;
@@ -152,9 +151,6 @@ pub struct ClusterState {
     /// State of the Lab.
     #[serde(skip)]
     pub lab: Lab,
-    /// Records that were read last.
-    #[serde(skip)]
-    pub records: Option<Records>,
     /// Problems that the metadata does not show.
     #[serde(skip)]
     pub diagnosis: Shared<Diagnosis>,

@@ -6,6 +6,7 @@ pub mod alarms;
 pub mod brokers;
 pub mod clock;
 pub mod cluster_state;
+pub mod contexts;
 pub mod diagnosis;
 pub mod event_groups;
 pub mod event_index;
@@ -22,6 +23,7 @@ pub mod partition_columns;
 pub mod partitions;
 pub mod playback;
 pub mod quorum;
+pub mod record_detail;
 pub mod records;
 pub mod samples;
 pub mod scope;
@@ -50,10 +52,12 @@ use crate::snapshot::Time;
 use crate::theme::Theme;
 
 use cluster_state::ClusterState;
+use contexts::{ContextColor, ContextPicker};
 use list::List;
 use playback::Playback;
+use records::{RecordBrowser, RecordField};
 use serde::{Deserialize, Serialize};
-use table::{Entity, RowId, Table, TransactionKey};
+use table::{Entity, RecordSource, RowId, Table, TransactionKey};
 
 kr_text::named_enum! {
     /// Screens in the order of their number keys.
@@ -197,6 +201,17 @@ pub enum Overlay {
         /// Index of the selected column.
         cursor: usize,
     },
+    /// Input of the records page.
+    RecordInput {
+        /// Meaning of the text.
+        field: RecordField,
+        /// Typed text.
+        input: String,
+        /// Error in the typed text.
+        error: Option<String>,
+    },
+    /// Selection of another context.
+    Contexts(ContextPicker),
     /// Log of requests.
     Calls {
         /// Number of lines scrolled back from the end.
@@ -219,7 +234,18 @@ pub enum Overlay {
     Change(Box<Dialog>),
 }
 
-/// Settings that do not change while the program runs.
+/// Protection against text that is typed while no input is open.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct StrayText {
+    /// Reason why no input is open.
+    pub reason: String,
+    /// Time at which keys are commands again; absent if only enter and esc end the protection.
+    pub until: Option<Time>,
+    /// True if text is being typed.
+    pub has_begun: bool,
+}
+
+/// Settings of the displayed cluster.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Settings {
     /// Displayed name of the cluster: its context or address.
@@ -239,6 +265,12 @@ pub struct Settings {
     pub dev_name: String,
     /// Options that select the same cluster in `kr` commands, such as `-b 127.0.0.1:9092`. May be empty.
     pub cli_options: String,
+    /// Colour of the context.
+    #[serde(skip)]
+    pub color: Option<ContextColor>,
+    /// True if changes require a typed name.
+    #[serde(skip)]
+    pub is_protected: bool,
 }
 
 /// State from which the screen is drawn.
@@ -264,6 +296,10 @@ pub struct Model {
     pub lists: BTreeMap<Screen, List>,
     /// Current overlay.
     pub overlay: Option<Overlay>,
+    /// Protection against typed text, while it is active.
+    pub stray_text: Option<StrayText>,
+    /// State of the records page, while it is in the path.
+    pub records: Option<RecordBrowser>,
     /// True if the detail beside the list has the focus.
     pub in_detail: bool,
     /// True if the focused pane fills the page.
@@ -303,6 +339,8 @@ impl Model {
             previous: None,
             lists,
             overlay: None,
+            stray_text: None,
+            records: None,
             in_detail: false,
             is_zoomed: false,
             detail_top: 0,
@@ -379,7 +417,7 @@ impl Model {
     /// Returns the partition of the page's object, if it has one.
     pub fn subject_partition(&self) -> Option<&TopicPartition> {
         match self.subject()? {
-            Entity::Partition(partition) | Entity::Records(partition) => Some(partition),
+            Entity::Partition(partition) => Some(partition),
             Entity::Transaction(TransactionKey::Blocking(partition, _)) => Some(partition),
             Entity::Event(number) => self.cluster_state().event(*number)?.change.topic_partition(),
             _ => None,
@@ -392,6 +430,22 @@ impl Model {
             Entity::Topic(name) => Some(name),
             _ => self.subject_partition().map(|partition| &partition.topic),
         }
+    }
+
+    /// Returns the topic or partition of the page's object, if it has records.
+    pub fn subject_records(&self) -> Option<RecordSource> {
+        match self.subject()? {
+            Entity::Records(source) => Some(source.clone()),
+            Entity::Topic(name) => Some(RecordSource { topic: name.clone(), partition: None }),
+            _ => self
+                .subject_partition()
+                .map(|at| RecordSource { topic: at.topic.clone(), partition: Some(at.partition) }),
+        }
+    }
+
+    /// Returns true if the page is a list of records.
+    pub fn lists_records(&self) -> bool {
+        matches!(self.page(), Page::Detail(Entity::Records(_)))
     }
 
     /// Returns the broker of the page's object, if it has one.

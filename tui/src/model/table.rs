@@ -12,7 +12,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use kr_client::admin::{Acl, TopicPartition};
-use kr_wire::ids::NodeId;
+use kr_wire::ids::{NodeId, Offset, PartitionId};
 
 use super::cluster_state::ClusterState;
 use super::measure::Measure;
@@ -36,8 +36,10 @@ pub enum Entity {
     Event(u64),
     /// Replica of the metadata quorum.
     Voter(NodeId),
-    /// Records of a partition.
-    Records(TopicPartition),
+    /// Records of a topic or partition.
+    Records(RecordSource),
+    /// Record at an offset.
+    Record(TopicPartition, Offset),
     /// Transaction.
     Transaction(TransactionKey),
     /// ACL.
@@ -58,6 +60,31 @@ impl fmt::Display for TransactionKey {
         match self {
             Self::Blocking(partition, producer_id) => write!(f, "producer {producer_id} in {partition}"),
             Self::Id(id) => f.write_str(id),
+        }
+    }
+}
+
+/// Topic or partition whose records are listed.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct RecordSource {
+    /// Topic.
+    pub topic: Arc<str>,
+    /// Partition; absent for all partitions.
+    pub partition: Option<PartitionId>,
+}
+
+impl RecordSource {
+    /// Returns the partition, if there is only one.
+    pub fn topic_partition(&self) -> Option<TopicPartition> {
+        Some(TopicPartition::new(self.topic.clone(), self.partition?))
+    }
+}
+
+impl fmt::Display for RecordSource {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self.topic_partition() {
+            Some(partition) => write!(f, "{partition}"),
+            None => f.write_str(&self.topic),
         }
     }
 }

@@ -11,7 +11,7 @@ use super::groups::GroupRequest;
 use super::hedge::Hedges;
 use super::requests::{self, EndOffsetsRequest};
 use super::throughput_scan::ThroughputRequest;
-use super::{PollResult, convert, diagnosis, is_lasting, records, throughput, unrecorded};
+use super::{PollResult, convert, diagnosis, is_lasting, throughput, unrecorded};
 use crate::clock::system_time;
 use crate::displayed::DisplayedContent;
 use crate::model::unrecorded::UnrecordedObservation;
@@ -184,9 +184,6 @@ async fn run_job(
         DataRequest::Minimums(topics) => {
             let minimum = Some(&[MIN_ISR][..]);
             Ok(PollResult::Minimums(requests::configs(client, &topics, minimum).await?))
-        }
-        DataRequest::Records(partition, before) => {
-            Ok(PollResult::Records(records::page(client, partition, before).await))
         }
     }
 }

@@ -1,85 +1,88 @@
-//! Reads a page of a partition's records for display.
+//! Runs a search for records and reports its progress to the core.
+//!
+//! A search has its own thread and connections, because it can use a whole CPU and must not delay the polls.
 
 use std::sync::Arc;
+use std::time::Duration;
 
-use bytes::Bytes;
-use kr_client::admin::TopicPartition;
-use kr_client::{Client, Consumer, ConsumerOptions, Error, OffsetRange, StartAt};
-use kr_wire::fetch::IsolationLevel;
-use kr_wire::ids::Offset;
+use kr_client::{Client, Error, Options};
+use kr_records::search::{Search, SearchRequest};
+use tokio::sync::{mpsc, oneshot};
+use tokio::time::{Instant, sleep_until};
 
-use super::convert;
-use crate::model::records::{DisplayedRecord, Records};
-use crate::snapshot::Time;
+use super::{REQUEST_WAIT, convert};
+use crate::model::records::{SearchState, SearchUpdate};
+use crate::msg::Msg;
 
-/// Number of records on a page.
-pub const PAGE: i64 = 100;
-/// Maximum number of bytes of a key or value that are kept.
-const KEPT_BYTES: usize = 4_096;
+/// Minimum time between two reports.
+const REPORT_GAP: Duration = Duration::from_millis(100);
 
-/// Returns the records before an offset, or the newest ones. The page contains the error if they cannot be read.
-pub async fn page(client: &Client, topic_partition: TopicPartition, before: Option<Offset>) -> Records {
-    let mut page = Records { topic_partition, start: None, end: None, records: Ok(Vec::new()) };
-    if let Err(error) = read(client, before, &mut page).await {
-        page.records = Err(convert::gap(&error));
-    }
-    page
+/// Starts a search. Dropping the returned value cancels it.
+pub fn start(
+    options: Options,
+    serial: u64,
+    request: SearchRequest,
+    sender: mpsc::Sender<Msg>,
+) -> oneshot::Sender<()> {
+    let (cancel, cancelled) = oneshot::channel();
+    let reporter = Reporter { serial, sender };
+    std::thread::spawn(move || match tokio::runtime::Builder::new_current_thread().enable_all().build() {
+        Ok(runtime) => runtime.block_on(async {
+            tokio::select! {
+                _ = cancelled => {}
+                () = run(options, request, &reporter) => {}
+            }
+        }),
+        Err(error) => {
+            let state = SearchState::Failed(format!("cannot start the search: {error}").into());
+            // Sending fails only if the terminal UI has ended.
+            let _ = reporter.sender.blocking_send(reporter.message(state, None));
+        }
+    });
+    cancel
 }
 
-async fn read(client: &Client, before: Option<Offset>, page: &mut Records) -> Result<(), Error> {
-    let wanted = [(page.topic_partition.clone(), StartAt::Earliest)];
-    let spans = client.spans(&wanted, true, IsolationLevel::ReadUncommitted).await?;
-    let Some(OffsetRange { topic_partition, from: start, until: Some(end) }) = spans.into_iter().next()
-    else {
-        return Ok(());
+struct Reporter {
+    serial: u64,
+    sender: mpsc::Sender<Msg>,
+}
+
+impl Reporter {
+    fn message(&self, state: SearchState, search: Option<&Search>) -> Msg {
+        let found = search.map(|search| Arc::new(search.progress()));
+        Msg::Records(SearchUpdate { serial: self.serial, state, found })
+    }
+
+    async fn report(&self, state: SearchState, search: Option<&Search>) {
+        // Sending fails only if the terminal UI has ended, which cancels the search.
+        let _ = self.sender.send(self.message(state, search)).await;
+    }
+}
+
+async fn run(mut options: Options, request: SearchRequest, reporter: &Reporter) {
+    options.request_timeout = options.request_timeout.min(REQUEST_WAIT);
+    options.connect_timeout = options.connect_timeout.min(REQUEST_WAIT);
+    let failed = |error: Error| SearchState::Failed(convert::chain(&error));
+    let mut search = match async { Search::start(&Client::connect(options).await?, request).await }.await {
+        Ok(search) => search,
+        Err(error) => return reporter.report(failed(error), None).await,
     };
-    (page.start, page.end) = (Some(start), Some(end));
-    let until = before.map_or(end, |before| before.min(end)).max(start);
-    let from = Offset((until.0 - PAGE).max(start.0));
-    let mut consumer = Consumer::new(
-        client,
-        ConsumerOptions { isolation: IsolationLevel::ReadUncommitted, ..ConsumerOptions::default() },
-    );
-    consumer.assign(vec![OffsetRange { topic_partition, from, until: Some(until) }]);
-    let mut records = Vec::new();
-    while let Some(chunk) = consumer.next().await? {
-        for record in chunk.to_records()? {
-            records.push(DisplayedRecord {
-                offset: record.offset,
-                at: record.timestamp_ms.map(Time),
-                key: record.key.as_ref().map(printable_start),
-                value: record.value.as_ref().map(printable_start),
-                value_bytes: record.value.as_ref().map_or(0, Bytes::len),
-                headers: record.headers.len(),
-            });
+    let (mut due, mut has_news) = (Instant::now(), true);
+    let end = loop {
+        tokio::select! {
+            biased;
+            () = sleep_until(due), if has_news => {
+                reporter.report(SearchState::Running, Some(&search)).await;
+                (due, has_news) = (Instant::now() + REPORT_GAP, false);
+            }
+            step = search.step() => match step {
+                Ok(true) => has_news = true,
+                Ok(false) => break SearchState::Complete,
+                Err(error) => break failed(error),
+            },
         }
-    }
-    page.records = Ok(records);
-    Ok(())
-}
-
-/// Returns the start as text. Bytes that are not UTF-8 are escaped.
-fn printable_start(bytes: &Bytes) -> Arc<str> {
-    let part = &bytes[..bytes.len().min(KEPT_BYTES)];
-    match std::str::from_utf8(part) {
-        Ok(text) => text.into(),
-        // Only the last character is incomplete.
-        Err(error) if error.error_len().is_none() && part.len() < bytes.len() => {
-            String::from_utf8_lossy(&part[..error.valid_up_to()]).into()
-        }
-        Err(_) => part.escape_ascii().to_string().into(),
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn text_is_kept_and_other_bytes_are_escaped() {
-        assert_eq!(&*printable_start(&Bytes::from_static("straße".as_bytes())), "straße");
-        assert_eq!(&*printable_start(&Bytes::from_static(&[0, 255, b'a'])), "\\x00\\xffa");
-        let long = "ß".repeat(KEPT_BYTES);
-        assert_eq!(printable_start(&Bytes::from(format!("a{long}"))).len(), KEPT_BYTES - 1);
-    }
+        // Lets the next fetches, the timer and the cancellation run between two chunks.
+        tokio::task::yield_now().await;
+    };
+    reporter.report(end, Some(&search)).await;
 }

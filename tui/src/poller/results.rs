@@ -67,7 +67,6 @@ impl Poller {
                 let [reports, undescribed] = self.groups.learn(poll);
                 self.report_observation(reports).await && self.report_observation(undescribed).await
             }
-            PollResult::Records(records) => self.sender.send(Msg::Records(records)).await.is_ok(),
             PollResult::Throughput(at, request, logs) => {
                 let seen = UnrecordedObservation::Throughput(self.throughput.learn(request, logs));
                 self.sender.send(Msg::Unrecorded(at, seen)).await.is_ok()

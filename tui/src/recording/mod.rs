@@ -13,7 +13,7 @@
 //!  entry: time since the previous entry (ms), type (u8), value
 //! ```
 //!
-//! The log of requests and the dialogs for changes are not recorded.
+//! The log of requests, the dialogs for changes, records and the text of searches for them are not recorded.
 
 pub mod buffer;
 pub mod file;
@@ -145,6 +145,7 @@ impl RecordedEntry {
             Msg::CommandEnded(..) | Msg::FaultInjected(..) | Msg::Records(_) => return None,
             Msg::Unrecorded(..) => return None,
             Msg::Stop | Msg::Shown(_) | Msg::Recording(_) => return None,
+            Msg::Contexts(_) | Msg::ContextFailed(_) => return None,
         })
     }
 

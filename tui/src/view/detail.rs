@@ -53,7 +53,8 @@ fn of(model: &Model, entity: &Entity, width: u16) -> (String, Vec<Line<'static>>
         Entity::Topic(name) | Entity::Group(name) => (name.to_string(), Vec::new()),
         Entity::Transaction(key) => (key.to_string(), super::transaction::lines(model, key, width)),
         Entity::Acl(acl) => ("ACL".to_owned(), super::acl::lines(model, acl, width)),
-        Entity::Records(topic_partition) => super::records::of(model, topic_partition, width),
+        // The records page draws these itself.
+        Entity::Records(_) | Entity::Record(..) => Default::default(),
         Entity::Event(number) => ("event".to_owned(), event(model, *number, width)),
     }
 }

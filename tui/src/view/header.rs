@@ -21,6 +21,7 @@ use crate::model::{Model, Page, Screen, clock};
 use crate::snapshot::{Mode, Time};
 use crate::theme::{Part, Tone};
 
+use super::contexts;
 use super::text::{columns_of, shorten_middle};
 use super::widgets::paragraph;
 
@@ -58,7 +59,7 @@ pub fn draw(frame: &mut Frame<'_>, model: &Model, area: Rect) {
     let toned = |text: String, tone| if is_past { theme.plain(text) } else { theme.span(text, tone) };
     let alarms = current_alarms(model);
     let name = name(model);
-    let mut room = Room(usize::from(area.width) - LOGO.len() - 1);
+    let mut room = Room(usize::from(area.width) - logo(model).len() - 1);
     let mut name_width = room.grow(columns_of(&name).min(NAME_WIDTH_MIN));
     let mut alarm = room.take((!alarms.is_empty()).then(|| alarm_text(model, &alarms, false)));
     let (states, tone) = state(model);
@@ -79,9 +80,10 @@ pub fn draw(frame: &mut Frame<'_>, model: &Model, area: Rect) {
     facts.extend(traffic(model).into_iter().map_while(|fact| room.take([fact])));
 
     let name = shorten_middle(&name, name_width as u16, theme.symbols().cut);
-    let mut left = match is_past {
-        true => theme.plain(format!("{LOGO} {name}")).into(),
-        false => {
+    let mut left = match (contexts::badge(model, &format!("{}{name} ", logo(model))), is_past) {
+        (Some(badge), _) => badge.into(),
+        (None, true) => theme.plain(format!("{LOGO} {name}")).into(),
+        (None, false) => {
             theme.span(LOGO, Part::Title)
                 + theme.plain(" ")
                 + theme.plain(name).patch_style(Style::new().bold())
@@ -101,6 +103,11 @@ pub fn draw(frame: &mut Frame<'_>, model: &Model, area: Rect) {
     frame.render_widget(right, area);
 }
 
+/// Returns the text before the name of the cluster.
+fn logo(model: &Model) -> &'static str {
+    if model.settings.is_protected { " PROTECTED " } else { LOGO }
+}
+
 /// Draws the mark of the past, a message and the worst alarm on a screen that is too small for panes.
 pub fn draw_without_panes(frame: &mut Frame<'_>, model: &Model) {
     let (theme, area) = (model.theme, frame.area());
@@ -110,6 +117,13 @@ pub fn draw_without_panes(frame: &mut Frame<'_>, model: &Model) {
         let shortest = texts.pop().unwrap_or_default();
         let fitting = texts.into_iter().find(|text| text.len() <= usize::from(area.width));
         lines.push(theme.line(fitting.unwrap_or(shortest), Part::Past));
+    }
+    // If there is only one line, the marks of the context and of the past share it.
+    if let Some(badge) = contexts::badge(model, &format!("{}{} ", logo(model), model.settings.cluster)) {
+        match lines.first_mut() {
+            Some(past) if area.height == 1 => past.spans.insert(0, badge.content("  ")),
+            _ => lines.push(badge.into()),
+        }
     }
     let text = format!("terminal too small: {MIN_COLUMNS}x{MIN_ROWS} needed; ctrl-c quits");
     lines.push(theme.line(text, Tone::Plain));
@@ -289,7 +303,7 @@ fn oldest(model: &Model) -> Option<Time> {
             state.topic(&partition.topic).map(|topic| topic.as_of)
         }
         // Records are read only once and show their own time.
-        (Page::Detail(Entity::Records(_)), _) => quorum.or(cluster),
+        (Page::Detail(Entity::Records(_) | Entity::Record(..)), _) => quorum.or(cluster),
         (Page::Detail(Entity::Group(id)), _) => state.group_details.get(id).map(|track| track.latest.as_of),
         (_, Screen::Pulse) => [cluster, quorum, topics].into_iter().flatten().min(),
         (_, Screen::Quorum) => quorum.or(cluster),

@@ -5,6 +5,7 @@
 
 mod acl;
 mod actions;
+mod contexts;
 mod detail;
 mod events;
 mod footer;
@@ -32,6 +33,7 @@ use ratatui::layout::Rect;
 use ratatui::{Frame, Terminal};
 
 use crate::layout::{self, Layout};
+use crate::model::table::Entity;
 use crate::model::{Model, Page, Screen};
 
 use widgets::Pane;
@@ -79,6 +81,7 @@ fn page(frame: &mut Frame<'_>, model: &Model, layout: &Layout) {
                 (None, _) => {}
             }
         }
+        Page::Detail(Entity::Records(_) | Entity::Record(..)) => records::draw(frame, model),
         Page::Detail(entity) => detail::draw(frame, model, entity, layout.main),
     }
 }

@@ -16,7 +16,7 @@ use crate::theme::{Part, Theme, Tone};
 
 use super::text::{section, wrap};
 use super::widgets::{DataTable, Heading, input_line, menu, paragraph, window};
-use super::{actions, list};
+use super::{actions, contexts, list, records};
 
 /// Draws the current overlay, if any.
 pub fn draw(frame: &mut Frame<'_>, model: &Model) {
@@ -26,6 +26,10 @@ pub fn draw(frame: &mut Frame<'_>, model: &Model) {
         Some(Overlay::Help { top }) => help(frame, model, *top),
         Some(Overlay::Palette { input, cursor }) => palette(frame, model, input, *cursor),
         Some(Overlay::Filter { input, error }) => filter(frame, theme, input, error.as_deref()),
+        Some(Overlay::RecordInput { field, input, error }) => {
+            records::draw_input(frame, theme, *field, input, error.as_deref());
+        }
+        Some(Overlay::Contexts(picker)) => contexts::draw(frame, model, picker),
         Some(Overlay::Sort { cursor }) => columns(frame, model, *cursor, false),
         Some(Overlay::Columns { cursor }) => columns(frame, model, *cursor, true),
         Some(Overlay::Calls { back }) => calls(frame, model, *back),
@@ -77,7 +81,7 @@ fn palette(frame: &mut Frame<'_>, model: &Model, input: &str, cursor: usize) {
     let area = window(frame, theme, (90, 19), "Commands", "enter runs, esc closes");
     let mut line = input_line(theme, ": ", input, area.width);
     if input.is_empty() {
-        line.push_span(theme.dim("a command, or topic NAME, broker ID, group NAME, partition NAME-N"));
+        line.push_span(theme.dim("a command, or topic|records|group|partition|broker|ctx NAME"));
     }
     paragraph(frame, theme, Rect { height: 1, ..area }, vec![line], 0);
     let found = overlay::matching_commands(model, input);
@@ -88,7 +92,7 @@ fn palette(frame: &mut Frame<'_>, model: &Model, input: &str, cursor: usize) {
     });
     menu(frame, theme, below(area, 1), lines.collect(), cursor);
     if found.is_empty() {
-        frame.render_widget(theme.dim("no matching command"), below(area, 1));
+        frame.render_widget(theme.dim(overlay::explain_no_match(model, input)), below(area, 1));
     }
 }
 

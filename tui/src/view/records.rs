@@ -1,72 +1,268 @@
-//! Records of a partition, newest first. Enlarging the page with `z` shows complete values.
+//! Records page: the matches of a search with its progress and problems, the selected record, and the two inputs.
 
-use kr_client::admin::TopicPartition;
-use ratatui::text::Line;
+use kr_client::ConsumedRecord;
+use kr_records::display::{self, TokenKind};
+use kr_records::search::{PartitionProblem, ProblemKind, SearchProgress, SearchStart};
+use kr_wire::fetch::IsolationLevel;
+use ratatui::Frame;
+use ratatui::layout::{Constraint, Layout, Rect};
+use ratatui::text::{Line, Span};
 
-use crate::model::cluster_state::ClusterState;
-use crate::model::records::DisplayedRecord;
+use crate::layout::below;
+use crate::model::record_detail::DetailLine;
+use crate::model::records::{RecordBrowser, RecordField, SearchState};
 use crate::model::{Model, clock};
+use crate::record_layout::{PROBLEMS_MAX, RecordPanes};
+use crate::snapshot::Time;
 use crate::theme::{Part, Theme, Tone};
 
-use super::text::wrap;
+use super::text::{age, fit, section, wrap};
+use super::widgets::{DataTable, Heading, Pane, input_line, paragraph, progress, scrollbar, window};
 
-/// Returns the title and lines of the page.
-pub fn of(model: &Model, partition: &TopicPartition, width: u16) -> (String, Vec<Line<'static>>) {
-    let (theme, cluster) = (model.theme, model.cluster_state());
-    let Some(page) = cluster.records.as_ref().filter(|page| page.topic_partition == *partition) else {
-        return (format!("{partition}: records"), vec![theme.line("reading", Tone::Dim)]);
-    };
-    let records = match &page.records {
-        Ok(records) => records,
-        Err(gap) => {
-            let line = theme.line(format!("cannot be read: {gap}"), Tone::Warn);
-            return (format!("{partition}: records"), wrap(line, width, 0));
-        }
-    };
-    let range = match (page.start, page.end) {
-        (Some(start), Some(end)) => {
-            format!(" of offsets {} to {}", clock::count(start.0), clock::count(end.0))
-        }
-        _ => String::new(),
-    };
-    let title = format!("{partition}: {}{range}", clock::counted(records.len() as i64, "record"));
-    let mut lines = vec![theme.line(format!("{:>12}  {:<12}  key  value", "offset", "time"), Part::Head)];
-    for record in records.iter().rev() {
-        let line = line(theme, cluster, record);
-        if model.is_zoomed {
-            lines.extend(wrap(line, width, 4));
-        } else {
-            lines.push(line);
-        }
+/// Examples for the input of a search.
+const QUERY_EXAMPLES: [(&str, &str); 5] = [
+    ("cart-7", "text in key, value or headers"),
+    ("key == \"cart-7\"", "an exact key"),
+    ("value.amount > 100 && value.paid", "fields of a JSON value"),
+    ("header(\"region\") =~ \"^eu\"", "a header, by regular expression"),
+    ("partition == 3 && timestamp > \"-1h\"", "also offset and size"),
+];
+
+/// Examples for the input of a start position.
+const FROM_EXAMPLES: [(&str, &str); 5] = [
+    ("-15m", "15 minutes ago"),
+    ("2026-01-31 12:00", "a time"),
+    ("1200", "this offset of each partition"),
+    ("-20", "the last 20 offsets of each partition"),
+    ("start", "the oldest record"),
+];
+
+/// Draws the list, the selected record, or both.
+pub fn draw(frame: &mut Frame<'_>, model: &Model) {
+    let Some(browser) = &model.records else { return };
+    let panes = RecordPanes::of(model);
+    if let Some(area) = panes.list {
+        list_pane(model, browser).focused(panes.record.is_some() && !model.in_detail).draw(frame, area);
+        status(frame, model, browser, panes.status);
+        let problems = browser.found().map_or(&[][..], |found| &found.problems);
+        paragraph(
+            frame,
+            model.theme,
+            panes.problems,
+            problem_lines(model.theme, problems, panes.problems.width),
+            0,
+        );
+        table(frame, model, browser, &panes);
     }
-    if records.is_empty() {
-        lines.push(theme.line("none", Tone::Dim));
+    if let Some(area) = panes.record {
+        record(frame, model, browser, area);
     }
-    (title, lines)
 }
 
-fn line(theme: Theme, cluster: &ClusterState, record: &DisplayedRecord) -> Line<'static> {
-    let at = record.at.map_or("-".to_owned(), |at| cluster.zone.moment(at, cluster.now));
-    let (key, key_tone) = match &record.key {
-        Some(key) => (key.to_string(), Tone::Note),
-        None => ("-".to_owned(), Tone::Dim),
-    };
-    let line = theme.plain(format!("{:>12}  ", clock::count(record.offset.0)))
-        + theme.dim(format!("{at:<12}  "))
-        + theme.span(key, key_tone)
-        + theme.plain("  ");
-    let line = match &record.value {
-        Some(value) => line + theme.plain(value.to_string()),
-        None => line + theme.dim("null: a tombstone"),
-    };
-    let cut = record.value.as_ref().is_some_and(|value| value.len() < record.value_bytes);
-    let line = if cut {
-        line + theme.dim(format!("  ... {}", clock::bytes(record.value_bytes as u64)))
-    } else {
-        line
-    };
-    match record.headers {
-        0 => line,
-        count => line + theme.dim(format!("  +{count} headers")),
+fn list_pane(model: &Model, browser: &RecordBrowser) -> Pane {
+    let (theme, request) = (model.theme, &browser.request);
+    let source = model.subject_records().map(|source| source.to_string()).unwrap_or_default();
+    let mut pane = Pane::new(theme, format!("Records of {source}"));
+    let query = request.query.as_ref().map(|query| match &query.plain {
+        Some(text) => format!("containing \"{text}\""),
+        None => format!("where {}", query.input),
+    });
+    let from = browser.from.as_ref().map(|(text, _)| format!("from {text}"));
+    let uncommitted =
+        (request.isolation == IsolationLevel::ReadUncommitted).then(|| "with uncommitted".to_owned());
+    for condition in [from, uncommitted, query].into_iter().flatten() {
+        pane = pane.subtitle(theme.span(format!(" {condition}"), Tone::Note));
     }
+    let note = match browser.is_following() {
+        true if model.frozen.is_some() => theme.span("paused", Tone::Warn),
+        true => theme.span(format!("{} following", theme.symbols().bullet), Tone::Good),
+        // The header shows an earlier moment, but only the current records can be read.
+        false if model.frozen.is_some() => {
+            theme.span(format!("read at {}", model.live.zone.clock(browser.as_of)), Tone::Warn)
+        }
+        false if browser.is_running() => Span::default(),
+        false => age(theme, model.clock, browser.as_of),
+    };
+    let position = (browser.count() > 0).then(|| format!("{} of {}", browser.position + 1, browser.count()));
+    pane.note(note).hint(position.unwrap_or_default())
+}
+
+/// Draws the progress of a search, or its result.
+fn status(frame: &mut Frame<'_>, model: &Model, browser: &RecordBrowser, area: Rect) {
+    let theme = model.theme;
+    let Some(found) = browser.found() else { return };
+    let mut text = summary(browser, found);
+    if browser.is_running() && !found.pending.is_empty() {
+        let ratio = found.offsets_read as f64 / found.offsets_total.max(1) as f64;
+        let label = match found.pending[..] {
+            // The offsets of a partition that has not answered yet are not in the total.
+            [id] if found.offsets_read == found.offsets_total => format!("waiting for partition {id}"),
+            _ if found.offsets_read == found.offsets_total => {
+                format!("waiting for {} partitions", found.pending.len())
+            }
+            _ => format!("{:.0}% of {}", (ratio * 100.0).floor(), clock::count(found.offsets_total)),
+        };
+        let stop = if browser.request.query.is_some() { ", esc stops" } else { "" };
+        let line = theme.line(format!("{text}{stop}"), Tone::Plain);
+        let widths = [Constraint::Length(line.width() as u16), Constraint::Fill(1)];
+        let [left, right] = Layout::horizontal(widths).spacing(2).areas(area);
+        frame.render_widget(line, left);
+        return progress(frame, theme, right, ratio, &label);
+    }
+    let is_partial = !found.problems.is_empty();
+    let (verdict, tone) = match &browser.latest.state {
+        SearchState::Failed(reason) => (format!("failed: {reason}"), Tone::Bad),
+        SearchState::Stopped if !found.pending.is_empty() => ("stopped early".to_owned(), Tone::Warn),
+        _ if is_partial => ("incomplete".to_owned(), Tone::Warn),
+        _ if found.has_older || found.has_newer || browser.is_following() => (String::new(), Tone::Dim),
+        _ if browser.request.query.is_some() => ("all records searched".to_owned(), Tone::Good),
+        _ => ("no others".to_owned(), Tone::Dim),
+    };
+    if !verdict.is_empty() {
+        text.push_str(", ");
+    }
+    let mut line = theme.plain(text) + theme.span(verdict, tone);
+    for (key, page, _) in
+        [("o", "older", found.has_older), ("n", "newer", found.has_newer)].iter().filter(|more| more.2)
+    {
+        line.extend([theme.span(format!("  {key} "), Part::Key), theme.dim(*page)]);
+    }
+    frame.render_widget(fit(line, area.width, theme.symbols().cut), area);
+}
+
+fn summary(browser: &RecordBrowser, found: &SearchProgress) -> String {
+    let count = found.records.len() as i64;
+    if browser.request.query.is_none() {
+        return clock::counted(count, "record");
+    }
+    let matches = if count == 1 { "match" } else { "matches" };
+    format!("{count} {matches} in {}", clock::counted(found.tested as i64, "record"))
+}
+
+fn problem_lines(theme: Theme, problems: &[PartitionProblem], width: u16) -> Vec<Line<'static>> {
+    let mut lines = Vec::new();
+    for PartitionProblem { kind, message } in problems.iter().take(PROBLEMS_MAX) {
+        let tone = if *kind == ProblemKind::Unreadable { Tone::Bad } else { Tone::Warn };
+        let advice = if *kind == ProblemKind::OpenTransaction { "; u shows them" } else { "" };
+        let mut wrapped = wrap(theme.span(format!("! {message}{advice}"), tone), width, 2).into_iter();
+        lines.extend(wrapped.next());
+        let rest: Vec<String> = wrapped.map(|line| line.to_string().trim().to_owned()).collect();
+        lines.push(theme.line(format!("  {}", rest.join(" ")), tone));
+    }
+    if let more @ 1.. = problems.len().saturating_sub(PROBLEMS_MAX) {
+        lines.push(theme.line(
+            format!("! {} with other partitions", clock::counted(more as i64, "more problem")),
+            Tone::Warn,
+        ));
+    }
+    lines
+}
+
+fn table(frame: &mut Frame<'_>, model: &Model, browser: &RecordBrowser, panes: &RecordPanes) {
+    let (theme, area) = (model.theme, panes.table);
+    if browser.count() == 0 {
+        let (text, tone) = why_empty(browser);
+        return paragraph(frame, theme, below(area, 1), wrap(theme.span(text, tone), area.width, 0), 0);
+    }
+    let arrow = if browser.from.is_some() { theme.symbols().up } else { theme.symbols().down };
+    let is_single = browser.request.partition.is_some();
+    let sorted =
+        |title: &str, is_sorted| if is_sorted { format!("{title} {arrow}") } else { title.to_owned() };
+    let mut headings = vec![
+        Heading::left(sorted("TIME", !is_single)),
+        Heading::right("PART"),
+        Heading::right(sorted("OFFSET", is_single)),
+        Heading::left("KEY"),
+        Heading::left("VALUE").growing(),
+    ];
+    let visible = (browser.top..browser.top + panes.rows()).filter_map(|index| browser.row(index));
+    let mut rows: Vec<_> = visible.map(|record| cells(model, record)).collect();
+    if is_single {
+        headings.remove(1);
+        rows.iter_mut().for_each(|row| drop(row.remove(1)));
+    }
+    let table = DataTable::new(theme, headings, rows).scrolled(browser.top, browser.count());
+    table.selected(Some(browser.position)).focused(!model.in_detail).draw(frame, area);
+}
+
+fn cells(model: &Model, record: &ConsumedRecord) -> Vec<Span<'static>> {
+    let theme = model.theme;
+    let time = record.timestamp_ms.map(|ms| model.live.zone.exact(Time(ms), model.clock));
+    let (key, value) = display::contents(&record.borrow());
+    vec![
+        theme.dim(time.unwrap_or("-".to_owned())),
+        theme.plain(record.partition.to_string()),
+        theme.plain(clock::count(record.offset.0)),
+        key.preview().map_or(theme.dim("null"), |key| theme.span(key, Tone::Note)),
+        value.preview().map_or(theme.dim("null (tombstone)"), |value| theme.plain(value)),
+    ]
+}
+
+fn why_empty(browser: &RecordBrowser) -> (String, Tone) {
+    let is_reading = browser.found().is_none_or(|found| !found.pending.is_empty());
+    let has_problems = browser.found().is_some_and(|found| !found.problems.is_empty());
+    let has_query = browser.request.query.is_some();
+    let text = match &browser.latest.state {
+        SearchState::Failed(reason) => return (format!("cannot read records: {reason}"), Tone::Bad),
+        SearchState::Running if browser.found().is_none() => "connecting",
+        SearchState::Running if is_reading && has_query => "no match so far",
+        SearchState::Running if is_reading => "reading",
+        SearchState::Running if browser.request.start == SearchStart::Follow => "waiting for new records",
+        _ if is_reading => "nothing was found before the search was stopped",
+        _ if has_problems => "nothing was found in the records that could be read",
+        _ if has_query => "no match: / changes the search, esc clears it",
+        _ if browser.from.is_some() => "no records from this position on: t changes it",
+        _ => "no records: f waits for new ones",
+    };
+    (text.to_owned(), Tone::Dim)
+}
+
+/// Draws the selected or opened record.
+fn record(frame: &mut Frame<'_>, model: &Model, browser: &RecordBrowser, area: Rect) {
+    let theme = model.theme;
+    let Some(detail) = &browser.detail else {
+        Pane::new(theme, "No record selected").draw(frame, area);
+        return;
+    };
+    let ConsumedRecord { topic, partition, offset, .. } = &*detail.record;
+    let title = format!("{topic}-{partition}, offset {}", clock::count(offset.0));
+    let inner = Pane::new(theme, title).focused(model.in_detail).draw(frame, area);
+    let line = |line: &DetailLine| match line {
+        DetailLine::Heading(title) => section(theme, title, inner.width),
+        DetailLine::Omitted(text) => theme.line(text, Tone::Warn),
+        DetailLine::Text(tokens) => {
+            tokens.iter().map(|(kind, text)| theme.span(text, tone_of(*kind))).collect()
+        }
+    };
+    let visible = detail.lines.iter().skip(model.detail_top).take(usize::from(inner.height));
+    paragraph(frame, theme, inner, visible.map(line).collect(), 0);
+    scrollbar(frame, theme, inner, model.detail_top, detail.lines.len());
+}
+
+fn tone_of(kind: TokenKind) -> Tone {
+    match kind {
+        TokenKind::Plain => Tone::Plain,
+        TokenKind::Name => Tone::Note,
+        TokenKind::Text => Tone::Good,
+        TokenKind::Literal => Tone::Leader,
+        TokenKind::Punctuation => Tone::Dim,
+    }
+}
+
+/// Draws the input of the query or the start position, with examples.
+pub fn draw_input(frame: &mut Frame<'_>, theme: Theme, field: RecordField, input: &str, error: Option<&str>) {
+    let (title, prompt, examples, empty) = match field {
+        RecordField::Query => ("Search records", "/ ", QUERY_EXAMPLES, "all records"),
+        RecordField::From => ("Read from", "> ", FROM_EXAMPLES, "the newest records"),
+    };
+    let width = frame.area().width.saturating_sub(2).min(90);
+    let room = width.saturating_sub(4);
+    let mut lines = vec![input_line(theme, prompt, input, room)];
+    lines.extend(wrap(theme.span(error.unwrap_or_default(), Tone::Warn), room, 0));
+    let column = examples.iter().map(|(example, _)| example.len()).max().unwrap_or(0) + 2;
+    for (example, meaning) in examples.into_iter().chain([("(empty)", empty)]) {
+        lines.push(theme.span(format!("{example:<column$}"), Tone::Note) + theme.dim(meaning));
+    }
+    let inner = window(frame, theme, (width, lines.len() as u16 + 2), title, "enter applies, esc closes");
+    paragraph(frame, theme, inner, lines, 0);
 }

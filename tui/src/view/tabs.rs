@@ -61,9 +61,12 @@ fn path(model: &Model, room: usize) -> String {
             Page::Detail(Entity::Transaction(key)) => key.to_string(),
             Page::Detail(Entity::Acl(acl)) => acl.to_string(),
             Page::Detail(Entity::Event(number)) => format!("event {number}"),
-            Page::Detail(Entity::Records(topic_partition)) => match model.path.iter().rev().nth(1) {
-                Some(Page::Detail(Entity::Partition(_))) => "records".to_owned(),
-                _ => format!("records of {topic_partition}"),
+            Page::Detail(Entity::Record(_, offset)) => format!("offset {offset}"),
+            Page::Detail(Entity::Records(source)) => match model.path.iter().rev().nth(1) {
+                Some(Page::Detail(Entity::Partition(_))) if source.partition.is_some() => {
+                    "records".to_owned()
+                }
+                _ => format!("records of {source}"),
             },
         };
         words.push(word);

@@ -17,5 +17,8 @@ mod noise;
 mod pages;
 mod pictures;
 mod polling;
+mod records;
 mod replay;
 mod robot;
+mod switching;
+mod typing;

@@ -58,18 +58,14 @@ pub(super) fn open_recording(
 }
 
 impl OpenedRecording {
-    /// Returns the settings in the recording. Changes are not allowed.
-    pub(super) fn settings(&mut self) -> Result<Settings, CliError> {
+    /// Returns the content of the screen, with the settings in the recording. Changes are not allowed.
+    pub(super) fn show(mut self, speed: f64) -> Result<ScreenSource, CliError> {
         let reader = self
             .buffer
             .reader_at(kr_tui::model::playback::PlaybackPosition::at(self.end))
             .map_err(damaged)?;
-        Ok(Settings { is_read_only: true, ..reader.screen_state.settings })
-    }
-
-    /// Selects the content of the screen.
-    pub(super) fn show(self, speed: f64) -> ScreenSource {
-        ScreenSource::Replay { buffer: Box::new(self.buffer), from: self.from, speed }
+        let settings = Settings { is_read_only: true, ..reader.screen_state.settings };
+        Ok(ScreenSource::Replay { settings, buffer: Box::new(self.buffer), from: self.from, speed })
     }
 
     /// Exports a page to a file. The extension determines the format.

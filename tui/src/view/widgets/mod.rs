@@ -8,5 +8,5 @@ mod pane;
 mod table;
 
 pub use chart::{progress, sparkline, trend_chart};
-pub use pane::{Pane, input_line, menu, paragraph, window};
+pub use pane::{Pane, input_line, menu, paragraph, scrollbar, window};
 pub use table::{DataTable, Heading, fitting_columns};

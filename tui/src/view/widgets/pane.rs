@@ -122,7 +122,7 @@ pub fn input_line(theme: Theme, prompt: &str, input: &str, width: u16) -> Line<'
 }
 
 /// Draws a scrollbar on the border beside the inner area of a pane, unless all rows are visible.
-pub(super) fn scrollbar(frame: &mut Frame<'_>, theme: Theme, inner: Rect, top: usize, total: usize) {
+pub fn scrollbar(frame: &mut Frame<'_>, theme: Theme, inner: Rect, top: usize, total: usize) {
     let height = usize::from(inner.height);
     let area = Rect { x: inner.right() + 1, width: 1, ..inner }.intersection(frame.area());
     if total <= height || area.is_empty() {

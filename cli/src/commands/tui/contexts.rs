@@ -1,0 +1,154 @@
+//! Contexts for `kr tui`: the access to the cluster with which it starts, and to those that `:ctx` selects.
+//!
+//! Another context is opened as `kr -c NAME tui` would open it. Addresses and credentials from the command line apply
+//! only to the first cluster, and are never sent to another one.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use kr_client::Client;
+use kr_client::safety::Guard;
+use kr_tui::model::Settings;
+use kr_tui::model::contexts::{ContextColor, ContextSummary};
+use kr_tui::session::{ClusterAccess, Contexts};
+
+use crate::args::GlobalArgs;
+use crate::command_runner::CommandRunner;
+use crate::config::{Color, Config, ContextEntry, Safety};
+use crate::context::Context;
+use crate::environment::Environment;
+use crate::error::{CliError, Kind, with_causes};
+use crate::hint::cluster_options;
+use crate::io::Io;
+
+/// Maximum time for the first response of another cluster.
+const CONNECT_WAIT: Duration = Duration::from_secs(10);
+
+/// Contexts of the configuration files, which are read again for each request.
+pub(super) struct ConfiguredContexts {
+    /// Global options without those that select a cluster or log in to it.
+    global: GlobalArgs,
+    environment: Environment,
+    /// True for `--read-only`, which applies to every context.
+    is_read_only: bool,
+    /// Cluster with which the program started. It is kept, because its password may have been typed.
+    pub(super) first: ClusterAccess,
+}
+
+impl ConfiguredContexts {
+    /// Resolves the cluster of the command line, without connecting to it.
+    pub(super) fn new(context: &mut Context, is_read_only: bool) -> Result<Self, CliError> {
+        let first = access(context, is_read_only)?;
+        let (environment, given) = (context.environment.clone(), &context.global);
+        let global = GlobalArgs {
+            config: given.config.clone(),
+            timeout: given.timeout,
+            utc: given.utc,
+            ..GlobalArgs::default()
+        };
+        Ok(Self { global, environment, is_read_only, first })
+    }
+
+    fn open(&self, name: &str) -> Result<ClusterAccess, CliError> {
+        if name == self.first.settings.cluster {
+            return Ok(self.first.clone());
+        }
+        let global = GlobalArgs { context: Some(name.to_owned()), ..self.global.clone() };
+        let config = Config::load(&global, &self.environment)?;
+        // The terminal belongs to the screen, so nothing is asked or printed.
+        let io = Io {
+            stdin: None,
+            stdin_is_terminal: false,
+            stderr: Box::new(std::io::sink()),
+            ..Io::of_process()
+        };
+        let mut context = Context::new(global, config, self.environment.clone(), io);
+        access(&mut context, self.is_read_only).map_err(|error| match error.kind {
+            Kind::Refused => CliError::new(Kind::Refused, "it asks for a password")
+                .hint(format!("start `kr tui {}` instead", kr_text::shell::option("-c", name))),
+            _ => error,
+        })
+    }
+}
+
+impl Contexts for ConfiguredContexts {
+    fn list(&self) -> Result<Vec<ContextSummary>, String> {
+        let store = Config::load(&self.global, &self.environment).map_err(|error| describe(&error))?.store;
+        let summary = |(name, entry): (&String, &ContextEntry)| ContextSummary {
+            name: name.clone(),
+            servers: entry.shown_servers().join(","),
+            color: color(entry.color, &entry.safety),
+            is_protected: is_protected(&entry.safety),
+            is_read_only: self.is_read_only || entry.safety.read_only,
+            is_dev: entry.is_dev(),
+        };
+        let Settings { cluster, color, is_protected, is_read_only, is_dev, .. } = self.first.settings.clone();
+        let servers =
+            self.first.client.bootstrap.iter().map(ToString::to_string).collect::<Vec<_>>().join(",");
+        let first = ContextSummary { name: cluster, servers, color, is_protected, is_read_only, is_dev };
+        let mut all: Vec<_> =
+            store.contexts.iter().map(summary).filter(|other| other.name != first.name).collect();
+        all.push(first);
+        all.sort_by(|a, b| a.name.cmp(&b.name));
+        Ok(all)
+    }
+
+    fn connect(&self, name: &str) -> Result<ClusterAccess, String> {
+        let access = self.open(name).map_err(|error| describe(&error))?;
+        let mut options = access.client.clone();
+        options.connect_timeout = options.connect_timeout.min(CONNECT_WAIT);
+        options.request_timeout = options.request_timeout.min(CONNECT_WAIT);
+        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
+        let runtime = runtime.map_err(|error| format!("cannot start the runtime: {error}"))?;
+        let connected = runtime.block_on(async { Client::connect(options).await.map(drop) });
+        connected.map_err(|error| describe(&error.into()))?;
+        Ok(access)
+    }
+}
+
+/// Returns the access to a cluster, with the safety rules of its context.
+fn access(context: &mut Context, is_read_only: bool) -> Result<ClusterAccess, CliError> {
+    let mut client = context.client_options()?;
+    let (global, mut config) = (context.global.clone(), context.config.clone());
+    config.safety.read_only |= is_read_only;
+    client.guard = Arc::new(Guard::strict(config.safety.read_only));
+    let chosen = config.context.as_ref().map(|context| &context.value);
+    let dev_name = chosen.filter(|chosen| chosen.is_dev).map(|chosen| chosen.cluster().to_owned());
+    let settings = Settings {
+        cluster: chosen.map_or_else(|| config.bootstrap.value.join(","), |chosen| chosen.name.clone()),
+        is_dev: dev_name.is_some(),
+        is_read_only: config.safety.read_only,
+        may_delete: config.safety.tui_deletes || dev_name.is_some(),
+        has_lab: dev_name.is_some(),
+        dev_name: dev_name.clone().unwrap_or_default(),
+        cli_options: cluster_options(&global).trim_start().to_owned(),
+        color: color(config.color, &config.safety),
+        is_protected: is_protected(&config.safety),
+    };
+    let supervisor = dev_name.and_then(|name| crate::commands::dev::supervisor(context, &name));
+    let environment = context.environment.clone();
+    let runner = CommandRunner { global, config, environment, client: client.clone(), supervisor };
+    Ok(ClusterAccess { settings, client, runner: Arc::new(runner) })
+}
+
+fn is_protected(safety: &Safety) -> bool {
+    !safety.protected.is_empty() || safety.type_name
+}
+
+/// Returns the configured colour, or red for a protected context without one.
+fn color(configured: Option<Color>, safety: &Safety) -> Option<ContextColor> {
+    Some(match configured.or(is_protected(safety).then_some(Color::Red))? {
+        Color::Red => ContextColor::Red,
+        Color::Yellow => ContextColor::Yellow,
+        Color::Green => ContextColor::Green,
+        Color::Blue => ContextColor::Blue,
+        Color::Magenta => ContextColor::Magenta,
+        Color::Cyan => ContextColor::Cyan,
+    })
+}
+
+/// Formats an error with its causes and its first hint.
+fn describe(error: &CliError) -> String {
+    let hint = error.hints.first().map(|hint| format!("; {hint}")).unwrap_or_default();
+    format!("{}{hint}", with_causes(error))
+}

@@ -1,0 +1,104 @@
+//! Text of one record: its properties, headers, key and value, wrapped to the width of a pane.
+//!
+//! A record can have thousands of lines, so they are prepared once and not for each frame.
+
+use std::sync::Arc;
+
+use kr_client::ConsumedRecord;
+use kr_records::display::{self, Content, FORMATTED_BYTES, TokenKind, TokenLine};
+use kr_text::escape::escape;
+use kr_wire::batch::TimestampType;
+use unicode_width::UnicodeWidthChar;
+
+use super::clock::{self, Zone};
+use crate::snapshot::Time;
+
+/// Maximum number of headers that are listed.
+const HEADERS_MAX: usize = 1_000;
+
+/// Line of a record.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum DetailLine {
+    /// Heading of a section.
+    Heading(String),
+    /// Escaped text that fits into the pane.
+    Text(TokenLine),
+    /// Note that the rest of a section is not shown.
+    Omitted(String),
+}
+
+/// Record with its lines.
+#[derive(Debug)]
+pub struct RecordDetail {
+    /// Record.
+    pub record: Arc<ConsumedRecord>,
+    /// Width to which the lines are wrapped.
+    pub width: u16,
+    /// Lines.
+    pub lines: Vec<DetailLine>,
+}
+
+impl RecordDetail {
+    /// Formats a record.
+    pub fn of(record: Arc<ConsumedRecord>, zone: &Zone, width: u16) -> Self {
+        let mut detail = Self { record: record.clone(), width, lines: Vec::new() };
+        let record = record.borrow();
+        let time = record.timestamp_ms.map_or("none".to_owned(), |ms| {
+            let is_of_broker = record.timestamp_type() == TimestampType::LogAppendTime;
+            let set_by = if is_of_broker { "broker" } else { "producer" };
+            format!("{} (set by the {set_by})", zone.exact(Time(ms), Time::default()))
+        });
+        detail.push(vec![(TokenKind::Punctuation, "time  ".to_owned()), (TokenKind::Plain, time)]);
+        let (key, value) = display::contents(&record);
+        detail.section("Key", &key, record.key);
+        if record.headers.len() > 0 {
+            detail.lines.push(DetailLine::Heading(format!("Headers: {}", record.headers.len())));
+        }
+        for (name, value) in record.headers.clone().take(HEADERS_MAX) {
+            let name = (TokenKind::Name, Content::of(Some(name)).line().unwrap_or_default());
+            let value = Content::of(value).line();
+            let value =
+                value.map_or((TokenKind::Literal, "null".to_owned()), |text| (TokenKind::Plain, text));
+            detail.push(vec![name, (TokenKind::Punctuation, ": ".to_owned()), value]);
+        }
+        if record.headers.len() > HEADERS_MAX {
+            detail.lines.push(DetailLine::Omitted(format!("only the first {HEADERS_MAX} are shown")));
+        }
+        detail.section("Value", &value, record.value);
+        detail
+    }
+
+    fn section(&mut self, name: &str, content: &Content<'_>, bytes: Option<&[u8]>) {
+        let formatted = content.formatted();
+        self.lines.push(DetailLine::Heading(match bytes {
+            Some(bytes) => format!("{name}: {}, {}", formatted.format, clock::bytes(bytes.len() as u64)),
+            None if name == "Value" => "Value: null (tombstone)".to_owned(),
+            None => format!("{name}: null"),
+        }));
+        formatted.lines.into_iter().for_each(|line| self.push(line));
+        if formatted.is_cut {
+            let shown = clock::bytes(FORMATTED_BYTES as u64);
+            self.lines.push(DetailLine::Omitted(format!("only the first {shown} are shown")));
+        }
+    }
+
+    /// Adds a line. It is broken at any character, because blanks in a value are data.
+    fn push(&mut self, tokens: TokenLine) {
+        let (mut line, mut used) = (TokenLine::new(), 0);
+        for (kind, text) in tokens {
+            let mut piece = String::new();
+            for character in escape(&text).chars() {
+                let columns = character.width().unwrap_or(0);
+                if used + columns > usize::from(self.width) && used > 0 {
+                    line.push((kind, std::mem::take(&mut piece)));
+                    self.lines.push(DetailLine::Text(std::mem::take(&mut line)));
+                    used = 0;
+                }
+                piece.push(character);
+                used += columns;
+            }
+            line.push((kind, piece));
+        }
+        self.lines.push(DetailLine::Text(line));
+    }
+}

@@ -1,0 +1,196 @@
+//! Tests of the records page with real searches in a fake cluster.
+
+use std::time::Duration;
+
+use bytes::Bytes;
+use kr_client::Options;
+use kr_tui::msg::{Cmd, Msg, PollerCommand};
+use kr_tui::poller::records;
+use kr_tui::theme::Palette;
+use kr_wire::batch::BatchBuilder;
+use kr_wire::ids::Offset;
+use tokio::sync::{mpsc, oneshot};
+use tokio::time::timeout;
+
+use crate::fake::{FakeCluster, Reply};
+use crate::fixture::{NOW, Robot};
+
+const DEADLINE: Duration = Duration::from_secs(60);
+
+/// Robot whose searches run against two brokers. Record N of `orders` is in partition N % 2.
+struct Browser {
+    robot: Robot,
+    cluster: FakeCluster,
+    messages: (mpsc::Sender<Msg>, mpsc::Receiver<Msg>),
+    search: Option<oneshot::Sender<()>>,
+}
+
+impl Browser {
+    fn open(records: i64) -> Self {
+        let cluster = FakeCluster::start(2);
+        cluster.state().add_topic("orders", 2);
+        for (partition, leader) in [(0, 1), (1, 2)] {
+            cluster.state().partition("orders", partition).leader = leader;
+        }
+        let robot = Robot::new(80, 24, Palette::Mono);
+        let mut browser = Self { robot, cluster, messages: mpsc::channel(64), search: None };
+        browser.produce(0..records);
+        browser.robot.press(":").write("records orders").press("enter");
+        browser
+    }
+
+    fn produce(&self, numbers: std::ops::Range<i64>) {
+        for partition in 0..2 {
+            let numbers: Vec<i64> = numbers.clone().filter(|number| number % 2 == partition).collect();
+            for numbers in numbers.chunks(100) {
+                let mut builder = BatchBuilder::new(Offset(0));
+                for number in numbers {
+                    let (key, value) =
+                        (format!("cart-{number}"), format!(r#"{{"n":{number},"tags":["a"]}}"#));
+                    let trace = format!("t{number}x");
+                    let headers = [("trace", Some(trace.as_bytes()))];
+                    builder.push(
+                        NOW.0 - 10_000 + number,
+                        Some(key.as_bytes()),
+                        Some(value.as_bytes()),
+                        &headers,
+                    );
+                }
+                let batch: Bytes = builder.build();
+                self.cluster.state().partition("orders", partition as i32).append(&batch).unwrap();
+            }
+        }
+    }
+
+    fn search(&mut self, text: &str) -> &mut Self {
+        self.robot.press("/ ctrl-u").write(text).press("enter");
+        self
+    }
+
+    fn press(&mut self, keys: &str) -> &mut Self {
+        self.robot.press(keys);
+        self
+    }
+
+    /// Runs the requested search until the condition holds.
+    async fn until(&mut self, holds: impl Fn(&Robot) -> bool) -> &mut Robot {
+        for cmd in std::mem::take(&mut self.robot.wanted) {
+            match cmd {
+                Cmd::Poll(PollerCommand::Search(serial, request)) => {
+                    let mut options = Options::default();
+                    options.set_bootstrap(&self.cluster.bootstrap()).unwrap();
+                    self.search = Some(records::start(options, serial, *request, self.messages.0.clone()));
+                }
+                Cmd::Poll(PollerCommand::CancelSearch) => self.search = None,
+                _ => {}
+            }
+        }
+        while !holds(&self.robot) {
+            let msg = timeout(DEADLINE, self.messages.1.recv()).await;
+            self.robot.send(msg.unwrap_or_else(|_| panic!("timeout:\n{}", self.robot.text())).unwrap());
+        }
+        &mut self.robot
+    }
+
+    async fn shows(&mut self, text: &str) -> &mut Robot {
+        self.until(|robot| robot.text().contains(text)).await
+    }
+
+    async fn complete(&mut self) -> &mut Robot {
+        self.until(|robot| !robot.model.records.as_ref().unwrap().is_running()).await
+    }
+
+    /// Returns the keys of the first and the last row of the complete page.
+    async fn ends(&mut self) -> [String; 2] {
+        let browser = self.complete().await.model.records.as_ref().unwrap();
+        [0, browser.count() - 1]
+            .map(|row| String::from_utf8_lossy(browser.row(row).unwrap().key.as_ref().unwrap()).into())
+    }
+}
+
+#[tokio::test]
+async fn record_is_found_in_any_partition_by_text_or_expression() {
+    let mut browser = Browser::open(3_000);
+    for (query, key) in [("CART-2999", "cart-2999"), ("t4x", "cart-4"), ("value.n == 7", "cart-7")] {
+        assert_eq!(browser.search(query).ends().await, [key, key]);
+        browser.robot.expect("1 match in 3,000 records, all records searched");
+    }
+    browser.robot.expect("$ kr consume orders --tail 500 -J --where 'value.n == 7'");
+    browser.search("key == cart").robot.expect("put text in quotes").expect("Search records");
+}
+
+#[tokio::test]
+async fn opened_record_shows_key_headers_and_formatted_json_and_can_be_copied() {
+    let mut browser = Browser::open(10);
+    let robot = browser.complete().await.press("down enter");
+    for text in ["orders-0, offset 4", "cart-8", "trace: t8x", "Value: JSON", "  \"n\": 8,", "    \"a\""] {
+        robot.expect(text);
+    }
+    robot.press("c");
+    assert_eq!(robot.wanted.last(), Some(&Cmd::Copy(r#"{"n":8,"tags":["a"]}"#.to_owned())));
+    robot.press("J");
+    assert!(matches!(robot.wanted.last(), Some(Cmd::Copy(line)) if line.contains(r#""key":"cart-8""#)));
+    robot.press("esc").expect("2 of 10");
+}
+
+#[tokio::test]
+async fn pages_continue_in_both_directions() {
+    let mut browser = Browser::open(1_200);
+    assert_eq!(browser.ends().await, ["cart-1199", "cart-700"]);
+    assert_eq!(browser.press("o").ends().await, ["cart-699", "cart-200"]);
+    assert_eq!(browser.press("o").ends().await, ["cart-199", "cart-0"]);
+    browser.press("o").robot.expect("there are no older records");
+    assert_eq!(browser.press("n").ends().await, ["cart-699", "cart-200"]);
+}
+
+#[tokio::test]
+async fn start_position_lists_the_oldest_record_first() {
+    let mut browser = Browser::open(1_200);
+    browser.robot.press("t").write("soon").press("enter").expect("is neither an offset nor a time");
+    browser.robot.press("ctrl-u").write("50").press("enter");
+    assert_eq!(browser.ends().await, ["cart-100", "cart-599"]);
+    assert_eq!(browser.search("value.n > 1190").ends().await, ["cart-1191", "cart-1199"]);
+}
+
+#[tokio::test]
+async fn following_adds_new_records_and_keeps_the_selected_one() {
+    let mut browser = Browser::open(4);
+    browser.press("f").shows("4 records").await.press("down");
+    browser.produce(4..6);
+    browser.shows("6 records").await.expect("cart-5").press("enter").expect("cart-2");
+    browser.press("esc esc");
+    assert_eq!(browser.robot.wanted.last(), Some(&Cmd::Poll(PollerCommand::CancelSearch)));
+}
+
+#[tokio::test]
+async fn silent_broker_is_reported_and_does_not_delay_other_partitions() {
+    let mut browser = Browser::open(10);
+    const LIST_OFFSETS: i16 = 2;
+    let is_silent = |seen: &crate::fake::Seen<'_>| seen.node == 2 && seen.header.api_key == LIST_OFFSETS;
+    browser.cluster.script(move |seen, _| is_silent(seen).then_some(Reply::Silence));
+    browser.search("cart").shows("5 matches").await;
+    let robot = browser.shows("waiting for orders-1").await;
+    robot.press("esc").expect("stopped early").expect("cart-8");
+    assert_eq!(robot.wanted.last(), Some(&Cmd::Poll(PollerCommand::CancelSearch)));
+}
+
+#[tokio::test]
+async fn damaged_partition_is_reported_and_the_result_is_marked_incomplete() {
+    let mut browser = Browser::open(10);
+    {
+        let mut state = browser.cluster.state();
+        let batch = &mut state.partition("orders", 1).batches[0];
+        let mut bytes = batch.to_vec();
+        *bytes.last_mut().unwrap() ^= 1;
+        *batch = bytes.into();
+    }
+    browser.complete().await.expect("5 records, incomplete").expect("orders-1 is unreadable");
+}
+
+#[tokio::test]
+async fn leaving_the_page_cancels_the_search_and_frees_its_records() {
+    let mut browser = Browser::open(10);
+    let robot = browser.press("f").shows("10 records").await.press("enter 3");
+    assert!(robot.wanted.contains(&Cmd::Poll(PollerCommand::CancelSearch)) && robot.model.records.is_none());
+    robot.press("-").expect("Records of orders");
+}
