@@ -144,10 +144,18 @@ impl Running {
     }
 
     fn connect_tls(&self, identity: Option<(Certificate, KeyPair)>) -> TlsStream {
+        self.connect_with_versions(rustls::DEFAULT_VERSIONS, identity)
+    }
+
+    fn connect_with_versions(
+        &self,
+        versions: &[&'static rustls::SupportedProtocolVersion],
+        identity: Option<(Certificate, KeyPair)>,
+    ) -> TlsStream {
         let mut roots = RootCertStore::empty();
         roots.add(self.authority.0.der().clone()).unwrap();
         let builder = ClientConfig::builder_with_provider(Arc::new(rustls::crypto::ring::default_provider()));
-        let builder = builder.with_safe_default_protocol_versions().unwrap().with_root_certificates(roots);
+        let builder = builder.with_protocol_versions(versions).unwrap().with_root_certificates(roots);
         let config = match identity {
             Some((certificate, key)) => {
                 let key = PrivatePkcs8KeyDer::from(key.serialize_der()).into();
@@ -198,6 +206,14 @@ fn client_certificate_is_verified_and_failures_name_their_cause() {
         assert!(ask(&mut server.connect_tls(identity), b"a").is_err(), "{cause}");
         server.expect_note(cause);
     }
+}
+
+#[test]
+fn missing_certificate_is_a_handshake_failure_in_tls_1_2() {
+    let server = Running::start("SSL", "required", Limits::default());
+    let error = ask(&mut server.connect_with_versions(&[&rustls::version::TLS12], None), b"a").unwrap_err();
+    assert!(error.to_string().contains("HandshakeFailure"), "{error}");
+    server.expect_note("sent no certificate");
 }
 
 #[test]

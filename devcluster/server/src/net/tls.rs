@@ -10,8 +10,11 @@ use std::sync::Arc;
 use kr_client::connection::distinguished_name;
 use kr_log::Piece;
 use kr_node::NODE_LOGIN_PREFIX;
-use rustls::{AlertDescription, CertificateError, Error, ServerConfig, ServerConnection};
+use rustls::{AlertDescription, CertificateError, Error, ProtocolVersion, ServerConfig, ServerConnection};
 use tokio::net::tcp::OwnedWriteHalf;
+
+/// Unencrypted record of TLS 1.2 with the fatal alert `handshake_failure`.
+const HANDSHAKE_FAILURE: &[u8] = &[0x15, 3, 3, 0, 2, 2, 40];
 
 /// Encryption of a connection.
 pub(crate) enum Transport {
@@ -30,7 +33,12 @@ impl Transport {
         } else {
             let mut connection = ServerConnection::new(config.clone()).map_err(|error| explain(&error))?;
             connection.set_buffer_limit(None);
-            Self::Tls(Box::new(TlsSession { connection, is_established: false, handshake_bytes: 0 }))
+            Self::Tls(Box::new(TlsSession {
+                connection,
+                is_established: false,
+                handshake_bytes: 0,
+                own_alert: None,
+            }))
         };
         Ok(())
     }
@@ -56,6 +64,8 @@ pub(crate) struct TlsSession {
     pub(crate) is_established: bool,
     /// Bytes received in an incomplete handshake, which the session may still hold.
     pub(crate) handshake_bytes: usize,
+    /// Record to send instead of the alert of rustls.
+    own_alert: Option<&'static [u8]>,
 }
 
 impl TlsSession {
@@ -71,7 +81,7 @@ impl TlsSession {
         while !data.is_empty() {
             let read = self.connection.read_tls(&mut data);
             let read = read.map_err(|_| "the client sent a TLS message that is too large".to_owned())?;
-            let state = self.connection.process_new_packets().map_err(|error| explain(&error))?;
+            let state = self.connection.process_new_packets().map_err(|error| self.fail(&error))?;
             if !self.is_established && !self.connection.is_handshaking() {
                 (self.is_established, self.handshake_bytes) = (true, 0);
                 let certificate = self.connection.peer_certificates().and_then(<[_]>::first);
@@ -91,6 +101,14 @@ impl TlsSession {
             }
         }
         Ok(true)
+    }
+
+    /// Notes that the session has failed, and returns the cause.
+    fn fail(&mut self, error: &Error) -> String {
+        // rustls sends `certificate_required`, which TLS 1.2 does not have (RFC 5246, 7.4.6).
+        let is_tls12 = self.connection.protocol_version() == Some(ProtocolVersion::TLSv1_2);
+        self.own_alert = (is_tls12 && *error == Error::NoCertificatesPresented).then_some(HANDSHAKE_FAILURE);
+        explain(error)
     }
 
     /// Encrypts the start of the queue, as much as fits into `buffer`. Returns the number of bytes taken.
@@ -129,6 +147,10 @@ impl TlsSession {
 
     /// Sends the alert of a failed session, or the regular end, if the socket accepts it.
     pub(crate) fn close(&mut self, socket: &OwnedWriteHalf) {
+        if let Some(alert) = self.own_alert {
+            let _ = socket.try_write(alert);
+            return;
+        }
         self.connection.send_close_notify();
         let _ = self.flush(socket);
     }
