@@ -337,6 +337,7 @@ fn hint_of(code: ErrorCode) -> Option<&'static str> {
         ErrorCode::LEADER_NOT_AVAILABLE => {
             "no broker with an in-sync replica is running; see `kr topic describe` and `kr cluster nodes`"
         }
+        ErrorCode::NETWORK_EXCEPTION => "`kr context doctor` tests the address of each broker",
         ErrorCode::INVALID_REPLICATION_FACTOR => "list the running brokers with `kr cluster nodes`",
         ErrorCode::INVALID_TOPIC_EXCEPTION => {
             "a name has up to 249 characters: letters, digits, '.', '_' and '-'"

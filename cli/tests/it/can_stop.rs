@@ -1,7 +1,10 @@
 //! Tests of `kr broker can-stop`: its answers, its exit codes, and data that it cannot read.
 
+use kr_wire::messages::describe_quorum_response::{PartitionData, ReplicaState, TopicData};
+use kr_wire::messages::{BrokerId, DescribeQuorumResponse};
+
 use super::acls::{cluster_with, request, respond};
-use super::fake::{FakeCluster, Reply};
+use super::fake::{FakeCluster, FakeState, Reply, Seen};
 use super::kr_on;
 use super::partial_rights::{ALL, Rights, answer};
 
@@ -13,7 +16,46 @@ fn cluster() -> FakeCluster {
     let cluster = FakeCluster::start(3);
     cluster.state().add_topic("__consumer_offsets", 2);
     cluster.state().config_defaults.insert("min.insync.replicas".to_owned(), "2".to_owned());
+    script(&cluster, |_, _| None);
     cluster
+}
+
+/// Returns a quorum whose leader is voter 1, with the times of the last fetches.
+fn quorum(seen: &Seen<'_>, fetches_ms: [i64; 3]) -> Reply {
+    let voter = |(id, ms): (i32, i64)| {
+        ReplicaState::default().with_replica_id(BrokerId(id)).with_last_fetch_timestamp(ms)
+    };
+    let voters = (1..).zip(fetches_ms).map(voter).collect();
+    let partition = PartitionData::default().with_leader_id(BrokerId(1)).with_current_voters(voters);
+    let topic = TopicData::default().with_partitions(vec![partition]);
+    respond(seen, DescribeQuorumResponse::default().with_topics(vec![topic]).into())
+}
+
+/// Sets a script, and lets all voters fetch between two descriptions of the quorum.
+fn script(cluster: &FakeCluster, other: fn(&Seen<'_>, &mut FakeState) -> Option<Reply>) {
+    let mut now_ms = 0;
+    cluster.script(move |seen, state| {
+        if seen.header.api_key != DESCRIBE_QUORUM {
+            return other(seen, state);
+        }
+        now_ms += 1000;
+        Some(quorum(seen, [now_ms; 3]))
+    });
+}
+
+/// Voter 3 has died a moment ago. The clock of the leader advances only when it receives a fetch.
+#[test]
+fn voter_counts_only_if_it_fetches_during_the_check() {
+    let cluster = FakeCluster::start(3);
+    let mut times_ms = [0, 0, 0].into_iter();
+    cluster.script(move |seen, _| {
+        let now_ms = (seen.header.api_key == DESCRIBE_QUORUM).then(|| times_ms.next().unwrap_or(1000))?;
+        Some(quorum(seen, [now_ms, now_ms, 0]))
+    });
+    assert_eq!(
+        kr_on(&cluster, &["broker", "can-stop", "2"]).page(),
+        "[exit 3]\nno: without node 2, the quorum would have 1 healthy voter but needs 2\n"
+    );
 }
 
 #[test]
@@ -37,7 +79,7 @@ fn wait_ends_when_the_replica_has_caught_up() {
     let cluster = cluster();
     cluster.state().partition("__consumer_offsets", 1).isr = vec![1, 2];
     // The configs are the last request of a check.
-    cluster.script(|seen, state| {
+    script(&cluster, |seen, state| {
         if seen.header.api_key == 32 {
             state.partition("__consumer_offsets", 1).isr = vec![1, 2, 3];
         }
@@ -68,7 +110,9 @@ fn partition_with_a_single_replica_ends_the_wait_unless_it_is_accepted() {
 #[test]
 fn broker_that_does_not_answer_is_not_in_sync_but_may_be_stopped_itself() {
     let cluster = cluster();
-    cluster.script(|seen, _| (seen.node == 3 && seen.header.api_key == API_VERSIONS).then_some(Reply::Close));
+    script(&cluster, |seen, _| {
+        (seen.node == 3 && seen.header.api_key == API_VERSIONS).then_some(Reply::Close)
+    });
     let can_stop = |id| kr_on(&cluster, &["broker", "can-stop", id]);
     assert_eq!((can_stop("1").code, can_stop("3").code), (3, 0));
     cluster.state().config_defaults.insert("min.insync.replicas".to_owned(), "1".to_owned());

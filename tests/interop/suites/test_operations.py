@@ -44,6 +44,14 @@ class Operations(unittest.TestCase):
             self.assertEqual(0, self.can_stop("3", "--wait", "1m"))
             self.dev("heal")
 
+    def test_second_controller_cannot_be_stopped_right_after_a_fault(self):
+        self.cluster = self.enterContext(Cluster("controllers", "--roles", "separate"))
+        for paused, other in (("101", "102"), ("102", "103"), ("103", "101")):
+            self.assertEqual(0, self.can_stop(other, "--wait", "1m"))
+            self.dev("pause", paused)
+            self.assertIn(self.can_stop(other), (3, 4))
+            self.dev("heal")
+
     def test_metrics_are_accepted_by_promtool(self):
         for group in ODD_GROUPS:
             self.cluster.admin("consume", "orders", "-g", group, "-n", "1", "--commit")

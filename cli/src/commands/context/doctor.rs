@@ -215,12 +215,13 @@ fn advice(
             is_unreachable: row.is_some_and(|row| failed_at(row, &[Step::Resolve, Step::Tcp])),
         }
     });
+    let stored = context.config.context.as_ref().map(|chosen| &chosen.value).filter(|chosen| !chosen.is_dev);
     let Some(bootstrap) = reached.first() else { return Vec::new() };
     tunnel_advice::suggest(
         &brokers.collect::<Vec<_>>(),
         bootstrap,
         &options.tunnel,
-        context.config.context_name(),
+        stored.map(|chosen| chosen.name.as_str()),
     )
 }
 

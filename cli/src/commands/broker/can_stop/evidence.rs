@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use kr_client::admin::{Listing, QuorumStatus, TopicPartition};
 use kr_client::cluster_view::{Partition, Topic};
-use kr_client::health::MinIsr;
+use kr_client::health::{FaultTolerance, MinIsr};
 use kr_client::{Error, ErrorClass, Route, Topics};
 use kr_wire::ids::NodeId;
 use tokio::time::{Instant, sleep, timeout};
@@ -23,7 +23,7 @@ const NODE_WAIT: Duration = Duration::from_secs(3);
 /// it again when it responds.
 const FETCH_WAIT_MS: i64 = 600;
 
-/// Maximum time to wait for such fetches. By then, a voter without one counts as silent.
+/// Maximum time to wait for such fetches.
 const VOTERS_WAIT: Duration = Duration::from_secs(3);
 
 /// Time between two descriptions of the quorum.
@@ -39,7 +39,7 @@ pub(super) struct Evidence {
     /// `min.insync.replicas` of their topics, if known.
     pub(super) min_isr: BTreeMap<String, MinIsr>,
     /// State of the quorum; `None` with ZooKeeper or if it is unknown.
-    pub(super) quorum: Option<QuorumStatus>,
+    pub(super) quorum: Option<ConfirmedQuorum>,
     /// Data that could not be read.
     pub(super) gaps: Vec<Failure>,
 }
@@ -107,10 +107,11 @@ impl Evidence {
         }
     }
 
-    fn set_quorum(&mut self, answer: Option<Result<QuorumStatus, Error>>) {
+    fn set_quorum(&mut self, answer: Option<Result<ConfirmedQuorum, Error>>) {
         match answer {
-            Some(Ok(quorum)) if quorum.leader.is_some() => {
-                self.nodes.extend(quorum.voters.iter().chain(&quorum.observers).map(|replica| replica.id));
+            Some(Ok(quorum)) if quorum.status.leader.is_some() => {
+                let replicas = quorum.status.voters.iter().chain(&quorum.status.observers);
+                self.nodes.extend(replicas.map(|replica| replica.id));
                 self.quorum = Some(quorum);
             }
             Some(Err(Error::Unsupported { .. })) => {}
@@ -147,38 +148,41 @@ async fn topics_of(client: &Client, broker: NodeId) -> Result<Vec<Topic>, Error>
     Ok(metadata.topics.iter().filter_map(Topic::of).collect())
 }
 
+/// Quorum with the voters that are known to be running.
+pub(super) struct ConfirmedQuorum {
+    pub(super) status: QuorumStatus,
+    pub(super) margin: FaultTolerance,
+}
+
 /// Describes the quorum; `None` without a response. A voter that has just died still looks healthy. So if a voter is to
-/// be stopped, this waits until each of the others has fetched again or counts as lost.
+/// be stopped, each of the others counts only if it fetches again.
 async fn confirmed_quorum(
     client: &Client,
     stopped: &BTreeSet<NodeId>,
-) -> Option<Result<QuorumStatus, Error>> {
-    let describe = async || timeout(client.patience(NODE_WAIT), client.describe_quorum()).await.ok();
-    let clock = |quorum: &QuorumStatus| {
-        quorum.voters.iter().find(|voter| Some(voter.id) == quorum.leader)?.last_fetch_ms
-    };
-    let first = describe().await?;
-    let stops_voter = |quorum: &&QuorumStatus| quorum.voters.iter().any(|voter| stopped.contains(&voter.id));
-    let Some(began_ms) = first.as_ref().ok().filter(stops_voter).and_then(clock) else { return Some(first) };
+) -> Option<Result<ConfirmedQuorum, Error>> {
     let end = Instant::now() + VOTERS_WAIT;
+    let mut began_ms: Option<i64> = None;
     loop {
-        sleep(VOTERS_POLL).await;
-        let quorum = match describe().await? {
-            Ok(quorum) => quorum,
-            failed => return Some(failed),
+        let status = match timeout(client.patience(NODE_WAIT), client.describe_quorum()).await.ok()? {
+            Ok(status) => status,
+            Err(error) => return Some(Err(error)),
         };
-        let lost = quorum.margin(None).lost;
-        let is_settled = quorum.voters.iter().all(|voter| {
-            let has_fetched = voter.last_fetch_ms > Some(began_ms.saturating_add(FETCH_WAIT_MS));
-            has_fetched
-                || Some(voter.id) == quorum.leader
-                || stopped.contains(&voter.id)
-                || lost.contains(&voter.id)
-        });
-        // If the leader's clock does not advance, waiting reveals nothing.
-        if is_settled || clock(&quorum) == Some(began_ms) || Instant::now() >= end {
-            return Some(Ok(quorum));
+        let mut margin = status.margin(None);
+        let leader = status.voters.iter().find(|voter| Some(voter.id) == status.leader);
+        // Kafka reports the times of fetches since version 3.3.
+        began_ms = began_ms.or(leader.and_then(|leader| leader.last_fetch_ms));
+        let stops_voter = status.voters.iter().any(|voter| stopped.contains(&voter.id));
+        let proof_ms = began_ms.filter(|_| stops_voter).map(|ms| ms.saturating_add(FETCH_WAIT_MS));
+        let unconfirmed =
+            status.voters.iter().filter(|voter| voter.last_fetch_ms < proof_ms).map(|voter| voter.id);
+        let matters =
+            |id: &NodeId| Some(*id) != status.leader && !stopped.contains(id) && !margin.lost.contains(id);
+        let unconfirmed: Vec<NodeId> = unconfirmed.filter(matters).collect();
+        if unconfirmed.is_empty() || Instant::now() >= end {
+            margin.lost.extend(unconfirmed);
+            return Some(Ok(ConfirmedQuorum { status, margin }));
         }
+        sleep(VOTERS_POLL).await;
     }
 }
 

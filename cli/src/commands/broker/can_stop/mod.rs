@@ -105,8 +105,8 @@ impl StopVerdict {
             })
         });
         let quorum = evidence.quorum.as_ref().and_then(|quorum| {
-            let voters: Vec<NodeId> = quorum.voters.iter().map(|voter| voter.id).collect();
-            StopEffect::on_quorum(&voters, &quorum.margin(None), stopped).map(Shortage::from)
+            let voters: Vec<NodeId> = quorum.status.voters.iter().map(|voter| voter.id).collect();
+            StopEffect::on_quorum(&voters, &quorum.margin, stopped).map(Shortage::from)
         });
         let verdict = Self { nodes: ids(stopped), can_stop: None, partitions: partitions.collect(), quorum };
         let is_blocked = verdict.shortages().any(|shortage| !(shortage.unavoidable && allows_unavoidable));
