@@ -503,6 +503,7 @@ pub static COMMANDS: &[Command] = &[
         .hint("act")
         .when(|model| {
             model.subject().is_some_and(|entity| !matches!(entity, Entity::Event(_) | Entity::Acl(_)))
+                && !shows_records(model)
         })
     },
     open_form(CommandAction::CreateTopic, "create-topic", &["n"], "create a new topic"),

@@ -12,13 +12,17 @@ use crate::model::scope::Scope;
 use crate::model::table::{Entity, RecordSource};
 use crate::model::{Model, Overlay, Page, Screen};
 use crate::msg::{Cmd, Key, KeyCode, PlaybackRequest};
-use crate::{change_dialog, context_switch, record_browser, text_input, update};
+use crate::{change_dialog, context_switch, record_browser, stray_text, text_input, update};
 
 /// Handles a key while an overlay is open.
 ///
 /// Keys without a function are ignored, and only esc closes an overlay. Otherwise, text typed into an overlay that has
 /// just closed would run as commands. Overlays without an input also close with the letter that opened them.
 pub fn key(model: &mut Model, key: Key) -> Vec<Cmd> {
+    if key.code == KeyCode::Char('/') && stray_text::takes_letters_as_keys(model.overlay.as_ref()) {
+        stray_text::open(model, "this window has no filter or search");
+        return Vec::new();
+    }
     let Some(overlay) = model.overlay.take() else { return Vec::new() };
     if key.ctrl && key.code == KeyCode::Char('c') {
         return Vec::new();
@@ -296,6 +300,10 @@ fn distance(command: &Command, wanted: &str) -> Option<usize> {
 fn missing(model: &Model, page: &Page) -> Option<String> {
     let state = model.cluster_state();
     let is_listed = state.topics_as_of.is_some();
+    let hidden = &state.diagnosis.hidden;
+    let noun = |noun: &str, is_partial| {
+        if is_partial { format!("permission to see it, or no {noun}") } else { noun.to_owned() }
+    };
     match page {
         Page::List { scope: Some(Scope::Topic(name)), .. }
         | Page::Detail(Entity::Records(RecordSource { topic: name, .. })) => {
@@ -310,14 +318,17 @@ fn missing(model: &Model, page: &Page) -> Option<String> {
                 .collect();
             let hint =
                 if like.is_empty() { String::new() } else { format!("; similar: {}", like.join(", ")) };
-            (is_listed && state.topic(name).is_none()).then(|| format!("no topic {name}{hint}"))
+            (is_listed && state.topic(name).is_none())
+                .then(|| format!("no {} {name}{hint}", noun("topic", hidden.topics.is_some())))
         }
-        Page::Detail(Entity::Partition(partition)) => {
-            (is_listed && state.partition(partition).is_none()).then(|| format!("no partition {partition}"))
-        }
+        Page::Detail(Entity::Partition(partition)) => (is_listed && state.partition(partition).is_none())
+            .then(|| format!("no {} {partition}", noun("partition", hidden.topics.is_some()))),
         Page::Detail(Entity::Group(id)) => {
             let groups = &state.groups.as_ref()?.value.0;
-            groups.iter().all(|group| group.id != *id).then(|| format!("no group {id}"))
+            groups
+                .iter()
+                .all(|group| group.id != *id)
+                .then(|| format!("no {} {id}", noun("group", hidden.groups.is_some())))
         }
         Page::Detail(Entity::Broker(id)) => {
             (state.cluster.is_some() && state.broker(*id).is_none()).then(|| format!("no broker {id}"))

@@ -64,12 +64,21 @@ pub fn swallows(model: &mut Model, key: Key) -> bool {
         return true;
     }
     end(model);
-    key.code == KeyCode::Enter || (key.code == KeyCode::Esc && stray.has_begun)
+    key.code == KeyCode::Enter || (key.code == KeyCode::Esc && stray.has_begun && model.overlay.is_none())
 }
 
-/// Returns true if the overlay can close or refuse to continue while the user is typing.
+/// Returns true if the overlay can close while the user is typing.
 pub fn is_dialog(overlay: Option<&Overlay>) -> bool {
-    matches!(overlay, Some(Overlay::Change(_) | Overlay::Actions { .. }))
+    matches!(overlay, Some(Overlay::Change(_) | Overlay::Actions { .. } | Overlay::Export))
+}
+
+/// Returns true if the overlay has no input, so that text after `/` would select or run something.
+pub fn takes_letters_as_keys(overlay: Option<&Overlay>) -> bool {
+    use Overlay::{Actions, Calls, Columns, Export, Help, Recording, Sort};
+    matches!(
+        overlay,
+        Some(Help { .. } | Calls { .. } | Sort { .. } | Columns { .. } | Export | Recording | Actions { .. })
+    )
 }
 
 /// Returns true if the user expects a dialog or a form after this command.

@@ -185,7 +185,7 @@ fn tick(model: &mut Model, now: Time) {
 }
 
 fn key_pressed(model: &mut Model, key: Key) -> Vec<Cmd> {
-    if model.overlay.is_none() && stray_text::swallows(model, key) {
+    if stray_text::swallows(model, key) {
         return Vec::new();
     }
     if Layout::of(model).is_none() {

@@ -72,13 +72,15 @@ pub enum ProblemKind {
     Skipped,
 }
 
-/// Reason why matches of a partition may be missing.
+/// Reason why matches of some partitions may be missing.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PartitionProblem {
     /// Effect.
     pub kind: ProblemKind,
-    /// Description that names the partition; not escaped.
-    pub message: String,
+    /// Partitions with this problem.
+    pub partitions: Vec<PartitionId>,
+    /// Reason; not escaped.
+    pub reason: String,
 }
 
 /// Result of a search so far.
@@ -183,10 +185,15 @@ impl Search {
     /// Returns the result so far.
     pub fn progress(&self) -> SearchProgress {
         let (offsets_read, offsets_total) = self.page.progress();
-        let problem = |((kind, _), message): (&(ProblemKind, PartitionId), &String)| PartitionProblem {
-            kind: *kind,
-            message: message.clone(),
-        };
+        let mut alike: BTreeMap<(ProblemKind, &String), Vec<PartitionId>> = BTreeMap::new();
+        for ((kind, id), reason) in &self.problems {
+            alike.entry((*kind, reason)).or_default().push(*id);
+        }
+        let problems = alike.into_iter().map(|((kind, reason), partitions)| PartitionProblem {
+            kind,
+            partitions,
+            reason: reason.clone(),
+        });
         SearchProgress {
             records: self.page.records(),
             tested: self.tested,
@@ -196,7 +203,7 @@ impl Search {
             covered: self.page.covered(),
             has_older: self.page.has_older(),
             has_newer: self.page.has_newer(),
-            problems: self.problems.iter().map(problem).collect(),
+            problems: problems.collect(),
         }
     }
 
@@ -375,9 +382,14 @@ impl Search {
         self.problems.insert((kind, id), notice::describe(&self.partition(id), notice));
     }
 
-    fn stall(&mut self, id: PartitionId, reason: &str) {
-        self.problems
-            .insert((ProblemKind::Stalled, id), format!("waiting for {}: {reason}", self.partition(id)));
+    fn stall(&mut self, id: PartitionId, error: &str) {
+        self.report(ProblemKind::Stalled, id, error);
+    }
+
+    /// Stores an error without the words up to the name of the partition, so that equal reasons can be combined.
+    fn report(&mut self, kind: ProblemKind, id: PartitionId, error: &str) {
+        let reason = error.rsplit(&format!("{}: ", self.partition(id))).next().unwrap_or(error);
+        self.problems.insert((kind, id), reason.to_owned());
     }
 
     fn give_up(&mut self, id: PartitionId, error: &Error) {
@@ -388,7 +400,6 @@ impl Search {
         self.unlocated.remove(&id);
         self.problems.remove(&(ProblemKind::Stalled, id));
         let cause = std::error::Error::source(error).map(|cause| format!(": {cause}")).unwrap_or_default();
-        self.problems
-            .insert((ProblemKind::Unreadable, id), format!("{partition} is unreadable: {error}{cause}"));
+        self.report(ProblemKind::Unreadable, id, &format!("{error}{cause}"));
     }
 }

@@ -158,7 +158,7 @@ impl Page {
     /// Stops reading a partition, and keeps its matches.
     pub fn give_up(&mut self, id: PartitionId) {
         if let Some(scan) = self.partitions.get_mut(&id) {
-            scan.wanted = scan.covered();
+            (scan.wanted, scan.log) = (scan.covered(), scan.covered());
             scan.window = None;
         }
     }

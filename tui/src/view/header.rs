@@ -303,7 +303,7 @@ fn oldest(model: &Model) -> Option<Time> {
             state.topic(&partition.topic).map(|topic| topic.as_of)
         }
         // Records are read only once and show their own time.
-        (Page::Detail(Entity::Records(_) | Entity::Record(..)), _) => quorum.or(cluster),
+        (Page::Detail(Entity::Records(_) | Entity::Record(..)), _) => quorum.max(cluster),
         (Page::Detail(Entity::Group(id)), _) => state.group_details.get(id).map(|track| track.latest.as_of),
         (_, Screen::Pulse) => [cluster, quorum, topics].into_iter().flatten().min(),
         (_, Screen::Quorum) => quorum.or(cluster),

@@ -19,6 +19,9 @@ use crate::theme::{Part, Theme, Tone};
 use super::text::{age, fit, section, wrap};
 use super::widgets::{DataTable, Heading, Pane, input_line, paragraph, progress, scrollbar, window};
 
+/// Maximum number of partitions that a problem names.
+const NAMED_MAX: usize = 6;
+
 /// Examples for the input of a search.
 const QUERY_EXAMPLES: [(&str, &str); 5] = [
     ("cart-7", "text in key, value or headers"),
@@ -136,15 +139,32 @@ fn summary(browser: &RecordBrowser, found: &SearchProgress) -> String {
         return clock::counted(count, "record");
     }
     let matches = if count == 1 { "match" } else { "matches" };
-    format!("{count} {matches} in {}", clock::counted(found.tested as i64, "record"))
+    let which = match browser.request.start {
+        _ if !found.pending.is_empty() => "",
+        SearchStart::Newest | SearchStart::Follow if found.has_older => "newest ",
+        SearchStart::From(_) if found.has_newer => "first ",
+        _ => "",
+    };
+    format!("{which}{count} {matches} in {}", clock::counted(found.tested as i64, "record"))
 }
 
 fn problem_lines(theme: Theme, problems: &[PartitionProblem], width: u16) -> Vec<Line<'static>> {
     let mut lines = Vec::new();
-    for PartitionProblem { kind, message } in problems.iter().take(PROBLEMS_MAX) {
-        let tone = if *kind == ProblemKind::Unreadable { Tone::Bad } else { Tone::Warn };
-        let advice = if *kind == ProblemKind::OpenTransaction { "; u shows them" } else { "" };
-        let mut wrapped = wrap(theme.span(format!("! {message}{advice}"), tone), width, 2).into_iter();
+    for PartitionProblem { kind, partitions, reason } in problems.iter().take(PROBLEMS_MAX) {
+        let subject = match &partitions[..] {
+            [id] => format!("partition {id}"),
+            many if many.len() > NAMED_MAX => clock::counted(many.len() as i64, "partition"),
+            few => {
+                format!("partitions {}", few.iter().map(ToString::to_string).collect::<Vec<_>>().join(", "))
+            }
+        };
+        let (text, tone) = match kind {
+            ProblemKind::Unreadable => (format!("! cannot read {subject}: {reason}"), Tone::Bad),
+            ProblemKind::Stalled => (format!("! waiting for {subject}: {reason}"), Tone::Warn),
+            ProblemKind::OpenTransaction => (format!("! {reason}; u shows them"), Tone::Warn),
+            ProblemKind::Skipped => (format!("! {reason}"), Tone::Warn),
+        };
+        let mut wrapped = wrap(theme.span(text, tone), width, 2).into_iter();
         lines.extend(wrapped.next());
         let rest: Vec<String> = wrapped.map(|line| line.to_string().trim().to_owned()).collect();
         lines.push(theme.line(format!("  {}", rest.join(" ")), tone));

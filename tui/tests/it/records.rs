@@ -169,7 +169,7 @@ async fn silent_broker_is_reported_and_does_not_delay_other_partitions() {
     let is_silent = |seen: &crate::fake::Seen<'_>| seen.node == 2 && seen.header.api_key == LIST_OFFSETS;
     browser.cluster.script(move |seen, _| is_silent(seen).then_some(Reply::Silence));
     browser.search("cart").shows("5 matches").await;
-    let robot = browser.shows("waiting for orders-1").await;
+    let robot = browser.shows("! waiting for partition 1: ").await;
     robot.press("esc").expect("stopped early").expect("cart-8");
     assert_eq!(robot.wanted.last(), Some(&Cmd::Poll(PollerCommand::CancelSearch)));
 }
@@ -184,7 +184,7 @@ async fn damaged_partition_is_reported_and_the_result_is_marked_incomplete() {
         *bytes.last_mut().unwrap() ^= 1;
         *batch = bytes.into();
     }
-    browser.complete().await.expect("5 records, incomplete").expect("orders-1 is unreadable");
+    browser.complete().await.expect("5 records, incomplete").expect("! cannot read partition 1: ");
 }
 
 #[tokio::test]

@@ -39,6 +39,17 @@ fn text_after_a_slash_never_runs_as_commands() {
 }
 
 #[test]
+fn text_after_a_slash_selects_nothing_in_a_window() {
+    for keys in ["?", "@", "w", "5 s", "5 c", "5 x", "3 !"] {
+        let mut robot = robot(keys);
+        let overlay = robot.model.overlay.clone();
+        robot.wanted.clear();
+        robot.write("/just w?@").press("enter");
+        assert_eq!((&robot.model.overlay, robot.wanted.len()), (&overlay, 0), "{keys}");
+    }
+}
+
+#[test]
 fn text_after_a_slash_does_not_quit_on_a_small_screen() {
     let mut robot = robot("5");
     robot.send(Msg::Resize { columns: 40, rows: 10 });

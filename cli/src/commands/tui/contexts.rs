@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use kr_client::Client;
 use kr_client::safety::Guard;
+use kr_text::shell::option;
 use kr_tui::model::Settings;
 use kr_tui::model::contexts::{ContextColor, ContextSummary};
 use kr_tui::session::{ClusterAccess, Contexts};
@@ -63,10 +64,11 @@ impl ConfiguredContexts {
             ..Io::of_process()
         };
         let mut context = Context::new(global, config, self.environment.clone(), io);
-        access(&mut context, self.is_read_only).map_err(|error| match error.kind {
-            Kind::Refused => CliError::new(Kind::Refused, "it asks for a password")
-                .hint(format!("start `kr tui {}` instead", kr_text::shell::option("-c", name))),
-            _ => error,
+        access(&mut context, self.is_read_only).map_err(|mut error| {
+            if error.kind == Kind::Refused || error.message.starts_with("sasl.password") {
+                error.hints.insert(0, format!("to type a password, start `kr tui {}`", option("-c", name)));
+            }
+            error
         })
     }
 }
