@@ -1,14 +1,17 @@
 //! Tests of the records page with real searches in a fake cluster.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use kr_client::Options;
-use kr_tui::msg::{Cmd, Msg, PollerCommand};
+use kr_client::{BatchFacts, ConsumedRecord, Header, Options};
+use kr_records::search::SearchProgress;
+use kr_tui::model::records::{SearchState, SearchUpdate};
+use kr_tui::msg::{Cmd, Mouse, MouseAction, Msg, PollerCommand};
 use kr_tui::poller::records;
 use kr_tui::theme::Palette;
 use kr_wire::batch::BatchBuilder;
-use kr_wire::ids::Offset;
+use kr_wire::ids::{Offset, PartitionId};
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::timeout;
 
@@ -193,4 +196,70 @@ async fn leaving_the_page_cancels_the_search_and_frees_its_records() {
     let robot = browser.press("f").shows("10 records").await.press("enter 3");
     assert!(robot.wanted.contains(&Cmd::Poll(PollerCommand::CancelSearch)) && robot.model.records.is_none());
     robot.press("-").expect("Records of orders");
+}
+
+/// Returns a report of the robot's running search with this number of invented orders.
+fn report(robot: &Robot, count: i64) -> Msg {
+    let order = |number: i64| {
+        let (name, amount) = (["Ada", "Grace", "Edsger"][number as usize % 3], 100 + number * 37 % 400);
+        let value = format!(
+            r#"{{"amount":{amount}.50,"customer":{{"name":"{name}","vip":true}},"items":[{{"sku":"A-{number}","quantity":2}}]}}"#
+        );
+        Arc::new(ConsumedRecord {
+            topic: "orders".into(),
+            partition: PartitionId((number * 5 % 12) as i32),
+            offset: Offset(812_000 + number * 1_317),
+            timestamp_ms: Some(NOW.0 - 600_000 + number * 9_871),
+            batch: BatchFacts::default(),
+            key: Some(format!("cart-{}", 4_100 + number * 13).into()),
+            value: Some(value.into()),
+            headers: vec![Header { key: "region".into(), value: Some("eu".into()) }],
+        })
+    };
+    let found = SearchProgress {
+        records: (0..count).map(order).collect(),
+        tested: 4_120_000,
+        offsets_read: 4_120_000,
+        offsets_total: 10_000_000,
+        pending: vec![PartitionId(0)],
+        ..SearchProgress::default()
+    };
+    let serial = robot.model.records.as_ref().expect("the records page is open").latest.serial;
+    Msg::Records(SearchUpdate { serial, state: SearchState::Running, found: Some(Arc::new(found)) })
+}
+
+/// Opens a search that is under way.
+pub fn show_search(robot: &mut Robot) {
+    robot.press(":").write("records orders").press("enter /").write("value.amount > 100").press("enter");
+    robot.send(report(robot, 40));
+}
+
+#[test]
+fn wide_screen_shows_progress_and_the_clicked_record() {
+    let mut robot = Robot::new(160, 30, Palette::Mono);
+    show_search(&mut robot);
+    robot.expect("40 matches in 4,120,000 records").expect("41% of 10,000,000").expect(r#""sku": "A-39""#);
+    let click = Msg::Mouse(Mouse { what: MouseAction::Press, column: 10, row: 7 });
+    robot.send(click.clone());
+    robot.expect(r#""sku": "A-37""#).send(click);
+    assert!(!robot.model.lists_records());
+}
+
+#[test]
+fn reports_of_a_replaced_search_are_ignored() {
+    let mut robot = Robot::new(80, 24, Palette::Mono);
+    show_search(&mut robot);
+    let late = report(&robot, 41);
+    robot.press("u").send(late);
+    robot.expect("connecting");
+}
+
+#[test]
+fn pause_holds_followed_records_back() {
+    let mut robot = Robot::new(80, 24, Palette::Mono);
+    robot.press("4 r f");
+    robot.send(report(&robot, 3));
+    robot.press("space");
+    robot.send(report(&robot, 5));
+    robot.expect("1 of 3").expect("paused").press("space").expect("1 of 5");
 }
