@@ -34,6 +34,8 @@ const TWO_PANES: u16 = 100;
 const THREE_PANES: (u16, u16) = (140, 40);
 /// Height of the timeline with all its lanes, and of the events beside it.
 const TIMELINE_ROWS: u16 = 7;
+/// Width of the brokers on a narrow overview: enough for state, leaders and replicas that are out of sync.
+const BROKERS_WIDTH: u16 = 35;
 /// Rows that a table in a pane needs besides its data: two borders and the headings.
 const TABLE_FRAME_ROWS: u16 = 3;
 
@@ -197,7 +199,8 @@ pub fn pulse(model: &Model, body: Rect) -> Pulse {
     let [top, middle, worst, history] = rows(body, [top, middle, worst, history].map(Length));
     let [health, quorum] =
         columns(top, if body.width < TWO_PANES { [Fill(1); 2] } else { [Fill(2), Fill(3)] });
-    let [brokers, groups] = columns(middle, [Fill(2), Fill(3)]);
+    let brokers = if body.width < TWO_PANES { Length(BROKERS_WIDTH.min(body.width / 2)) } else { Fill(2) };
+    let [brokers, groups] = columns(middle, [brokers, Fill(3)]);
     let (events, timeline) = history_panes(model, history);
     Pulse { health, quorum, brokers, groups, worst, events, timeline }
 }

@@ -11,6 +11,8 @@ pub struct Symbols {
     pub bars: bar::Set<'static>,
     /// Column of a sparkline without events.
     pub baseline: &'static str,
+    /// Displayed moment in the timeline, on a coloured background.
+    pub moment: &'static str,
     /// Visible part in a scrollbar.
     pub thumb: &'static str,
     /// Completed part of a progress bar.
@@ -39,6 +41,7 @@ pub(super) static UNICODE: Symbols = Symbols {
     border: border::ROUNDED,
     bars: bar::NINE_LEVELS,
     baseline: "▁",
+    moment: " ",
     thumb: "▐",
     filled: "━",
     cursor: "▌",
@@ -75,6 +78,7 @@ pub(super) static ASCII: Symbols = Symbols {
         empty: " ",
     },
     baseline: "_",
+    moment: "|",
     thumb: "#",
     filled: "#",
     cursor: ">",

@@ -73,6 +73,10 @@ pub fn key_hints(frame: &mut Frame<'_>, model: &Model, area: Rect) {
     while width(&shown) > usize::from(area.width) && shown.len() > 2 {
         shown.remove(shown.len() - 3);
     }
+    let palette = (":", "commands");
+    if width(&shown) + width(&[palette]) <= usize::from(area.width) {
+        shown.insert(shown.len().saturating_sub(2), palette);
+    }
     let spans = |(key, hint)| [theme.span(format!(" {key}"), Part::Key), theme.plain(format!(" {hint} "))];
     frame.render_widget(shown.into_iter().flat_map(spans).collect::<Line<'_>>(), area);
 }

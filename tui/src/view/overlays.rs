@@ -78,7 +78,7 @@ fn keys(command: &Command) -> Vec<String> {
 
 fn palette(frame: &mut Frame<'_>, model: &Model, input: &str, cursor: usize) {
     let theme = model.theme;
-    let area = window(frame, theme, (90, 19), "Commands", "enter runs, esc closes");
+    let area = window(frame, theme, (96, 21), "Commands", "enter runs, esc closes");
     let mut line = input_line(theme, ": ", input, area.width);
     if input.is_empty() {
         line.push_span(theme.dim("a command, or topic|records|group|partition|broker|ctx NAME"));

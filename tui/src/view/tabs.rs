@@ -15,19 +15,14 @@ use super::text::{columns_of, fit, shorten_middle};
 /// Draws the line.
 pub fn draw(frame: &mut Frame<'_>, model: &Model, area: Rect) {
     let theme = model.theme;
-    let hint = |key: &str, what: &str| theme.span(key, Part::Key) + theme.dim(format!(" {what} "));
     if model.path.len() > 1 {
-        let back = hint("esc", "back");
+        let back = theme.span("esc", Part::Key) + theme.dim(" back ");
         let room = area.width.saturating_sub(back.width() as u16 + 2);
         let path = theme.line(format!(" {}", path(model, usize::from(room) - 1)), Part::Title);
         frame.render_widget(fit(path, room, theme.symbols().cut), area);
         return frame.render_widget(back.right_aligned(), area);
     }
     let tabs = layout::tabs(model);
-    let palette = hint(":", "commands");
-    if tabs.iter().map(layout::Tab::width).sum::<usize>() + palette.width() + 2 <= usize::from(area.width) {
-        frame.render_widget(palette.right_aligned(), area);
-    }
     let selected = tabs.iter().position(|tab| tab.screen == model.screen());
     let titles = tabs.into_iter().map(|tab| theme.span(tab.key, Part::Key) + theme.plain(tab.name));
     let tabs = Tabs::new(titles).select(selected).highlight_style(theme.part(Part::Tab));

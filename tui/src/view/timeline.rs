@@ -29,8 +29,11 @@ pub fn draw(frame: &mut Frame<'_>, model: &Model, area: Rect) {
     let (theme, symbols) = (model.theme, model.theme.symbols());
     let scale = Scale::of(model, layout::lane_columns(area));
     let step = clock::span(scale.span / scale.columns as u32);
+    let span = clock::span(scale.span);
+    // The scale covers whole minutes, hours or days.
+    let span = span.split(' ').next().unwrap_or_default();
     let inner = Pane::new(theme, "Timeline")
-        .subtitle(theme.dim(format!("  last {}, {step} per column", clock::span(scale.span))))
+        .subtitle(theme.dim(format!("  last {span}, {step} per column")))
         .draw(frame, area);
     let column = |at: usize| Rect { x: inner.x + LANE_NAME_WIDTH + at as u16, width: 1, ..inner };
     let cursor = model.playback.moment.and_then(|moment| scale.column(moment.at));
@@ -51,7 +54,7 @@ pub fn draw(frame: &mut Frame<'_>, model: &Model, area: Rect) {
             Rect { x: column(0).x, width: scale.columns as u16, ..row }.intersection(row),
         );
         if let Some(at) = cursor {
-            let mark = if counts[at] == 0 { symbols.border.vertical_left } else { symbols.bars.full };
+            let mark = if counts[at] == 0 { symbols.moment } else { symbols.bullet };
             frame.render_widget(theme.span(mark, Part::Past), column(at).intersection(row));
         }
     }

@@ -2,12 +2,13 @@
 
 use kr_tui::event::{BrokerChange, Change, Event, EventTime};
 use kr_tui::msg::Msg;
-use kr_tui::snapshot::{Group, Observation, ObservedValue, Source, Time};
+use kr_tui::snapshot::{Group, Observation, ObservedValue, Partition, Source, Time, TopicColumns, Topics};
 use kr_tui::theme::{Glyphs, Palette, Part};
 use kr_wire::ids::NodeId;
 use ratatui::style::Color;
 
 use crate::fixture::{NOW, Robot, lab_story};
+use crate::pictures::incident;
 
 const SIZES: [(u16, u16); 5] = [(60, 15), (80, 24), (120, 40), (160, 48), (250, 80)];
 
@@ -26,6 +27,18 @@ const SCREENS: [(&str, &str); 11] = [
     ("deeds", "1 down down down enter !"),
 ];
 
+/// Pages that need the data of [`incident`], with the keys that open them.
+const INCIDENT: [(&str, &str); 8] = [
+    ("pulse", "1"),
+    ("topics", "4"),
+    ("topic", "4 down d"),
+    ("config", "4 down ="),
+    ("groups", "6"),
+    ("group", "6 e"),
+    ("transactions", "9"),
+    ("acls", "0"),
+];
+
 #[test]
 fn screens_at_five_sizes() {
     for (columns, rows) in SIZES {
@@ -38,6 +51,13 @@ fn screens_at_five_sizes() {
             }
             insta::assert_snapshot!(format!("{name}_{columns}x{rows}"), robot.text());
         }
+    }
+}
+
+#[test]
+fn pages_of_an_incident_at_80x24() {
+    for (name, keys) in INCIDENT {
+        insta::assert_snapshot!(format!("incident_{name}"), incident(80, 24).press(keys).text());
     }
 }
 
@@ -82,8 +102,9 @@ fn small_window_still_shows_the_worst_alarm() {
 
 #[test]
 fn ascii_theme_draws_only_ascii() {
-    for keys in SCREENS.map(|(_, keys)| keys).into_iter().chain(["?", ":", "5 s", "5 m /", "6 enter", "["]) {
-        let mut robot = Robot::new(160, 48, Palette::Dark);
+    let pages = SCREENS.into_iter().chain(INCIDENT).map(|(_, keys)| keys);
+    for keys in pages.chain(["?", ":", "5 s", "5 m /", "["]) {
+        let mut robot = incident(160, 48);
         let text = robot.press(keys).text();
         assert!(text.is_ascii(), "{keys}:\n{text}");
     }
@@ -171,4 +192,16 @@ fn names_from_a_cluster_cannot_control_the_terminal() {
         let text = robot.press(keys).expect("a\\u{1b}[2J\\u{202e}").text();
         assert!(!text.contains(['\u{1b}', '\u{202e}']), "{keys}");
     }
+}
+
+#[test]
+fn long_topic_name_is_not_shortened_beside_columns_of_zeros() {
+    let name = "customer-profile-changelog-compacted";
+    let mut robot = Robot::fresh(80, 24, Palette::Mono);
+    let mut topic = TopicColumns::new(name, None, false);
+    let replicas = &[NodeId(1)];
+    topic.push(Partition { leader: Some(NodeId(1)), epoch: None, replicas, isr: replicas, offline: &[] });
+    let topics = Topics { is_complete: true, topics: vec![topic.into()], gone: Vec::new() };
+    robot.send(Msg::Observed(Observation::Topics(ObservedValue::new(topics, NOW, Source::Metadata))));
+    robot.press("4").expect(name).expect("no room for");
 }

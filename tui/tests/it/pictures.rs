@@ -1,8 +1,6 @@
-//! Checks that the pictures of the README match their recording.
+//! Checks that the pictures in `docs/pictures` show the current screen.
 //!
-//! `UPDATE=1 cargo test -p kr-tui --test it pictures` writes the recording and the pictures again. A single picture can
-//! also be created with a command: `kr tui --replay docs/pictures/fence.krs --press 2 --size 128x30 --export
-//! quorum.svg`.
+//! `UPDATE=1 cargo test -p kr-tui --test it pictures` draws them again from a scripted incident.
 
 use std::path::PathBuf;
 
@@ -10,64 +8,69 @@ use kr_tui::commands::parse_key;
 use kr_tui::export::format::ExportFormat;
 use kr_tui::export::{self, still};
 use kr_tui::model::clock::Zone;
-use kr_tui::recording::file::RecordingFile;
-use kr_tui::recording::{self, RecordingBuffer, ScreenState};
+use kr_tui::msg::Msg;
+use kr_tui::recording;
 use kr_tui::snapshot::Time;
-use kr_tui::theme::{Glyphs, Palette, Theme};
+use kr_tui::theme::{Glyphs, Palette};
 
-use crate::fixture::{NOW, Robot, script};
+use crate::fixture::{NOW, Robot, theme};
+use crate::{groups, pages};
 
-const SIZE: (u16, u16) = (128, 30);
 const REFRESH: &str = "UPDATE=1 cargo test -p kr-tui --test it pictures";
 
-/// Pictures with the keys that lead to them.
-const PICTURES: [(&str, &str); 3] =
-    [("pulse", "1"), ("partitions", "5 down down down down"), ("quorum", "2")];
+/// Pictures with their size and the keys that lead to them.
+const PICTURES: [(&str, (u16, u16), &str); 7] = [
+    ("pulse", (140, 38), "1"),
+    ("partitions", (128, 30), "5 down down down down"),
+    ("quorum", (128, 18), "2"),
+    ("group", (144, 32), "6 e"),
+    ("topic", (128, 30), "4 down d"),
+    ("transactions", (128, 20), "9"),
+    ("past", (80, 24), "["),
+];
 
 fn file(name: &str) -> PathBuf {
     PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../docs/pictures").join(name)
 }
 
-/// Records the scripted cluster: a broker has just been fenced.
-fn record() {
-    let robot = Robot::fresh(SIZE.0, SIZE.1, Palette::Dark);
-    let settings = robot.model.settings.clone();
-    let mut buffer = RecordingBuffer::new(
-        usize::MAX,
-        ScreenState { settings, size: SIZE, cluster_state: (*robot.model.live).clone() },
-    );
-    buffer.keep_fresh(true);
-    for (at, msg) in (NOW.0..).map(Time).zip(script()) {
-        buffer.record(at, &msg);
-    }
-    buffer.close();
-    let _ = std::fs::remove_file(file("fence.krs"));
-    RecordingFile::create(&file("fence.krs"), u64::MAX).unwrap().append(&buffer.take_fresh()).unwrap();
+/// Returns a screen on which a broker is fenced, a consumer has stopped and a transaction hangs.
+pub fn incident(columns: u16, rows: u16) -> Robot {
+    let mut robot = Robot::new(columns, rows, Palette::Dark);
+    groups::story().into_iter().chain(pages::script()).for_each(|msg| robot.send(msg));
+    robot
 }
 
 #[test]
-fn pictures_match_the_recording() {
-    let is_update = std::env::var_os("UPDATE").is_some();
-    if is_update {
-        record();
-    }
-    let recording = recording::read(&file("fence.krs"));
-    let mut buffer = recording.unwrap_or_else(|error| panic!("{error}; create it with {REFRESH}")).buffer;
-    for (name, keys) in PICTURES {
-        let still = still::FrameOptions {
-            at: buffer.span().unwrap().1,
-            size: Some(SIZE),
-            keys: Some(keys.split_whitespace().map(|key| parse_key(key).unwrap()).collect()),
-            theme: Theme { palette: Palette::Dark, glyphs: Glyphs::Unicode, has_256: true },
-            zone: Zone::default(),
-        };
-        let model = still::model(&mut buffer, &still).unwrap();
-        let picture = export::page(&model, ExportFormat::Svg).unwrap();
+fn pictures_show_the_current_screen() {
+    for (name, (columns, rows), keys) in PICTURES {
+        let mut robot = incident(columns, rows);
+        robot.model.theme.glyphs = Glyphs::Unicode;
+        if name == "past" {
+            (1..=12).for_each(|second| robot.send(Msg::Tick(Time(NOW.0 + second * 1_000))));
+        }
+        let picture = export::page(&robot.press(keys).model, ExportFormat::Svg).unwrap();
         let path = file(&format!("{name}.svg"));
-        if is_update {
+        if std::env::var_os("UPDATE").is_some() {
             std::fs::write(&path, &picture).unwrap();
         }
         let found = std::fs::read_to_string(&path).unwrap_or_default();
         assert!(found == picture, "docs/pictures/{name}.svg is outdated; update it with {REFRESH}");
+    }
+}
+
+/// The file is never written again, so it also proves that old recordings can be read.
+#[test]
+fn sample_recording_shows_a_fenced_broker() {
+    let mut buffer = recording::read(&file("fence.krs")).unwrap().buffer;
+    let still = still::FrameOptions {
+        at: buffer.span().unwrap().1,
+        size: Some((120, 40)),
+        keys: Some(vec![parse_key("1").unwrap()]),
+        theme: theme(Palette::Mono),
+        zone: Zone::default(),
+    };
+    let text = export::page(&still::model(&mut buffer, &still).unwrap(), ExportFormat::Text).unwrap();
+    for wanted in ["FENCED !", "Active controller 3, epoch 42", "Worst partitions: 14", "billing"] {
+        assert!(text.contains(wanted), "{wanted:?} is not on the screen:\n{text}");
     }
 }

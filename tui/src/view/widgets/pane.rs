@@ -79,7 +79,7 @@ impl Pane {
 }
 
 /// Draws an empty window in the middle of the screen, with a title and a hint about its keys. Returns its inner area.
-/// It never covers the header, which marks the past and a protected context.
+/// The page behind it fades. It never covers the header, which marks the past and a protected context.
 pub fn window(
     frame: &mut Frame<'_>,
     theme: Theme,
@@ -87,7 +87,9 @@ pub fn window(
     title: &str,
     hint: &str,
 ) -> Rect {
-    let area = below(frame.area(), 1).centered(Constraint::Length(width), Constraint::Length(height));
+    let page = below(frame.area(), 1);
+    frame.buffer_mut().set_style(page, Style::reset().patch(theme.part(Part::Rule)));
+    let area = page.centered(Constraint::Length(width), Constraint::Length(height));
     frame.render_widget(Clear, area);
     Pane::new(theme, title).hint(hint).focused(true).draw(frame, area)
 }
