@@ -623,7 +623,7 @@ fn has_two_panes(model: &Model) -> bool {
         return crate::record_layout::RecordPanes::of(model).record.is_some();
     }
     let is_zoomed_list = model.is_zoomed;
-    crate::layout::Layout::of(model).is_some_and(|layout| layout.detail.is_some() || is_zoomed_list)
+    crate::layout::Areas::of(model).is_some_and(|layout| layout.detail.is_some() || is_zoomed_list)
 }
 
 #[cfg(test)]

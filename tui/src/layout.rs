@@ -13,7 +13,7 @@
 //! ```
 
 use ratatui::layout::Constraint::{self, Fill, Length};
-use ratatui::layout::{Margin, Rect};
+use ratatui::layout::{Layout, Margin, Rect};
 
 use crate::model::table::Entity;
 use crate::model::{Model, Page, Screen, overview};
@@ -41,7 +41,7 @@ const TABLE_FRAME_ROWS: u16 = 3;
 
 /// The rectangles of a frame.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Layout {
+pub struct Areas {
     /// Line at the top.
     pub header: Rect,
     /// Screens, or the path to the page.
@@ -60,7 +60,7 @@ pub struct Layout {
     pub footer: Rect,
 }
 
-impl Layout {
+impl Areas {
     /// Returns the rectangles, or `None` if the screen is too small for panes.
     pub fn of(model: &Model) -> Option<Self> {
         let (width, height) = model.size;
@@ -118,11 +118,11 @@ impl Layout {
 }
 
 fn rows<const N: usize>(area: Rect, heights: [Constraint; N]) -> [Rect; N] {
-    ratatui::layout::Layout::vertical(heights).areas(area)
+    Layout::vertical(heights).areas(area)
 }
 
 fn columns<const N: usize>(area: Rect, widths: [Constraint; N]) -> [Rect; N] {
-    ratatui::layout::Layout::horizontal(widths).areas(area)
+    Layout::horizontal(widths).areas(area)
 }
 
 /// Returns an area without its first rows.
@@ -138,7 +138,7 @@ pub fn lane_columns(pane: Rect) -> usize {
 
 /// Returns the width of the page's timeline, or of one as wide as the screen if the page has none.
 pub fn timeline_columns(model: &Model) -> usize {
-    let area = Layout::of(model).and_then(|layout| layout.timeline);
+    let area = Areas::of(model).and_then(|layout| layout.timeline);
     lane_columns(area.unwrap_or(Rect::new(0, 0, model.size.0, 1)))
 }
 

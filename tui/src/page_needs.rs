@@ -2,7 +2,7 @@
 
 use crate::act::form::FormKind;
 use crate::displayed::DisplayedContent;
-use crate::layout::Layout;
+use crate::layout::Areas;
 use crate::model::table::{Entity, TransactionKey};
 use crate::model::{Model, Overlay, Page, Screen, topics};
 
@@ -10,7 +10,7 @@ use crate::model::{Model, Overlay, Page, Screen, topics};
 pub const READERS_MAX: usize = 30;
 
 /// Adds the needs of the current page. `shown` already contains the topics of the displayed rows.
-pub fn add(model: &Model, layout: &Layout, shown: &mut DisplayedContent) {
+pub fn add(model: &Model, layout: &Areas, shown: &mut DisplayedContent) {
     if matches!(model.page(), Page::List { screen: Screen::Topics, .. }) {
         let list = model.list();
         shown.measured = shown.topics.clone();

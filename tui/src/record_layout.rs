@@ -1,8 +1,8 @@
 //! Panes of the records page. Drawing, scrolling and the mouse use the same rectangles.
 
-use ratatui::layout::{Constraint, Rect};
+use ratatui::layout::{Constraint, Layout, Rect};
 
-use crate::layout::{Layout, PANE_MARGIN};
+use crate::layout::{Areas, PANE_MARGIN};
 use crate::model::table::Entity;
 use crate::model::{Model, Page};
 
@@ -30,7 +30,7 @@ pub struct RecordPanes {
 impl RecordPanes {
     /// Returns the rectangles. They are empty on other pages and on a screen that is too small.
     pub fn of(model: &Model) -> Self {
-        let Some(Layout { main, .. }) = Layout::of(model) else { return Self::default() };
+        let Some(Areas { main, .. }) = Areas::of(model) else { return Self::default() };
         match model.page() {
             Page::Detail(Entity::Records(_)) => {}
             Page::Detail(Entity::Record(..)) => return Self { record: Some(main), ..Self::default() },
@@ -38,16 +38,15 @@ impl RecordPanes {
         }
         let shares = [Constraint::Fill(3), Constraint::Fill(2)];
         let (list, record) = match (main.width >= TWO_PANES, model.is_zoomed) {
-            (true, false) => split(ratatui::layout::Layout::horizontal(shares).areas(main)),
-            (false, true) => split(ratatui::layout::Layout::vertical([Constraint::Fill(1); 2]).areas(main)),
+            (true, false) => split(Layout::horizontal(shares).areas(main)),
+            (false, true) => split(Layout::vertical([Constraint::Fill(1); 2]).areas(main)),
             _ => (main, None),
         };
         let found = model.records.as_ref().and_then(|browser| browser.found());
         let problems = found.map_or(0, |found| found.problems.len());
         let lines = (2 * problems).min(2 * PROBLEMS_MAX + 1) as u16;
         let heights = [Constraint::Length(1), Constraint::Length(lines), Constraint::Fill(1)];
-        let [status, problems, table] =
-            ratatui::layout::Layout::vertical(heights).areas(list.inner(PANE_MARGIN));
+        let [status, problems, table] = Layout::vertical(heights).areas(list.inner(PANE_MARGIN));
         Self { list: Some(list), status, problems, table, record }
     }
 

@@ -12,7 +12,7 @@ use crate::act::{ChangeRequest, Fault, RiskLevel, menu};
 use crate::commands::{self, Command, CommandAction};
 use crate::displayed::DisplayedContent;
 use crate::event::Change;
-use crate::layout::{self, Layout};
+use crate::layout::{self, Areas};
 use crate::model::cluster_state::ClusterState;
 use crate::model::filter::Filter;
 use crate::model::table::{Column, Entity};
@@ -51,7 +51,7 @@ fn process(model: &mut Model, msg: Msg) -> Vec<Cmd> {
     match msg {
         Msg::Key(key) => return key_pressed(model, key),
         Msg::Mouse(mouse) => return mouse_pressed(model, mouse),
-        Msg::Paste(text) if Layout::of(model).is_some() => overlay::paste(model, &text),
+        Msg::Paste(text) if Areas::of(model).is_some() => overlay::paste(model, &text),
         Msg::Paste(_) => {}
         Msg::Resize { columns, rows } => model.size = (columns, rows),
         Msg::Tick(now) => tick(model, now),
@@ -115,7 +115,7 @@ pub fn update_lists(model: &mut Model) -> Vec<Cmd> {
         }
         model.rebuild();
     }
-    if let Some(layout) = Layout::of(model) {
+    if let Some(layout) = Areas::of(model) {
         let height = usize::from(layout.list(model).height);
         model.list_mut().scroll(height);
     }
@@ -188,7 +188,7 @@ fn key_pressed(model: &mut Model, key: Key) -> Vec<Cmd> {
     if stray_text::swallows(model, key) {
         return Vec::new();
     }
-    if Layout::of(model).is_none() {
+    if Areas::of(model).is_none() {
         return key_on_small_screen(model, key);
     }
     if model.overlay.is_some() {
@@ -361,7 +361,7 @@ fn run_change_command(model: &mut Model, what: CommandAction) -> Vec<Cmd> {
 fn page_rows(model: &Model) -> isize {
     let rows = match model.lists_records() {
         true => RecordPanes::of(model).rows(),
-        false => Layout::of(model).map_or(1, |layout| usize::from(layout.list(model).height)),
+        false => Areas::of(model).map_or(1, |layout| usize::from(layout.list(model).height)),
     };
     isize::try_from(rows.max(1)).unwrap_or(1)
 }
@@ -592,7 +592,7 @@ pub fn set_filter(model: &mut Model, text: &str) -> Result<(), String> {
 }
 
 fn mouse_pressed(model: &mut Model, mouse: Mouse) -> Vec<Cmd> {
-    if Layout::of(model).is_none() {
+    if Areas::of(model).is_none() {
         return Vec::new();
     }
     match mouse.what {
@@ -611,7 +611,7 @@ fn mouse_pressed(model: &mut Model, mouse: Mouse) -> Vec<Cmd> {
 }
 
 fn mouse_press(model: &mut Model, mouse: Mouse) -> Vec<Cmd> {
-    let Some(layout) = Layout::of(model) else { return Vec::new() };
+    let Some(layout) = Areas::of(model) else { return Vec::new() };
     let is_in = |area: ratatui::layout::Rect| area.contains((mouse.column, mouse.row).into());
     if is_in(layout.tabs) {
         let tab = layout::tab_at(model, mouse.column);
@@ -644,7 +644,7 @@ fn mouse_press(model: &mut Model, mouse: Mouse) -> Vec<Cmd> {
 /// Returns the content of the screen, so that the poller keeps it current.
 fn displayed_content(model: &Model) -> DisplayedContent {
     let mut focus = DisplayedContent::default();
-    let Some(layout) = Layout::of(model) else { return focus };
+    let Some(layout) = Areas::of(model) else { return focus };
     let cluster = model.cluster_state();
     let screen = model.screen();
     let list = model.list();

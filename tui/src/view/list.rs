@@ -106,7 +106,7 @@ fn hidden_parts(model: &Model, table: Rect, columns: usize) -> String {
     let separator =
         if rows.is_empty() { String::new() } else { format!(" {} ", model.theme.symbols().separator) };
     let both = format!("{rows}{separator}no room for {}", clock::counted(columns as i64, "column"));
-    let can_zoom = layout::Layout::of(model).is_some_and(|areas| areas.detail.is_some());
+    let can_zoom = layout::Areas::of(model).is_some_and(|areas| areas.detail.is_some());
     let advice = format!("{both}; {}", if can_zoom { "z zooms" } else { "c hides others" });
     [advice, both].into_iter().find(|text| text.len() + 2 <= usize::from(table.width)).unwrap_or(rows)
 }

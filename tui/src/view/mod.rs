@@ -32,7 +32,7 @@ use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::{Frame, Terminal};
 
-use crate::layout::{self, Layout};
+use crate::layout::{self, Areas};
 use crate::model::table::Entity;
 use crate::model::{Model, Page, Screen};
 
@@ -47,7 +47,7 @@ pub fn draw(frame: &mut Frame<'_>, model: &Model) {
         resized.size = size;
         return draw(frame, &resized);
     }
-    let Some(layout) = Layout::of(model) else { return header::draw_without_panes(frame, model) };
+    let Some(layout) = Areas::of(model) else { return header::draw_without_panes(frame, model) };
     header::draw(frame, model, layout.header);
     tabs::draw(frame, model, layout.tabs);
     page(frame, model, &layout);
@@ -69,7 +69,7 @@ pub fn render(model: &Model) -> Buffer {
     std::mem::take(terminal.current_buffer_mut())
 }
 
-fn page(frame: &mut Frame<'_>, model: &Model, layout: &Layout) {
+fn page(frame: &mut Frame<'_>, model: &Model, layout: &Areas) {
     match model.page() {
         Page::List { screen: Screen::Pulse, .. } => pulse::draw(frame, model, layout.main),
         Page::List { screen: Screen::Lab, .. } => lab::draw(frame, model, layout.main),
