@@ -1,6 +1,7 @@
 //! Tests of frames: their text at five sizes, and their styles in every palette.
 
 use kr_tui::event::{BrokerChange, Change, Event, EventTime};
+use kr_tui::model::contexts::ContextColor;
 use kr_tui::msg::Msg;
 use kr_tui::snapshot::{Group, Observation, ObservedValue, Partition, Source, Time, TopicColumns, Topics};
 use kr_tui::theme::{Glyphs, Palette, Part};
@@ -8,7 +9,7 @@ use kr_wire::ids::NodeId;
 use ratatui::style::Color;
 
 use crate::fixture::{NOW, Robot, lab_story};
-use crate::pictures::incident;
+use crate::pictures::{SEARCH, incident, open};
 
 const SIZES: [(u16, u16); 5] = [(60, 15), (80, 24), (120, 40), (160, 48), (250, 80)];
 
@@ -28,8 +29,9 @@ const SCREENS: [(&str, &str); 11] = [
 ];
 
 /// Pages that need the data of [`incident`], with the keys that open them.
-const INCIDENT: [(&str, &str); 8] = [
+const INCIDENT: [(&str, &str); 9] = [
     ("pulse", "1"),
+    ("records", SEARCH),
     ("topics", "4"),
     ("topic", "4 down d"),
     ("config", "4 down ="),
@@ -57,7 +59,9 @@ fn screens_at_five_sizes() {
 #[test]
 fn pages_of_an_incident_at_80x24() {
     for (name, keys) in INCIDENT {
-        insta::assert_snapshot!(format!("incident_{name}"), incident(80, 24).press(keys).text());
+        let mut robot = incident(80, 24);
+        open(&mut robot, keys);
+        insta::assert_snapshot!(format!("incident_{name}"), robot.text());
     }
 }
 
@@ -105,7 +109,8 @@ fn ascii_theme_draws_only_ascii() {
     let pages = SCREENS.into_iter().chain(INCIDENT).map(|(_, keys)| keys);
     for keys in pages.chain(["?", ":", "5 s", "5 m /", "["]) {
         let mut robot = incident(160, 48);
-        let text = robot.press(keys).text();
+        open(&mut robot, keys);
+        let text = robot.text();
         assert!(text.is_ascii(), "{keys}:\n{text}");
     }
 }
@@ -127,6 +132,9 @@ fn past_is_marked_at_every_size() {
     for keys in ["[ [", "5 enter", ":", "esc ?"] {
         robot.send(Msg::Resize { columns: 80, rows: 24 });
         robot.press(keys);
+        // The mark of a protected context competes for the same line.
+        robot.model.settings.is_protected = keys == ":";
+        robot.model.settings.color = (keys == ":").then_some(ContextColor::Red);
         let widths = (6..=130).step_by(if keys == "[ [" { 1 } else { 9 }).chain([200, 300]);
         let heights = (1..=50).map(|rows| (60, rows));
         for (columns, rows) in widths.map(|columns| (columns, 15)).chain(heights) {

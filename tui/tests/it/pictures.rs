@@ -14,17 +14,18 @@ use kr_tui::snapshot::Time;
 use kr_tui::theme::{Glyphs, Palette};
 
 use crate::fixture::{NOW, Robot, theme};
-use crate::{groups, pages};
+use crate::{groups, pages, records};
 
 const REFRESH: &str = "UPDATE=1 cargo test -p kr-tui --test it pictures";
 
 /// Pictures with their size and the keys that lead to them.
-const PICTURES: [(&str, (u16, u16), &str); 7] = [
+const PICTURES: [(&str, (u16, u16), &str); 8] = [
     ("pulse", (140, 38), "1"),
     ("partitions", (128, 30), "5 down down down down"),
     ("quorum", (128, 18), "2"),
     ("group", (144, 32), "6 e"),
     ("topic", (128, 30), "4 down d"),
+    ("records", (144, 26), SEARCH),
     ("transactions", (128, 20), "9"),
     ("past", (80, 24), "["),
 ];
@@ -40,6 +41,18 @@ pub fn incident(columns: u16, rows: u16) -> Robot {
     robot
 }
 
+/// Keys that stand for a search for records with its matches.
+pub const SEARCH: &str = "search";
+
+/// Opens a page of the incident.
+pub fn open<'a>(robot: &'a mut Robot, keys: &str) -> &'a mut Robot {
+    if keys == SEARCH {
+        records::show_search(robot);
+        return robot;
+    }
+    robot.press(keys)
+}
+
 #[test]
 fn pictures_show_the_current_screen() {
     for (name, (columns, rows), keys) in PICTURES {
@@ -48,7 +61,8 @@ fn pictures_show_the_current_screen() {
         if name == "past" {
             (1..=12).for_each(|second| robot.send(Msg::Tick(Time(NOW.0 + second * 1_000))));
         }
-        let picture = export::page(&robot.press(keys).model, ExportFormat::Svg).unwrap();
+        open(&mut robot, keys);
+        let picture = export::page(&robot.model, ExportFormat::Svg).unwrap();
         let path = file(&format!("{name}.svg"));
         if std::env::var_os("UPDATE").is_some() {
             std::fs::write(&path, &picture).unwrap();
