@@ -94,7 +94,7 @@ class RoundTripSuite(InterchangeCase):
         self.compact(value)
 
     def test_clients_continue_on_apache_kafka_and_back(self):
-        shape = ("--nodes", 2, "--racks", "a,b", "--log-dirs", 2, "--port", free_ports(2)[0])
+        shape = ("--nodes", 2, "--racks", "a,b", "--log-dirs", 2)
         self.cluster = self.enterContext(Cluster("round-trip", "--secure", "scram", *shape, *QUICK))
         self.kr("topic", "create", "orders", "-p", 2)
         self.kr("topic", "create", "jobs", "-p", 1)
