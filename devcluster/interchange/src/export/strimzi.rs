@@ -6,6 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 
 use kr_manifest::Manifest;
+use kr_manifest::write::config_value;
 use kr_node::{ListenerConfig, Roles};
 use serde_json::{Map, Value, json};
 
@@ -93,6 +94,11 @@ pub(super) fn write(source: &Source<'_>) -> Result<Exported, InterchangeError> {
             .warnings
             .push("Strimzi issues its own certificates, so clients need new client files".to_owned());
     }
+    if source.listeners.brokers.iter().any(|listener| client_auth(listener) == Some("requested")) {
+        let warning =
+            "Strimzi has no optional client certificates, so the clients of such a listener are anonymous";
+        exported.warnings.push(warning.to_owned());
+    }
     if source.security().exists() {
         fs::remove_dir_all(source.security()).map_err(InterchangeError::at("delete", &source.security()))?;
     }
@@ -144,7 +150,7 @@ fn kafka(
     for (key, value) in settings {
         let starts_with = |starts: &[&str]| starts.iter().any(|start| key.starts_with(start));
         if ACCEPTED.contains(&key.as_str()) || !(starts_with(&TRANSLATED) || starts_with(&RESERVED)) {
-            config.insert(key.clone(), json!(value));
+            config.insert(key.clone(), config_value(value));
         } else if !starts_with(&TRANSLATED) && source.state.properties.contains_key(key) {
             reserved.push(key);
         }
@@ -171,11 +177,14 @@ fn listeners(source: &Source<'_>, settings: &Settings) -> Vec<Value> {
     source.listeners.brokers.iter().enumerate().map(listener).collect()
 }
 
+fn client_auth(listener: &ListenerConfig) -> Option<&str> {
+    listener.tls.as_ref()?.get("ssl.client.auth")
+}
+
 fn authentication(settings: &Settings, listener: &ListenerConfig) -> Option<Value> {
     let mechanisms = mechanisms(settings, listener);
     if mechanisms.is_empty() {
-        let client_auth = listener.tls.as_ref()?.get("ssl.client.auth");
-        return (client_auth == Some("required")).then(|| json!({ "type": "tls" }));
+        return (client_auth(listener) == Some("required")).then(|| json!({ "type": "tls" }));
     }
     if mechanisms.iter().all(|name| name.starts_with("SCRAM-")) {
         return Some(json!({ "type": "scram-sha-512" }));
@@ -206,7 +215,7 @@ fn topics(manifest: &Manifest, cluster: &str) -> Vec<Value> {
     for (name, topic) in topics {
         let mut spec = json!({ "partitions": topic.partitions, "replicas": topic.replication_factor });
         if let Some(configs) = topic.configs.as_ref().filter(|configs| !configs.is_empty()) {
-            spec["config"] = json!(configs);
+            spec["config"] = configs.iter().map(|(key, value)| (key.clone(), config_value(value))).collect();
         }
         let mut own = name.clone();
         if !is_resource_name(name) {

@@ -40,6 +40,20 @@ struct KafkaUser {
     quotas: Map<String, Value>,
 }
 
+impl KafkaUser {
+    /// Adds a rule with one operation. Joins it with an earlier one that differs only in its operations.
+    fn add_rule(&mut self, rule: Value) {
+        let is_alike =
+            |other: &&mut Value| ["type", "resource", "host"].iter().all(|key| other[key] == rule[key]);
+        // ACLs are ordered by resource, so a match is near the end.
+        let mut recent = self.acls.iter_mut().rev().take_while(|other| other["resource"] == rule["resource"]);
+        match recent.find(is_alike).and_then(|other| other["operations"].as_array_mut()) {
+            Some(operations) => operations.push(rule["operations"][0].clone()),
+            None => self.acls.push(rule),
+        }
+    }
+}
+
 /// Returns a resource of Strimzi, which may belong to a cluster.
 pub(super) fn resource(kind: &str, name: &str, cluster: Option<&str>, spec: Value) -> Value {
     let mut metadata = json!({ "name": name });
@@ -126,7 +140,7 @@ fn permissions(
     for acl in manifest.acls.iter().flatten() {
         let name = acl.principal.strip_prefix("User:");
         match rule(acl).and_then(|rule| Some((user_of(&mut users, name?, logins)?, rule))) {
-            Some((user, rule)) => user.acls.push(rule),
+            Some((user, rule)) => user.add_rule(rule),
             None => other_acls += 1,
         }
     }
