@@ -27,6 +27,8 @@ pub(super) struct SourceDir {
 pub(super) struct Directories {
     pub(super) cluster_id: String,
     pub(super) by_node: BTreeMap<NodeId, Vec<SourceDir>>,
+    /// A directory with version 0 of `meta.properties`. It keeps this version after a migration to KRaft.
+    formatted_for_zookeeper: Option<PathBuf>,
 }
 
 impl Directories {
@@ -57,6 +59,17 @@ impl Directories {
         self.by_node.values().flatten().map(|dir| &dir.content)
     }
 
+    /// Returns the error for directories without a metadata log.
+    pub(super) fn without_metadata(&self) -> InterchangeError {
+        match &self.formatted_for_zookeeper {
+            Some(path) => uses_zookeeper(path),
+            None => InterchangeError::refused(
+                "the directories contain no metadata",
+                "add the directory with __cluster_metadata-0 (metadata.log.dir) of a node that has run",
+            ),
+        }
+    }
+
     fn add(&mut self, path: &Path) -> Result<(), InterchangeError> {
         let shown = path.display();
         if is_locked(path) {
@@ -67,17 +80,17 @@ impl Directories {
         }
         let meta = MetaProperties::read(&RealDisk::default(), path)?;
         let Some(MetaProperties {
-            version: 1,
+            version,
             cluster_id: Some(cluster_id),
             node_id: Some(node),
             directory_id: id,
         }) = meta
         else {
-            return Err(InterchangeError::refused(
-                format!("{shown} belongs to a broker that keeps its metadata in ZooKeeper"),
-                "`kr migrate rehearse` starts a cluster with the topics of a ZooKeeper cluster, without their records",
-            ));
+            return Err(uses_zookeeper(path));
         };
+        if version == 0 {
+            self.formatted_for_zookeeper = Some(path.to_owned());
+        }
         if let Some(first) = self.all().next().filter(|_| cluster_id != self.cluster_id) {
             return Err(InterchangeError::refused(
                 format!(
@@ -106,6 +119,13 @@ impl Directories {
         own.push(SourceDir { content: LogDir::list(path)?, id });
         Ok(())
     }
+}
+
+fn uses_zookeeper(path: &Path) -> InterchangeError {
+    InterchangeError::refused(
+        format!("{} belongs to a broker that keeps its metadata in ZooKeeper", path.display()),
+        "`kr migrate rehearse` starts a cluster with the topics of a ZooKeeper cluster, without their records",
+    )
 }
 
 /// Returns the real paths of the log directories at or below a path.

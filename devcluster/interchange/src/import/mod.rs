@@ -45,12 +45,9 @@ impl Import {
         let directories = Directories::find(paths)?;
         check_apart(&directories, &ClusterDir::of(root, &spec.name))?;
         let log = MetadataLog::most_complete(directories.all().map(|dir| dir.path.as_path()))?;
-        let log = log.filter(|log| log.image.metadata_version().is_some()).ok_or_else(|| {
-            InterchangeError::refused(
-                "the directories contain no metadata",
-                "add the directory with __cluster_metadata-0 (metadata.log.dir) of a node that has run",
-            )
-        })?;
+        let log = log
+            .filter(|log| log.image.metadata_version().is_some())
+            .ok_or_else(|| directories.without_metadata())?;
         fidelity::check_metadata(&log)?;
         let mut differences = fidelity::differences(&log, &directories)?;
         let adoption = Adoption::begin(root, spec, &nodes(&directories, &log)?).await?;

@@ -116,7 +116,6 @@ async fn directories_that_cannot_be_run_are_refused_with_the_reason() {
     let original = Original::new();
     let other_cluster = MetaProperties { cluster_id: Some("other".to_owned()), ..meta(7) };
     for (meta, reason) in [
-        (MetaProperties { version: 0, ..meta(7) }, "ZooKeeper"),
         (other_cluster, "belongs to cluster other"),
         (meta(6), "versions of one directory of node 6"),
         (
@@ -144,6 +143,20 @@ async fn directories_that_cannot_be_run_are_refused_with_the_reason() {
     dirs[..3].iter().for_each(|dir| fs::remove_dir_all(dir.join(layout::METADATA_DIR)).unwrap());
     assert!(original.refusal(&dirs).await.contains("is damaged"));
     assert!(original.refusal(&dirs[..3]).await.contains("no metadata"));
+}
+
+#[tokio::test]
+async fn directory_of_a_zookeeper_broker_is_accepted_only_after_its_migration() {
+    let mut original = Original::new();
+    original.records.extend(
+        [2, 1, 3]
+            .map(|zk_migration_state| MetadataRecord::from(ZkMigrationStateRecord { zk_migration_state })),
+    );
+    let dirs = original.write_all();
+    MetaProperties { version: 0, ..meta(7) }.write(&RealDisk::default(), &dirs[2]).unwrap();
+    fs::remove_dir_all(dirs[2].join(layout::METADATA_DIR)).unwrap();
+    assert!(original.refusal(&dirs[2..3]).await.contains("keeps its metadata in ZooKeeper"));
+    assert_eq!(original.import(&dirs, spec(), false).await.unwrap(), [""; 0]);
 }
 
 #[tokio::test]
