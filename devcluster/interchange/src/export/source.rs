@@ -73,6 +73,7 @@ impl<'a> Source<'a> {
             .map_err(|error| UpError::from(PlanError::PropertyValue { reason: error.to_string() }))?;
         let mut source = Self { cluster_dir, state, target, log, settings, listeners, warnings: Vec::new() };
         source.translate_access();
+        source.warn_of_origin();
         Ok(source)
     }
 
@@ -95,6 +96,21 @@ impl<'a> Source<'a> {
         if self.state.secure == Some(SecureMode::Oauth) {
             let warning = "the token endpoint is part of `kr dev`; change the sasl.oauthbearer settings to your own provider";
             self.warnings.push(warning.to_owned());
+        }
+    }
+
+    /// Warns of what a cluster lacks because it was imported, or because brokers have joined it.
+    fn warn_of_origin(&mut self) {
+        let is_own = |id: &i32| self.state.nodes.iter().any(|node| node.id == *id && node.roles.is_broker());
+        let others: Vec<i32> =
+            self.image().brokers().map(|broker| broker.id.0).filter(|id| !is_own(id)).collect();
+        if !others.is_empty() {
+            self.warnings
+                .push(format!("the export lacks {}, which `kr dev` does not run", named("broker", others)));
+        }
+        if self.state.is_imported {
+            self.warnings
+                .push("Apache Kafka applies retention, which is paused in this imported cluster".to_owned());
         }
     }
 
