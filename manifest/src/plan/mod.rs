@@ -50,6 +50,8 @@ pub struct ChangePlan {
     pub unpruned: Vec<Change>,
     /// Changes that cannot be made.
     pub impossible: Vec<Impossible>,
+    /// Number of users whose password is declared, but neither known nor set.
+    pub uncompared_passwords: usize,
 }
 
 /// Change that cannot be made.
@@ -206,6 +208,7 @@ impl Planner<'_> {
 
     fn users(&mut self, wanted: &BTreeMap<String, User>, actual: &BTreeMap<String, User>) {
         for (name, user) in wanted {
+            let planned = self.plan.changes.len();
             for (mechanism, count) in user.credentials.iter().map(|(mechanism, count)| (*mechanism, *count)) {
                 let before = actual.get(name).and_then(|user| *user.credentials.get(&mechanism)?);
                 let iterations = count.or(before).unwrap_or(DEFAULT_ITERATIONS);
@@ -218,6 +221,8 @@ impl Planner<'_> {
                     });
                 }
             }
+            self.plan.uncompared_passwords +=
+                usize::from(user.password.is_some() && self.plan.changes.len() == planned);
         }
         for (name, user) in actual {
             for (mechanism, count) in &user.credentials {

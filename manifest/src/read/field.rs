@@ -18,6 +18,9 @@ pub(super) type Parsed<T> = Result<T, FileError>;
 /// Minimum similarity of a known key that is suggested for an unknown one.
 const SIMILARITY_MIN: f64 = 0.85;
 
+/// Advice for text that was copied from a web page or a chat.
+pub(super) const NO_BREAK_HINT: &str = "replace the non-breaking spaces (U+00A0) with plain ones";
+
 /// Value with its position.
 #[derive(Clone)]
 pub(super) struct Field<'a> {
@@ -71,6 +74,7 @@ impl<'a> Field<'a> {
             }
             let rated = known.iter().map(|name| (strsim::jaro_winkler(&plain.to_lowercase(), name), name));
             let hint = match rated.max_by(|a, b| a.0.total_cmp(&b.0)) {
+                _ if key.contains('\u{a0}') => NO_BREAK_HINT.to_owned(),
                 Some((similarity, name)) if similarity >= SIMILARITY_MIN => format!("did you mean {name}?"),
                 _ => format!("the fields here are {}", known.join(", ")),
             };

@@ -22,8 +22,9 @@ use std::sync::Arc;
 use std::{fs, io};
 
 use kr_text::document::{self, YamlError};
+use serde::de::IgnoredAny;
 
-use self::field::{Field, Parsed};
+use self::field::{Field, NO_BREAK_HINT, Parsed};
 use self::loaded::Collector;
 pub use self::loaded::Loaded;
 pub use self::sections::parse_assignment;
@@ -42,7 +43,7 @@ const FOLDER_DEPTH_MAX: usize = 16;
 /// Reads files as one manifest. Returns all mistakes, at most one per entry.
 pub fn read(sources: Vec<Source>) -> Result<Loaded, Vec<FileError>> {
     let mut collector = Collector::default();
-    for source in sources.into_iter().map(Arc::new) {
+    for source in sources.into_iter().map(with_yaml_escapes).map(Arc::new) {
         let documents = match document::yaml_values(&source.text) {
             Ok(documents) => documents,
             Err(error) => {
@@ -61,6 +62,28 @@ pub fn read(sources: Vec<Source>) -> Result<Loaded, Vec<FileError>> {
         }
     }
     if collector.errors.is_empty() { Ok(collector.loaded) } else { Err(collector.errors) }
+}
+
+/// Rewrites the pairs of `\u` escapes with which JSON writes a character beyond U+FFFF. YAML has one escape for it.
+fn with_yaml_escapes(source: Source) -> Source {
+    let has_pairs = source.text.contains("\\ud") || source.text.contains("\\uD");
+    if !has_pairs || serde_json::from_str::<IgnoredAny>(&source.text).is_err() {
+        return source;
+    }
+    let (mut text, mut rest) = (String::new(), source.text.as_str());
+    while let Some(at) = rest.find('\\') {
+        let unit =
+            |start: usize| u16::from_str_radix(rest.get(start..start + 6)?.strip_prefix("\\u")?, 16).ok();
+        let decoded =
+            unit(at).zip(unit(at + 6)).and_then(|(high, low)| char::decode_utf16([high, low]).next()?.ok());
+        let (escape, length) = match decoded.filter(|c| c.len_utf16() == 2) {
+            Some(c) => (format!("\\U{:08x}", u32::from(c)), 12),
+            None => (rest[at..at + 2].to_owned(), 2),
+        };
+        text.extend([&rest[..at], escape.as_str()]);
+        rest = &rest[at + length..];
+    }
+    Source::new(source.name.clone(), text + rest)
 }
 
 fn read_document(collector: &mut Collector, document: &Field<'_>) -> Parsed<()> {
@@ -114,8 +137,19 @@ fn syntax_error(source: &Arc<Source>, error: &YamlError) -> FileError {
     let line = error.location().map(|location| location.line());
     let text = line.and_then(|line| source.text.lines().nth(line.saturating_sub(1))).unwrap_or_default();
     let message = error.to_string();
-    let hint = if text.chars().take_while(|c| c.is_whitespace()).any(|c| c != ' ') {
-        Some("indent with plain spaces: YAML allows neither tabs nor non-breaking spaces there")
+    // The parser often notices a wrong key only in the next line.
+    let has_other_space = source
+        .text
+        .lines()
+        .take(line.unwrap_or(0))
+        .skip(line.unwrap_or(0).saturating_sub(3))
+        .any(|l| l.contains('\u{a0}'));
+    let hint = if text.trim_start_matches(' ').starts_with('\t') {
+        Some("indent with spaces: YAML does not allow tabs there")
+    } else if has_other_space {
+        Some(NO_BREAK_HINT)
+    } else if text.contains("{{") {
+        Some("the file is a template; render it first")
     } else if text.contains('*') && (message.contains("alias") || message.contains("anchor")) {
         Some("put a value that begins with * in quotes: \"*\"")
     } else if source.text.lines().any(|line| line.starts_with("<<<<<<< ")) {

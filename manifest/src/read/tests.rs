@@ -103,6 +103,12 @@ fn values_may_have_units_and_be_lists() {
 }
 
 #[test]
+fn json_may_have_pairs_of_escapes() {
+    let read = manifest(r#"{"users": [{"name": "\u00e4\ud83d\uDE00 \\ud83d"}]}"#);
+    assert_eq!(read.users.unwrap().keys().collect::<Vec<_>>(), ["ä😀 \\ud83d"]);
+}
+
+#[test]
 fn section_without_a_list_is_not_managed() {
     let read = manifest("topics:\nacls: []\n");
     assert!(read.topics.is_none() && read.quotas.is_none());
@@ -197,7 +203,10 @@ fn errors_name_file_line_and_field() {
         ("- name: a\n  assign: [[]]", "c.yaml:2: [0].assign[0]: the list is empty"),
         ("- name: a\n  assign: [[1, 1]]", "partition 0 has a broker twice"),
         ("topics:\n  a: {}", "c.yaml:1: topics: expected a list, but found a mapping"),
-        ("topics:\n\t- name: a", "(indent with plain spaces"),
+        ("topics:\n\t- name: a", "(indent with spaces"),
+        ("topics:\n\u{a0}\u{a0}- name: a", "(replace the non-breaking spaces"),
+        ("kind:\u{a0}kr.cluster/v1\n\ntopics: []", "(replace the non-breaking spaces"),
+        ("- name: a\n  partitions: {{ .Values.count }}", "(the file is a template"),
         ("scope:\n  topics: [*]", "(put a value that begins with * in quotes"),
         ("scope: {topics: a*}\ntopics:\n- name: b", "c.yaml:3: topics[0]: topic \"b\" is outside the scope"),
         (

@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use clap::builder::{PossibleValuesParser, TypedValueParser};
-use kr_manifest::{FileError, Loaded, Object, Section, Source};
+use kr_manifest::{FileError, Loaded, Object, Origin, Section, Source};
 
 use crate::commands::names::read_text;
 use crate::commands::prelude::*;
@@ -102,6 +102,11 @@ pub fn load_sections(
 pub fn file_error(error: FileError) -> CliError {
     let usage = CliError::usage(error.to_string());
     error.hint.into_iter().fold(usage, CliError::hint)
+}
+
+/// Adds the position of the entry that has caused an error.
+pub fn at(error: CliError, origin: &Origin) -> CliError {
+    CliError { message: format!("{origin}: {}", error.message), ..error }
 }
 
 /// Returns the error of the command. If there are several mistakes, they are printed first.

@@ -153,12 +153,16 @@ pub async fn run(args: &ApplyArgs, context: &mut Context) -> Result<Exit, CliErr
     if !args.allow_lockout {
         own_access::check_credential(&client, &plan.changes, &passwords)?;
     }
-    note_unpruned(&plan, context);
+    note_omissions(&plan, context);
     carry_out(args, &plan, &loaded, passwords, context).await
 }
 
-/// Tells the user about the objects in the scope that only `--prune` deletes.
-pub fn note_unpruned(plan: &ChangePlan, context: &mut Context) {
+/// Tells the user about what changes only on request: passwords, and the objects that `--prune` deletes.
+pub fn note_omissions(plan: &ChangePlan, context: &mut Context) {
+    if plan.uncompared_passwords > 0 {
+        let users = counted(plan.uncompared_passwords, "user");
+        context.note(&format!("not compared: the password of {users}; `kr apply --reset-passwords` sets it"));
+    }
     let objects: BTreeSet<Object> = plan.unpruned.iter().map(Change::object).collect();
     if !objects.is_empty() {
         let objects = count_objects(&objects);
@@ -202,6 +206,11 @@ async fn carry_out(
         partitions: 0,
     };
     review::review(&client, changes, loaded, &mut plan, context).await?;
+    let losses = review::deleted_topics(&client, changes).await?;
+    if args.change.dry_run {
+        change::warn(context, losses.iter().cloned());
+    }
+    plan.effects.extend(losses);
     let report = Report::of(changes.iter().map(ApplyRow::from).collect());
     change::make(context, &plan, &args.change, report, async |context, report| {
         // A file can name any command, so it runs only after the confirmation.

@@ -69,6 +69,7 @@ pub async fn review(
         plan.risk = Risk::Lossy;
     }
     change::warn(context, stages.iter().filter_map(|stage| warning(*stage)).map(str::to_owned));
+    change::warn(context, changes.iter().filter_map(unlikely_name).collect::<BTreeSet<_>>());
     if !added.is_empty() {
         warn_of_mistakes(&added, knows_subnets(client).await?, context);
     }
@@ -87,14 +88,17 @@ pub async fn review(
         (plan.risk, plan.partitions) = (plan.risk.max(reviewed.risk), plan.partitions + reviewed.partitions);
         plan.effects.extend(reviewed.effects);
     }
-    let deleted = changes.iter().filter(|change| change.stage() == Stage::DeleteTopics);
-    let deleted: Vec<String> = deleted.map(|change| change.object().name()).collect();
-    if !deleted.is_empty() {
-        plan.effects.extend(
-            describe_deleted_topics(client, &Vec::from_iter(deleted.iter().map(String::as_str))).await?,
-        );
-    }
     Ok(())
+}
+
+/// Describes the records, groups and producers of the topics that the changes delete.
+pub async fn deleted_topics(client: &Client, changes: &[Change]) -> Result<Vec<String>, CliError> {
+    let names = changes.iter().filter_map(|change| match change {
+        Change::DeleteTopic { name, .. } => Some(name.as_str()),
+        _ => None,
+    });
+    let names: Vec<&str> = names.collect();
+    if names.is_empty() { Ok(Vec::new()) } else { describe_deleted_topics(client, &names).await }
 }
 
 fn warning(stage: Stage) -> Option<&'static str> {
@@ -108,6 +112,25 @@ fn warning(stage: Stage) -> Option<&'static str> {
         Stage::DeleteCredentials => Some("deleted credentials cannot be restored"),
         _ => None,
     }
+}
+
+/// Returns a warning for a new object whose name Kafka accepts, but which was probably meant differently.
+fn unlikely_name(change: &Change) -> Option<String> {
+    let object = Some(change.object()).filter(|_| change.difference().action == Action::Create)?;
+    let user = match &object {
+        Object::User(name) => Some(name.as_str()),
+        Object::Quota(entity) => entity.0.get("user").and_then(Option::as_deref),
+        Object::Topic(_) | Object::Acl(_) => None,
+    };
+    let advice = match user {
+        Some("<default>") => "the default for all users is `user_default: true`",
+        Some(name) if name.starts_with("User:") => "only principals in ACLs begin with User:",
+        _ if object.name().contains(['“', '”', '‘', '’']) => {
+            "typographic quotes are part of the name"
+        }
+        _ => return None,
+    };
+    Some(format!("{object}: {advice}"))
 }
 
 fn new_replication(change: &Change) -> Option<PlannedReplication> {

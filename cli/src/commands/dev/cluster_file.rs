@@ -3,18 +3,20 @@
 //! It makes the changes of `kr apply` without asking, and prunes nothing. The files may describe a larger cluster, so
 //! replicas are limited to the brokers that exist, and users without a password get a generated one.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
 use kr_client::options::Secret;
-use kr_devcluster::{ADMIN, ClusterDir, SecureMode, SecurityDir, State, admin_options, is_valid_name};
+use kr_devcluster::{
+    ADMIN, ClusterDir, SecureMode, SecurityDir, State, admin_options, is_valid_name, requires_login,
+};
 use kr_manifest::plan::{Change, ChangePlan, PlanOptions, plan};
-use kr_manifest::{Loaded, Manifest, Mechanism, password_variable};
+use kr_manifest::{Loaded, Manifest, Mechanism, Object, password_variable};
 
 use super::clusters::{cluster_directory, existing, remote, up_error};
 use super::down::wait_until_gone;
 use super::test_data;
-use crate::commands::apply::files::{load, located};
+use crate::commands::apply::files::{at, load, located};
 use crate::commands::apply::passwords::{self, Passwords};
 use crate::commands::apply::{review, send};
 use crate::commands::export::cluster_state::read_to_compare;
@@ -50,7 +52,9 @@ impl FileArgs {
         let mut passwords = Passwords::new();
         for (name, user) in loaded.manifest.users.iter().flatten() {
             if user.password.is_some() || context.environment.var(&password_variable(name)).is_some() {
-                passwords.insert(name.clone(), passwords::resolve(&loaded, name, context)?);
+                let origin = loaded.origins.get(&Object::User(name.clone()));
+                let password = passwords::resolve(&loaded, name, context);
+                passwords.insert(name.clone(), password.map_err(|error| origin.into_iter().fold(error, at))?);
             }
         }
         Ok(Some(ClusterFiles { loaded, passwords, is_new }))
@@ -69,14 +73,14 @@ impl FileArgs {
 }
 
 impl ClusterFiles {
-    /// Applies the files to a cluster of `kr dev up`. If that fails, a cluster that was started in the background for
-    /// this command is stopped.
+    /// Applies the files to a cluster of `kr dev up`, and returns the directories of its users. If that fails, a cluster
+    /// that was started in the background for this command is stopped.
     pub(super) async fn apply_to(
         self,
         name: &str,
         is_own_detached: bool,
         context: &mut Context,
-    ) -> Result<(), CliError> {
+    ) -> Result<BTreeMap<String, PathBuf>, CliError> {
         let (dir, state) = existing(context, name)?;
         let mut signals =
             Signals::take().map_err(|error| CliError::internal("cannot handle signals").caused_by(error))?;
@@ -84,7 +88,8 @@ impl ClusterFiles {
         if outcome.is_err() && is_own_detached && remote(&dir, context).down().await.is_ok() {
             wait_until_gone(&dir, name).await?;
         }
-        outcome
+        outcome?;
+        SecurityDir::of(&dir).users().map_err(up_error)
     }
 
     /// Makes a cluster that is ready match the files and loads their records and offsets, unless it is interrupted.
@@ -102,6 +107,10 @@ impl ClusterFiles {
     }
 
     async fn apply(mut self, dir: &ClusterDir, state: &State, context: &mut Context) -> Result<(), CliError> {
+        if state.secure.is_none() && requires_login(state) {
+            return Err(CliError::usage("--file cannot log in to a cluster with security settings of its own")
+                .hint("use --secure, or start the cluster without --file and then run `kr apply` with your credentials"));
+        }
         let client = Client::connect(admin_options(dir, state).map_err(up_error)?).await?;
         let brokers = state.nodes.iter().filter(|node| node.roles.is_broker()).map(|node| node.id).collect();
         let limited = limit_replicas(&mut self.loaded.manifest, &brokers);

@@ -14,7 +14,7 @@ use kr_wire::ids::Offset;
 
 use crate::args::GlobalArgs;
 use crate::ask::Terminal;
-use crate::commands::apply::files::file_error;
+use crate::commands::apply::files::{at, file_error};
 use crate::commands::prelude::*;
 use crate::commands::produce::{self, ProduceArgs};
 use crate::commands::topic::measure::all_partitions;
@@ -40,7 +40,7 @@ pub(super) async fn load(client: &Client, loaded: &Loaded, context: &mut Context
             || offset_ranges(client, &records.topic, origin).await?.values().all(|(_, end)| end.0 == 0)
         {
             started.insert(&records.topic);
-            write_records(client, records, context).await.map_err(|error| at(origin, error))?;
+            write_records(client, records, context).await.map_err(|error| at(error, origin))?;
         }
     }
     let mut groups: BTreeMap<&str, BTreeMap<TopicPartition, NewOffset>> = BTreeMap::new();
@@ -56,10 +56,6 @@ pub(super) async fn load(client: &Client, loaded: &Loaded, context: &mut Context
     Ok(())
 }
 
-fn at(origin: &Origin, error: CliError) -> CliError {
-    CliError { message: format!("{origin}: {}", error.message), ..error }
-}
-
 /// Returns the log start offset and log end offset of each partition of a topic.
 async fn offset_ranges(
     client: &Client,
@@ -69,7 +65,7 @@ async fn offset_ranges(
     let described = client.describe_topics(&[topic]).await?.into_iter().map(|(_, topic)| topic);
     let topics = described.collect::<Result<Vec<_>, _>>();
     let topics =
-        topics.map_err(|error| at(&origin.key("topic"), error.into()).hint("list it under topics"))?;
+        topics.map_err(|error| at(error.into(), &origin.key("topic")).hint("list it under topics"))?;
     let partitions = all_partitions(&topics);
     let find = async |spec: OffsetSpec| -> Result<Vec<Offset>, CliError> {
         let wanted: Vec<_> = partitions.iter().map(|partition| (partition.clone(), spec)).collect();

@@ -335,7 +335,7 @@ pub async fn run(mut args: UpArgs, context: &mut Context) -> Result<Exit, CliErr
     if args.detach {
         let mut ready = detach::start_supervisor(&args, context, began).await?;
         if let Some(files) = files {
-            files.apply_to(&ready.name, !ready.already_running, context).await?;
+            ready.users = files.apply_to(&ready.name, !ready.already_running, context).await?;
             ready.ready_ms = began.elapsed().as_millis() as u64;
         }
         return announce(ready, &args, context).await;
@@ -344,12 +344,11 @@ pub async fn run(mut args: UpArgs, context: &mut Context) -> Result<Exit, CliErr
     let mut signals = take_signals()?;
     let (mut ready, cluster) = start(&args, &mut signals, context, began).await?;
     if let Some(files) = files {
-        if let Err(error) = files.apply_to(&ready.name, false, context).await {
-            if let Some(cluster) = cluster {
-                cluster.crash().await;
-            }
-            return Err(error);
+        let users = files.apply_to(&ready.name, false, context).await;
+        if let (Err(_), Some(cluster)) = (&users, &cluster) {
+            cluster.crash().await;
         }
+        ready.users = users?;
         ready.ready_ms = began.elapsed().as_millis() as u64;
     }
     let exit = announce(ready, &args, context).await?;

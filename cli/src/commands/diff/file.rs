@@ -5,7 +5,7 @@ use kr_manifest::plan::{Change, Difference, PlanOptions, plan};
 
 use super::{DiffArgs, DifferenceRow, Section};
 use crate::commands::apply::files::load_sections;
-use crate::commands::apply::{note_unpruned, review};
+use crate::commands::apply::{note_omissions, review};
 use crate::commands::export::cluster_state::read_to_compare;
 use crate::commands::prelude::*;
 
@@ -30,7 +30,7 @@ pub(super) async fn compare(
     let client = context.client_to_change().await?;
     let (cluster, failures) = read_to_compare(&client, &loaded.manifest, false).await;
     let plan = plan(&loaded.manifest, &cluster, PlanOptions::default());
-    note_unpruned(&plan, context);
+    note_omissions(&plan, context);
     change::warn(context, review::impossible(&plan).into_iter().map(|(_, failure)| failure.message));
     let impossible = plan.impossible.iter().map(|impossible| &impossible.change);
     let mut changes: Vec<&Change> = plan.changes.iter().chain(&plan.unpruned).chain(impossible).collect();

@@ -38,10 +38,10 @@ impl ClusterRead {
         );
         let mut read = Self::default();
         read.content.topics = read.known(Section::Topics, topics);
-        read.failures.extend(config_failures.into_iter().map(|failure| (Section::Topics, failure)));
         read.content.acls = read.known(Section::Acls, acls);
         read.content.quotas = read.known(Section::Quotas, quotas);
         read.content.users = read.known(Section::Users, users);
+        read.failures.extend(config_failures.into_iter().map(|failure| (Section::Topics, failure)));
         read
     }
 

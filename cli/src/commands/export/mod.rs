@@ -22,6 +22,9 @@ Examples:
 
 Passwords cannot be read. If a section cannot be read, the rest is printed and the command fails.";
 
+/// Maximum number of failures that are printed. The configs of every topic may be denied.
+const FAILURES_MAX: usize = 10;
+
 /// Arguments of `kr export`.
 #[derive(Debug, Args)]
 #[command(after_help = EXAMPLES)]
@@ -75,13 +78,13 @@ impl ExportArgs {
 
 /// Content of a cluster for a file.
 #[derive(Debug)]
-pub struct Export {
+struct Export {
     /// Objects with their scope.
-    pub manifest: Manifest,
+    manifest: Manifest,
     /// Descriptions of what is missing, for the head of the file.
-    pub comments: Vec<String>,
+    comments: Vec<String>,
     /// Parts that could not be read.
-    pub failures: Vec<Failure>,
+    failures: Vec<Failure>,
 }
 
 /// Runs `kr export`.
@@ -105,13 +108,17 @@ pub async fn run(args: &ExportArgs, context: &mut Context) -> Result<Exit, CliEr
         }
     }
     context.io.flush()?;
-    context.print_gaps_and_failures(&failures);
+    let (shown, more) = failures.split_at(failures.len().min(FAILURES_MAX));
+    context.print_gaps_and_failures(shown);
+    if !more.is_empty() {
+        context.warn(&format!("error: and {} more", more.len()));
+    }
     let items = if is_empty { Vec::new() } else { vec![()] };
     Ok(Report { items, failures, applied: None }.exit())
 }
 
 /// Reads the objects in a scope.
-pub async fn read(client: &Client, scope: Scope) -> Export {
+async fn read(client: &Client, scope: Scope) -> Export {
     let sections: Vec<Section> = scope.included.keys().copied().collect();
     let needs_configs = |name: &str| scope.may_prune(&Object::Topic(name.to_owned()));
     let ClusterRead { mut content, failures, unsupported } =
@@ -151,9 +158,4 @@ pub async fn read(client: &Client, scope: Scope) -> Export {
         comments,
         failures: failures.into_iter().map(|(_, failure)| failure).collect(),
     }
-}
-
-/// Reads all objects of a cluster.
-pub async fn read_all(client: &Client) -> Export {
-    read(client, Scope::all()).await
 }

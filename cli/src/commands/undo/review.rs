@@ -32,6 +32,15 @@ pub async fn plan<'a>(
         targets: entry.begun.targets.clone(),
         partitions: 0,
     };
+    if entry.begun.operations.iter().any(|name| name == Operation::TOPIC_ADD_PARTITIONS.name()) {
+        context.warn("warning: the partitions that the change added stay, because Kafka cannot remove them");
+    }
+    let is_deletion = |(undo, _): &(UndoData, UndoPlan)| matches!(undo, UndoData::DeleteCredentials { .. });
+    if entry.begun.operations.iter().any(|name| name == Operation::USER_SET.name())
+        && !parts.iter().any(is_deletion)
+    {
+        context.warn("warning: credentials that the change replaced or deleted are not restored");
+    }
     for (undo, undo_plan) in parts {
         let part = plan_of_part(entry, undo, undo_plan, context).await?;
         (plan.risk, plan.partitions) = (plan.risk.max(part.risk), plan.partitions + part.partitions);
