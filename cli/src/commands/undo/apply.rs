@@ -11,6 +11,9 @@ use super::{find_change, parts, review};
 use crate::cluster_identity::cluster_identity;
 use crate::commands::prelude::*;
 
+/// Maximum number of objects that an error names.
+const NAMES_MAX: usize = 10;
+
 /// Arguments of `kr undo show`.
 #[derive(Debug, Args)]
 pub struct ShowArgs {
@@ -90,7 +93,9 @@ pub async fn apply(args: &ApplyArgs, context: &mut Context) -> Result<Exit, CliE
     let changed: Vec<&str> =
         report.items.iter().filter(|row| row.changed_since).map(|row| row.target.as_str()).collect();
     if !changed.is_empty() && !args.anyway {
-        let message = format!("did not undo {}: changed since then: {}", entry.id, changed.join(", "));
+        let (named, more) = changed.split_at(changed.len().min(NAMES_MAX));
+        let more = if more.is_empty() { String::new() } else { format!(" and {} more", more.len()) };
+        let message = format!("did not undo {}: changed since then: {}{more}", entry.id, named.join(", "));
         return Err(CliError::new(Kind::Refused, message)
             .hint(format!("compare the values with `kr undo show {}`", entry.id))
             .hint("undo it anyway with --anyway"));

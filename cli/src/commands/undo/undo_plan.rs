@@ -6,6 +6,7 @@ use kr_client::admin::{ConfigTarget, NewTopic, OffsetSpec, TopicPartition};
 use kr_client::cluster_view::Topic;
 use kr_client::undo::{ConfigsBefore, OffsetBefore, ReplicasBefore, TopicBefore, UndoData};
 use kr_manifest::config_value::is_same_value;
+use kr_wire::fetch::IsolationLevel;
 use kr_wire::ids::{NodeId, PartitionId};
 
 use super::offsets::{self, OffsetsByGroup};
@@ -235,7 +236,10 @@ async fn created(
             topic => existing.push(topic?),
         }
     }
-    let ends = measure::offsets(client, &measure::all_partitions(&existing), OffsetSpec::Latest).await;
+    // The leaders of new topics may not be ready yet, so the request is retried.
+    let wanted: Vec<_> =
+        measure::all_partitions(&existing).into_iter().map(|name| (name, OffsetSpec::Latest)).collect();
+    let ends = client.offsets(&wanted, IsolationLevel::ReadUncommitted).await;
     let mut steps = Vec::new();
     for topic in &existing {
         let name = &topic.name;
@@ -244,7 +248,7 @@ async fn created(
         // New records in the topic would be lost.
         let partitions = measure::all_partitions([topic]);
         let written: Option<i64> =
-            partitions.iter().map(|partition| ends.get(partition).map(|end| end.0)).sum();
+            partitions.iter().map(|partition| Some(ends.get(partition)?.as_ref().ok()?.offset?.0)).sum();
         let records = match written {
             Some(0) => "no records written".to_owned(),
             Some(written) => format!("{} written", counted(written, "record")),
