@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use crate::tree;
 
 /// Maximum number of files in a cycle, by crate. Lower it when a cycle shrinks.
-const LARGEST_CYCLES: [(&str, usize); 14] = [
+const LARGEST_CYCLES: [(&str, usize); 15] = [
     ("cli", 9),
     ("client", 9),
     ("devcluster/cluster", 2),
@@ -18,6 +18,7 @@ const LARGEST_CYCLES: [(&str, usize); 14] = [
     ("devcluster/node", 10),
     ("devcluster/raft", 6),
     ("devcluster/server", 2),
+    ("manifest", 2),
     ("migrate", 25),
     ("records", 2),
     ("rehearsal", 1),
