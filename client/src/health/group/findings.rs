@@ -13,7 +13,7 @@
 //! | out-of-range | the committed offset is before the start of the log, or after its end |
 //! | unassigned | a partition of a subscribed topic is assigned to no member |
 //! | blocked | everything up to the last stable offset was read, and an open transaction blocks the rest |
-//! | stuck | an assigned partition had unread records, and its committed offset did not change since |
+//! | stuck | an assigned partition had unread records, and its committed offset did not change since; its member has no backlog that it works on |
 //! | slow | the committed offset increased, but the lag grew by more than the time between commits explains |
 //! | behind | the same with less growth, in a partition with older unread records |
 //! | never-committed | a partition has records, but no committed offset |

@@ -3,14 +3,14 @@
 use std::collections::VecDeque;
 use std::sync::Arc;
 
-use super::{COMMITTED_WITHIN_MS, GroupEvidence, GroupObservation, needs_third_observation};
+use super::{
+    COMMITTED_WITHIN_MS, GroupEvidence, GroupObservation, STREAMS_COMMITTED_WITHIN_MS,
+    needs_third_observation,
+};
 use crate::admin::GroupType;
 
 /// Time without observations after which earlier ones say nothing about the present.
 const GAP_MS: i64 = 60_000;
-
-/// Time after which a Kafka Streams application has committed: `commit.interval.ms` is 30 seconds by default.
-const STREAMS_COMMITTED_WITHIN_MS: i64 = 35_000;
 
 /// Longest time between two commits that counts as a setting of the members, and not as a stall.
 const COMMIT_WAIT_MAX_MS: i64 = 65_000;

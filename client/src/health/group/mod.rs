@@ -36,6 +36,9 @@ const COMMIT_INTERVAL_MS: i64 = 5_000;
 /// Time after which a group that keeps up has committed a record.
 const COMMITTED_WITHIN_MS: i64 = COMMIT_INTERVAL_MS + 1_000;
 
+/// Time after which a Kafka Streams application has committed: `commit.interval.ms` is 30 seconds by default.
+const STREAMS_COMMITTED_WITHIN_MS: i64 = 35_000;
+
 /// Maximum number of members that a description names.
 const NAMED_MAX: usize = 3;
 

@@ -1,9 +1,11 @@
 //! Findings about the progress of a group in its partitions: blocked, stuck or slow. Pure.
 
+use std::collections::BTreeSet;
+
 use kr_text::count::counted;
 
 use super::findings::{GroupFinding, names, note, problem};
-use super::{GroupEvidence, GroupObservation, LagSample, Pace};
+use super::{GroupEvidence, GroupObservation, LagSample, Pace, STREAMS_COMMITTED_WITHIN_MS};
 use crate::admin::{GroupMember, GroupType, TopicPartition};
 
 /// Returns true if the group has read everything up to an open transaction.
@@ -57,44 +59,74 @@ fn had_unread_records(case: &GroupEvidence, partition: &TopicPartition) -> bool 
     }
 }
 
-/// Finds assigned partitions with unread records whose committed offset stays the same.
-pub(super) fn stuck_members(case: &GroupEvidence) -> Option<GroupFinding> {
+/// Assigned partition with unread records whose committed offset stays the same.
+struct StalledPartition<'a> {
+    partition: &'a TopicPartition,
+    owners: Vec<&'a GroupMember>,
+    /// True if its owners work through a backlog in other partitions. Consumers process one partition after another.
+    is_waiting: bool,
+}
+
+impl StalledPartition<'_> {
+    fn describe(&self, case: &GroupEvidence) -> String {
+        let (partition, seen, member) = (self.partition, &case.second, names(&self.owners));
+        let busy = if self.is_waiting { ", which is busy with other partitions" } else { "" };
+        let (Some(offset), Some(lag)) = (seen.committed(partition), seen.lag(partition)) else {
+            return format!("{partition}: new records, but no committed offset, read by {member}{busy}");
+        };
+        let unread = seen.times.partitions.get(partition).and_then(|times| times.unread);
+        let age = unread.map(|unread| format!(", the oldest {} old", unread.describe(seen.at_ms)));
+        let (records, age) = (counted(lag, "unread record"), age.unwrap_or_default());
+        format!("{partition}: stays at {offset} with {records}{age}; read by {member}{busy}")
+    }
+}
+
+fn samples(case: &GroupEvidence, partition: &TopicPartition) -> Vec<LagSample> {
+    case.observations().filter_map(|seen| seen.sample(partition)).collect()
+}
+
+fn stalled_partitions(case: &GroupEvidence) -> Vec<StalledPartition<'_>> {
     // In a rebalance of a classic group, healthy members stop as well.
     let is_paused =
         |seen: &GroupObservation| seen.group.group_type == GroupType::Classic && !seen.is_settled();
     if case.seconds() == 0 || case.observations().any(is_paused) {
-        return None;
+        return Vec::new();
     }
-    let (mut evidence, mut stalled) = (Vec::new(), Vec::new());
-    for (partition, owners) in case.second.assigned() {
-        let is_explained = is_blocked(&case.second, partition)
+    let (seen, assigned) = (&case.second, case.second.assigned());
+    let has_backlog =
+        |partition| Pace::of(&samples(case, partition)).is_some_and(|pace| pace != Pace::KeepsUp);
+    let worked_on =
+        assigned.iter().filter(|(partition, _)| case.has_moved(partition) && has_backlog(**partition));
+    let busy: BTreeSet<&str> =
+        worked_on.flat_map(|(_, owners)| owners).map(|owner| owner.id.as_str()).collect();
+    let mut stalled = Vec::new();
+    for (&partition, owners) in &assigned {
+        let unread = seen.times.partitions.get(partition).and_then(|times| times.unread);
+        let waited_ms = unread.map_or(case.seconds() * 1000, |unread| seen.at_ms - unread.at_ms);
+        let is_explained = is_blocked(seen, partition)
             || case.has_only_markers(partition)
-            || case.second.log(partition).end.is_none();
-        if is_explained || case.has_moved(partition) || !had_unread_records(case, partition) {
-            continue;
+            || seen.log(partition).end.is_none()
+            || (seen.group.group_type == GroupType::Streams && waited_ms < STREAMS_COMMITTED_WITHIN_MS);
+        if !is_explained && !case.has_moved(partition) && had_unread_records(case, partition) {
+            let is_waiting = owners.iter().all(|owner| busy.contains(owner.id.as_str()));
+            stalled.push(StalledPartition { partition, owners: owners.clone(), is_waiting });
         }
-        let member = names(&owners);
-        let unread = case.second.times.partitions.get(partition).and_then(|times| times.unread);
-        let age = unread.map(|unread| format!(", the oldest {} old", unread.describe(case.second.at_ms)));
-        stalled.extend(owners);
-        evidence.push(match (case.second.committed(partition), case.second.lag(partition)) {
-            (Some(offset), Some(lag)) => {
-                let records = counted(lag, "unread record");
-                format!(
-                    "{partition}: stays at {offset} with {records}{}; read by {member}",
-                    age.unwrap_or_default()
-                )
-            }
-            _ => format!("{partition}: new records, but no committed offset, read by {member}"),
-        });
     }
+    stalled
+}
+
+/// Finds partitions in which members make no progress although they have nothing else to do.
+pub(super) fn stuck_members(case: &GroupEvidence) -> Option<GroupFinding> {
+    let mut stalled = stalled_partitions(case);
+    stalled.retain(|stalled| !stalled.is_waiting);
+    let evidence: Vec<String> = stalled.iter().map(|stalled| stalled.describe(case)).collect();
     problem(
         "stuck",
         format!("{}: no progress for at least {} s", counted(evidence.len(), "partition"), case.seconds()),
         evidence,
         "the member does not commit: it is stuck, fails on the same record again and again, or commits rarely",
     )
-    .map(|finding| finding.blaming(stalled))
+    .map(|finding| finding.blaming(stalled.into_iter().flat_map(|stalled| stalled.owners)))
 }
 
 /// Describes the partitions that the group reads at this pace while their lag grows. Also returns their owners.
@@ -102,7 +134,7 @@ fn growing(case: &GroupEvidence, pace: Pace) -> (Vec<String>, Vec<&GroupMember>)
     let (assigned, mut slow) = (case.second.assigned(), Vec::new());
     let seconds = Some(case.seconds()).filter(|seconds| *seconds > 0);
     let describe = |partition: &TopicPartition| {
-        let samples: Vec<LagSample> = case.observations().filter_map(|seen| seen.sample(partition)).collect();
+        let samples = samples(case, partition);
         let (before, after) = (samples.first()?, samples.last()?);
         let written = after.end - before.end;
         let read = written - (after.lag - before.lag);
@@ -110,17 +142,26 @@ fn growing(case: &GroupEvidence, pace: Pace) -> (Vec<String>, Vec<&GroupMember>)
         if !is_so || is_blocked(&case.second, partition) {
             return None;
         }
-        let (read, written) = (read / seconds?, written / seconds?);
+        let (read, written) = (read as f64 / seconds? as f64, written as f64 / seconds? as f64);
+        let digits = usize::from(written < 10.0);
         let owners = assigned.get(partition);
         slow.extend(owners.into_iter().flatten().copied());
         Some(format!(
-            "{partition}: reads {read}/s, producers write {written}/s, lag {} -> {}{}",
+            "{partition}: reads {read:.digits$}/s, producers write {written:.digits$}/s, lag {} -> {}{}",
             before.lag,
             after.lag,
             owners.map(|owners| format!("; read by {}", names(owners))).unwrap_or_default()
         ))
     };
-    let evidence = case.second.positions.keys().filter_map(describe).collect();
+    let mut evidence: Vec<String> = case.second.positions.keys().filter_map(describe).collect();
+    // Partitions that wait for their turn are a problem only while the whole group falls behind.
+    let has_grown = case.second.total().at_least() > case.oldest().total().at_least();
+    if has_grown == (pace == Pace::FallsBehind) {
+        for stalled in stalled_partitions(case).into_iter().filter(|stalled| stalled.is_waiting) {
+            evidence.push(stalled.describe(case));
+            slow.extend(stalled.owners);
+        }
+    }
     (evidence, slow)
 }
 

@@ -80,7 +80,7 @@ fn suspicions(seen: &GroupObservation) -> Vec<String> {
         };
         return stopped_first(seen).into_iter().filter_map(describe).collect();
     }
-    // Apache Kafka reports no assignments during the rebalance of a classic group.
+    // Some brokers report no assignments during the rebalance of a classic group.
     let unread = || {
         partitions().filter_map(|(partition, times)| {
             Some((partition, times.unread.filter(|_| times.has_timestamp())?.at_ms))

@@ -440,3 +440,29 @@ fn time_lag_is_estimated_without_reading_records_unless_the_backlog_is_old() {
     });
     assert_eq!(behind, ["-, at least 0 s", "3 s, at least 5 s", "6 s, at least 5 s", "-, at least 5 s"]);
 }
+
+#[test]
+fn member_that_works_on_one_partition_after_another_is_not_stuck() {
+    let verdict = |committed: [i64; 3]| {
+        let mut group = Watched::default();
+        let see = |(second, moving)| group.see(second, "Stable", vec![member("a", &[0, 1])], &[moving, 10]);
+        diagnosis(&[100, 110, 120].into_iter().zip(committed).map(see).collect::<Vec<_>>()[2]).0
+    };
+    assert_eq!(verdict([10, 15, 20]), "slow");
+    assert_eq!(verdict([10, 50, 90]), "working");
+    assert_eq!(verdict([100, 110, 120]), "stuck");
+}
+
+#[test]
+fn streams_group_is_stuck_only_after_its_commit_was_due() {
+    for (written_ms, verdict) in [(-10_000, "working"), (-40_000, "stuck")] {
+        let mut case = case(observation(0, Some(4), 0, 10, 10), observation(6_000, Some(4), 0, 10, 10));
+        case.second.group.group_type = GroupType::Streams;
+        let unread = Some(Since { at_ms: written_ms, is_exact: true });
+        case.second
+            .times
+            .partitions
+            .insert(topic_partition(0), PartitionTimes { unread, ..Default::default() });
+        assert_eq!(diagnosis(&case).0, verdict);
+    }
+}

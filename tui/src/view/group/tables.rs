@@ -113,7 +113,7 @@ impl<'a> GroupTables<'a> {
                 };
                 [self.name(member, &remark), theme.dim(&*member.host), owned]
             }
-            // Kafka hides the assignments of a classic group while it rebalances.
+            // Some brokers hide the assignments of a classic group while it rebalances.
             None if is_rebalancing(&self.track.latest.value.state) => {
                 ["unknown", "-", "-"].map(|text| theme.dim(text))
             }
