@@ -236,26 +236,32 @@ fn chosen(model: &mut Model, input: &str, cursor: usize) -> Vec<Cmd> {
         return Vec::new();
     }
     match matching_commands(model, input).get(cursor) {
-        Some(command) => update::run_command(model, command),
-        None => not_found(model, input, explain_no_match(model, input)),
+        Some(command) if (command.is_possible)(model) => update::run_command(model, command),
+        Some(command) => not_found(model, input, format!("{} {}", command.name, requirement(command))),
+        None => not_found(model, input, explain_no_match(input)),
     }
 }
 
-/// Describes an input of the palette that matches no available command.
-pub fn explain_no_match(model: &Model, input: &str) -> String {
+/// Describes an input of the palette that matches no command.
+pub fn explain_no_match(input: &str) -> String {
     let input = input.trim();
     if jump(input).is_some() || matches!(input.split_once(' '), Some(("ctx" | "context", _))) {
         return format!("enter opens {input}");
     }
-    let unavailable = COMMANDS.iter().filter(|command| !(command.is_possible)(model));
-    let similar =
-        unavailable.filter_map(|command| Some((distance(command, &input.to_lowercase())?, command)));
-    match similar.min_by_key(|(distance, _)| *distance) {
-        Some((_, command)) if matches!(command.what, CommandAction::Records | CommandAction::Browse(_)) => {
-            format!("{} needs a topic: type `records TOPIC`, or press r on a topic", command.name)
+    format!("no command \"{input}\"")
+}
+
+/// Returns the advice for a command that is not available.
+fn requirement(command: &Command) -> &'static str {
+    match command.what {
+        CommandAction::Records | CommandAction::Browse(_) => {
+            "needs a topic: type `records TOPIC`, or press r on a topic"
         }
-        Some((_, command)) => format!("{} is not available on this page: {}", command.name, command.title),
-        None => format!("no command \"{input}\""),
+        CommandAction::DescribeTopic | CommandAction::AddPartitions | CommandAction::EditConfig => {
+            "needs a topic: select one on page 4"
+        }
+        CommandAction::Explain => "needs a partition or a group: select one on page 5 or 6",
+        _ => "is not available on this page",
     }
 }
 
@@ -265,21 +271,22 @@ fn not_found(model: &mut Model, input: &str, why: String) -> Vec<Cmd> {
     model.open(Overlay::Palette { input: input.to_owned(), cursor: 0 })
 }
 
-/// Returns the available commands whose name or title contains the typed letters in order, best match first.
+/// Returns the commands whose name or title contains the typed letters in order, best match first. Those that are not
+/// available are listed if they contain the input, so that users can find them and no similar command runs instead.
 pub fn matching_commands(model: &Model, input: &str) -> Vec<&'static Command> {
     let wanted = input.trim().to_lowercase();
-    // The name of a command that is not available must not run another one that happens to match.
-    if COMMANDS.iter().any(|command| command.name == wanted && !(command.is_possible)(model)) {
-        return Vec::new();
-    }
-    let mut found: Vec<(usize, &'static Command)> = COMMANDS
-        .iter()
-        .filter(|command| (command.is_possible)(model))
-        .filter_map(|command| Some((distance(command, &wanted)?, command)))
-        .collect();
-    found.sort_by_key(|(distance, _)| *distance);
+    let ranked = |command: &'static Command| {
+        let (distance, is_possible) = (distance(command, &wanted)?, (command.is_possible)(model));
+        let is_listed = is_possible || (!wanted.is_empty() && distance < SCATTERED);
+        is_listed.then_some(((command.name != wanted, distance, !is_possible), command))
+    };
+    let mut found: Vec<_> = COMMANDS.iter().filter_map(ranked).collect();
+    found.sort_by_key(|(rank, _)| *rank);
     found.into_iter().map(|(_, command)| command).collect()
 }
+
+/// Distance of a command whose name contains the typed letters with others in between.
+const SCATTERED: usize = 3;
 
 /// Edit distance between a command and the input; `None` if they are unrelated.
 fn distance(command: &Command, wanted: &str) -> Option<usize> {
@@ -293,7 +300,7 @@ fn distance(command: &Command, wanted: &str) -> Option<usize> {
         return Some(2);
     }
     let mut letters = command.name.chars();
-    wanted.chars().all(|letter| letters.any(|other| other == letter)).then_some(3)
+    wanted.chars().all(|letter| letters.any(|other| other == letter)).then_some(SCATTERED)
 }
 
 /// Returns the reason why the page does not exist, or `None` if it exists or that is still unknown.

@@ -86,13 +86,17 @@ fn palette(frame: &mut Frame<'_>, model: &Model, input: &str, cursor: usize) {
     paragraph(frame, theme, Rect { height: 1, ..area }, vec![line], 0);
     let found = overlay::matching_commands(model, input);
     let lines = found.iter().map(|command| {
-        theme.span(format!("{:<16} ", command.name), Part::Key)
+        let name = format!("{:<16} ", command.name);
+        if !(command.is_possible)(model) {
+            return theme.dim(name) + theme.dim(format!("{:<9} {}", "not here", command.title));
+        }
+        theme.span(name, Part::Key)
             + theme.dim(format!("{:<9} ", command.keys.first().copied().unwrap_or_default()))
             + theme.plain(command.title)
     });
     menu(frame, theme, below(area, 1), lines.collect(), cursor);
     if found.is_empty() {
-        frame.render_widget(theme.dim(overlay::explain_no_match(model, input)), below(area, 1));
+        frame.render_widget(theme.dim(overlay::explain_no_match(input)), below(area, 1));
     }
 }
 

@@ -98,3 +98,25 @@ fn palette_does_not_replace_an_unavailable_command_by_a_similar_one() {
     robot.write("follow").press("enter").expect("follow needs a topic");
     assert_eq!(robot.model.list().position, 2);
 }
+
+#[test]
+fn every_task_can_be_found_in_the_palette_of_the_first_page() {
+    let tasks = [
+        ("why", "explain"),
+        ("lag", "groups"),
+        ("throughput", "describe-topic"),
+        ("create", "create-topic"),
+        ("partitions", "add-partitions"),
+        ("config", "edit-config"),
+        ("search", "search"),
+        ("follow", "follow"),
+        ("copy", "copy-value"),
+        ("transaction", "transactions"),
+        ("acl", "acls"),
+        ("cluster", "ctx"),
+    ];
+    for (word, command) in tasks {
+        robot(":").write(word).expect(&format!("{command:<16} "));
+    }
+    robot("3 :").write("config").press("enter").expect("edit-config needs a topic");
+}
