@@ -1,10 +1,10 @@
 //! Observations of a group that is watched continuously. Keeps the few that the rules compare. Pure.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
 use super::{
-    COMMITTED_WITHIN_MS, GroupEvidence, GroupObservation, STREAMS_COMMITTED_WITHIN_MS,
+    COMMITTED_WITHIN_MS, GroupEvidence, GroupObservation, PartitionTimes, STREAMS_COMMITTED_WITHIN_MS,
     needs_third_observation,
 };
 use crate::admin::GroupType;
@@ -12,8 +12,9 @@ use crate::admin::GroupType;
 /// Time without observations after which earlier ones say nothing about the present.
 const GAP_MS: i64 = 60_000;
 
-/// Longest time between two commits that counts as a setting of the members, and not as a stall.
-const COMMIT_WAIT_MAX_MS: i64 = 65_000;
+/// Longest time between two commits that counts as a setting of the members, and not as a stall. Kafka
+/// Connect commits once a minute.
+const COMMIT_WAIT_MAX_MS: i64 = 75_000;
 
 /// Number of earlier observations to keep. The newest may be too recent for a comparison, which needs two.
 const CHECKPOINTS: usize = 3;
@@ -81,9 +82,20 @@ impl GroupHistory {
 
 /// Returns the longest time for which records waited for a commit between two observations, or `None` without one.
 fn commit_wait_ms(previous: &GroupObservation, now: &GroupObservation) -> Option<i64> {
+    // A member that commits in one partition after another does not commit rarely.
+    let mut last_commits: BTreeMap<Option<&str>, i64> = BTreeMap::new();
+    for times in previous.times.partitions.values() {
+        let last_ms = last_commits.entry(owner(times)).or_insert(times.committed.at_ms);
+        *last_ms = times.committed.at_ms.max(*last_ms);
+    }
     let waits = previous.times.partitions.iter().filter_map(|(partition, times)| {
-        let since = times.unread.map_or(previous.at_ms, |unread| unread.at_ms.max(times.committed.at_ms));
+        let since =
+            times.unread.map_or(previous.at_ms, |unread| unread.at_ms.max(last_commits[&owner(times)]));
         (previous.committed(partition) != now.committed(partition)).then_some(now.at_ms - since)
     });
     waits.max()
+}
+
+fn owner(times: &PartitionTimes) -> Option<&str> {
+    times.owners.first().map(|owner| owner.member.as_str())
 }

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use kr_text::count::counted;
 
 use super::findings::{GroupFinding, names, note, problem};
-use super::{GroupEvidence, GroupObservation, LagSample, Pace, STREAMS_COMMITTED_WITHIN_MS};
+use super::{GroupEvidence, GroupObservation, LagSample, Pace, STREAMS_COMMITTED_WITHIN_MS, is_rebalancing};
 use crate::admin::{GroupMember, GroupType, TopicPartition};
 
 /// Returns true if the group has read everything up to an open transaction.
@@ -85,11 +85,14 @@ fn samples(case: &GroupEvidence, partition: &TopicPartition) -> Vec<LagSample> {
     case.observations().filter_map(|seen| seen.sample(partition)).collect()
 }
 
+/// Returns true if a classic group was rebalancing, which stops its healthy members as well.
+fn was_paused(case: &GroupEvidence) -> bool {
+    case.observations()
+        .any(|seen| seen.group.group_type == GroupType::Classic && is_rebalancing(&seen.group.state))
+}
+
 fn stalled_partitions(case: &GroupEvidence) -> Vec<StalledPartition<'_>> {
-    // In a rebalance of a classic group, healthy members stop as well.
-    let is_paused =
-        |seen: &GroupObservation| seen.group.group_type == GroupType::Classic && !seen.is_settled();
-    if case.seconds() == 0 || case.observations().any(is_paused) {
+    if case.seconds() == 0 || was_paused(case) {
         return Vec::new();
     }
     let (seen, assigned) = (&case.second, case.second.assigned());
@@ -132,7 +135,7 @@ pub(super) fn stuck_members(case: &GroupEvidence) -> Option<GroupFinding> {
 /// Describes the partitions that the group reads at this pace while their lag grows. Also returns their owners.
 fn growing(case: &GroupEvidence, pace: Pace) -> (Vec<String>, Vec<&GroupMember>) {
     let (assigned, mut slow) = (case.second.assigned(), Vec::new());
-    let seconds = Some(case.seconds()).filter(|seconds| *seconds > 0);
+    let seconds = Some(case.seconds()).filter(|seconds| *seconds > 0 && !was_paused(case));
     let describe = |partition: &TopicPartition| {
         let samples = samples(case, partition);
         let (before, after) = (samples.first()?, samples.last()?);

@@ -466,3 +466,23 @@ fn streams_group_is_stuck_only_after_its_commit_was_due() {
         assert_eq!(diagnosis(&case).0, verdict);
     }
 }
+
+#[test]
+fn members_that_wait_for_a_classic_rebalance_are_not_slow() {
+    let mut group = Watched::default();
+    group.see(100, "Stable", vec![member("a", &[0])], &[100]);
+    group.see(110, "PreparingRebalance", vec![member("a", &[0])], &[101]);
+    assert_eq!(
+        found(&group.see(120, "PreparingRebalance", vec![member("a", &[0])], &[101])),
+        ["!rebalancing"]
+    );
+}
+
+#[test]
+fn member_that_turns_to_its_next_partition_keeps_its_verdict() {
+    let mut group = Watched::default();
+    for (second, committed) in [(100, [10, 10]), (110, [12, 10]), (120, [14, 10]), (130, [14, 12])] {
+        let verdict = diagnosis(&group.see(second, "Stable", vec![member("a", &[0, 1])], &committed)).0;
+        assert_eq!(verdict, if second < 120 { "measuring" } else { "slow" }, "{second}");
+    }
+}
