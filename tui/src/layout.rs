@@ -259,26 +259,34 @@ impl Tab {
 pub fn tabs(model: &Model) -> Vec<Tab> {
     let screens =
         (1..).zip(Screen::ALL).filter(|(_, screen)| *screen != Screen::Lab || model.settings.has_lab);
-    let form = |name: &dyn Fn(Screen) -> String| -> Vec<Tab> {
-        let tab = |(number, screen): (u8, Screen)| match screen == model.screen() {
-            true => Tab { screen, key: format!(" {}", number % 10), name: format!(" {} ", screen.name()) },
-            false => Tab { screen, key: format!(" {}", number % 10), name: name(screen) },
-        };
-        screens.clone().map(tab).collect()
+    let form = |(is_spaced, name): (bool, fn(Screen) -> &'static str)| {
+        let mut tabs: Vec<Tab> = Vec::new();
+        for (number, screen) in screens.clone() {
+            let is_current = screen == model.screen();
+            let name = if is_current && name(screen).is_empty() { screen.name() } else { name(screen) };
+            let follows_current = tabs.last().is_some_and(|tab| tab.screen == model.screen());
+            let before = if follows_current && !is_spaced { "" } else { " " };
+            let after = if is_current || is_spaced { " " } else { "" };
+            let key = format!("{before}{}", number % 10);
+            tabs.push(Tab { screen, key, name: format!(" {name}{after}") });
+        }
+        tabs
     };
-    let short = |screen: Screen| match screen.name() {
-        "Partitions" => "Parts",
-        "Transactions" => "Txns",
-        name => name,
+    let short: fn(Screen) -> &'static str = |screen| match screen {
+        Screen::Partitions => "Parts",
+        Screen::Transactions => "Txn",
+        Screen::Acls => "ACL",
+        screen => screen.name(),
     };
-    let forms: [&dyn Fn(Screen) -> String; 4] = [
-        &|screen| format!(" {} ", screen.name()),
-        &|screen| format!(" {}", screen.name()),
-        &|screen| format!(" {}", short(screen)),
-        &|screen| short(screen).to_owned(),
-    ];
-    let fits = |tabs: &Vec<Tab>| tabs.iter().map(Tab::width).sum::<usize>() <= usize::from(model.size.0);
-    forms.into_iter().map(form).find(fits).unwrap_or_else(|| form(&|_| " ".to_owned()))
+    let full: fn(Screen) -> &'static str = |screen| screen.name();
+    let none: fn(Screen) -> &'static str = |_| "";
+    // The last tab does not need the blank after it.
+    let fits = |tabs: &Vec<Tab>| {
+        let blank = tabs.last().is_some_and(|tab| tab.name.ends_with(' '));
+        tabs.iter().map(Tab::width).sum::<usize>() <= usize::from(model.size.0) + usize::from(blank)
+    };
+    let forms = [(true, full), (false, full), (false, short)];
+    forms.into_iter().map(&form).find(fits).unwrap_or_else(|| form((false, none)))
 }
 
 /// Returns the screen whose tab is at a column.

@@ -171,7 +171,7 @@ pub fn add_newest_events(model: &Model, scope: &Scope, width: u16, lines: &mut V
     let (theme, cluster) = (model.theme, model.cluster_state());
     let before = lines.len();
     for event in cluster.events_about(scope).take(8) {
-        add(lines, event_line(model, event, matches!(scope, Scope::Broker(_))), width, 2);
+        add(lines, event_line(model, event, !matches!(scope, Scope::Partition(_))), width, 2);
     }
     if lines.len() == before {
         lines.push(theme.line("none since kr started", Tone::Dim));
@@ -183,7 +183,7 @@ fn event_line(model: &Model, event: &crate::event::Event, with_subject: bool) ->
     let kind = event.change.kind();
     let subject = if with_subject { format!("{}: ", events::subject(&event.change)) } else { String::new() };
     theme.span(format!("{} ", cluster.zone.when(event.when)), Tone::Dim)
-        + theme.span(format!("{} ", kind.word()), events::tone(kind))
+        + theme.span(format!("{:<7} ", kind.word()), events::tone(kind))
         + theme.plain(format!("{subject}{}", events::describe_event(&event.change)))
 }
 

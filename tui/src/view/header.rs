@@ -294,11 +294,9 @@ fn oldest(model: &Model) -> Option<Time> {
     let is_exact = state.follows_log();
     let topics = if is_exact { quorum.or(cluster) } else { state.topics_as_of };
     match (model.page(), model.screen()) {
-        (Page::Detail(Entity::Partition(_)) | Page::List { .. }, Screen::Topics | Screen::Partitions)
-            if is_exact =>
-        {
-            topics
-        }
+        (Page::Detail(Entity::Partition(_) | Entity::Topic(_)), _) if is_exact => topics,
+        (Page::List { .. }, Screen::Topics | Screen::Partitions) if is_exact => topics,
+        (Page::Detail(Entity::Topic(name)), _) => state.topic(name).map(|topic| topic.as_of).or(topics),
         (Page::Detail(Entity::Partition(partition)), _) => {
             state.topic(&partition.topic).map(|topic| topic.as_of)
         }

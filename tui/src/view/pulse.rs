@@ -33,8 +33,8 @@ const QUORUM_COLUMNS: Columns = &[("id", 0), ("role", 0), ("end", 3), ("lag", 1)
 const GROUP_COLUMNS: Columns = &[
     ("group", 0),
     ("type", 5),
-    ("state", 0),
-    ("status", 1),
+    ("state", 1),
+    ("status", 0),
     ("members", 4),
     ("lag", 0),
     ("behind", 2),
@@ -92,7 +92,7 @@ fn draw_health(frame: &mut Frame<'_>, model: &Model, area: Rect) {
             lines.push(verdict(model));
         }
         pane.hint(more_alarms(left_out)).draw(frame, area);
-        let mut rows: Vec<Line<'static>> = counts.iter().map(|count| count.row(theme)).collect();
+        let mut rows: Vec<Line<'static>> = count_rows(theme, &counts);
         rows.extend((rows.len() < room).then(|| health_bar(model, COUNTS_WIDTH - 4)));
         paragraph(frame, theme, left, rows, 0);
         return paragraph(frame, theme, right, lines, 0);
@@ -157,17 +157,18 @@ struct PartitionCount {
     tone: Tone,
 }
 
-impl PartitionCount {
-    /// Formats the count with its number in a column.
-    fn row(&self, theme: Theme) -> Line<'static> {
-        theme.line(format!("{:>7} {}", self.number, self.state), self.tone)
-    }
+/// Returns a line per count, with the numbers in a column.
+fn count_rows(theme: Theme, counts: &[PartitionCount]) -> Vec<Line<'static>> {
+    let width = counts.iter().map(|count| count.number.len()).max().unwrap_or(0);
+    let row =
+        |count: &PartitionCount| theme.line(format!("{:>width$} {}", count.number, count.state), count.tone);
+    counts.iter().map(row).collect()
 }
 
 /// Returns the counts in a column if they fit, or else as running text without the least important ones.
 fn count_lines(theme: Theme, mut counts: Vec<PartitionCount>, width: u16, room: usize) -> Vec<Line<'static>> {
     if counts.len() <= room {
-        return counts.iter().map(|count| count.row(theme)).collect();
+        return count_rows(theme, &counts);
     }
     counts.sort_by_key(|count| count.tone == Tone::Dim);
     // The total is less important than any problem.

@@ -45,7 +45,7 @@ pub fn draw(frame: &mut Frame<'_>, model: &Model) {
     let Some(browser) = &model.records else { return };
     let panes = RecordPanes::of(model);
     if let Some(area) = panes.list {
-        list_pane(model, browser).focused(panes.record.is_some() && !model.in_detail).draw(frame, area);
+        list_pane(model, browser).focused(panes.record.is_none() || !model.in_detail).draw(frame, area);
         status(frame, model, browser, panes.status);
         let problems = browser.found().map_or(&[][..], |found| &found.problems);
         paragraph(
@@ -246,7 +246,7 @@ fn record(frame: &mut Frame<'_>, model: &Model, browser: &RecordBrowser, area: R
     };
     let ConsumedRecord { topic, partition, offset, .. } = &*detail.record;
     let title = format!("{topic}-{partition}, offset {}", clock::count(offset.0));
-    let inner = Pane::new(theme, title).focused(model.in_detail).draw(frame, area);
+    let inner = Pane::new(theme, title).focused(model.in_detail || !model.lists_records()).draw(frame, area);
     let line = |line: &DetailLine| match line {
         DetailLine::Heading(title) => section(theme, title, inner.width),
         DetailLine::Omitted(text) => theme.line(text, Tone::Warn),

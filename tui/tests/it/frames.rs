@@ -3,6 +3,7 @@
 use kr_tui::event::{BrokerChange, Change, Event, EventTime};
 use kr_tui::model::contexts::ContextColor;
 use kr_tui::msg::Msg;
+use kr_tui::requests::TrafficSummary;
 use kr_tui::snapshot::{Group, Observation, ObservedValue, Partition, Source, Time, TopicColumns, Topics};
 use kr_tui::theme::{Glyphs, Palette, Part};
 use kr_wire::ids::NodeId;
@@ -212,4 +213,26 @@ fn long_topic_name_is_not_shortened_beside_columns_of_zeros() {
     let topics = Topics { is_complete: true, topics: vec![topic.into()], gone: Vec::new() };
     robot.send(Msg::Observed(Observation::Topics(ObservedValue::new(topics, NOW, Source::Metadata))));
     robot.press("4").expect(name).expect("no room for");
+}
+
+#[test]
+fn all_tabs_have_names_at_80_columns() {
+    for key in "1234567890".chars() {
+        let text = Robot::new(80, 24, Palette::Mono).press(&key.to_string()).text();
+        let tabs = " 1 Pulse 2 Quorum 3 Brokers 4 Topics 5 Parts 6 Groups 7 Events 8 Lab 9 Txn 0 ACL";
+        assert_eq!(text.lines().nth(1), Some(tabs), "{key}");
+    }
+}
+
+#[test]
+fn topic_page_is_live_while_the_metadata_log_is_followed() {
+    let mut robot = Robot::new(80, 24, Palette::Mono);
+    robot.send(Msg::Traffic(TrafficSummary { is_exact: true, ..TrafficSummary::default() }));
+    robot.press("4 d");
+    let later = Time(NOW.0 + 40_000);
+    let mut quorum = robot.model.live.quorum.clone().unwrap();
+    quorum.as_of = later;
+    robot.send(Msg::Tick(later));
+    robot.send(Msg::Observed(Observation::Quorum(quorum)));
+    robot.expect("LIVE age");
 }

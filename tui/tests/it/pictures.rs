@@ -3,17 +3,20 @@
 //! `UPDATE=1 cargo test -p kr-tui --test it pictures` draws them again from a scripted incident.
 
 use std::path::PathBuf;
+use std::time::Duration;
 
 use kr_tui::commands::parse_key;
 use kr_tui::export::format::ExportFormat;
 use kr_tui::export::{self, still};
 use kr_tui::model::clock::Zone;
+use kr_tui::model::throughput::{TopicMeasurement, Writes};
+use kr_tui::model::unrecorded::UnrecordedObservation;
 use kr_tui::msg::Msg;
 use kr_tui::recording;
-use kr_tui::snapshot::Time;
+use kr_tui::snapshot::{Observation, Time};
 use kr_tui::theme::{Glyphs, Palette};
 
-use crate::fixture::{NOW, Robot, theme};
+use crate::fixture::{NOW, Robot, script, theme};
 use crate::{groups, pages, records};
 
 const REFRESH: &str = "UPDATE=1 cargo test -p kr-tui --test it pictures";
@@ -24,7 +27,7 @@ const PICTURES: [(&str, (u16, u16), &str); 8] = [
     ("partitions", (128, 30), "5 down down down down"),
     ("quorum", (128, 18), "2"),
     ("group", (144, 32), "6 e"),
-    ("topic", (128, 30), "4 down d"),
+    ("topic", (140, 36), "4 down d"),
     ("records", (144, 26), SEARCH),
     ("transactions", (128, 20), "9"),
     ("past", (80, 24), "["),
@@ -34,10 +37,29 @@ fn file(name: &str) -> PathBuf {
     PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../docs/pictures").join(name)
 }
 
+/// Returns the measurements of `orders` before its producers were interrupted.
+fn earlier_writes() -> impl Iterator<Item = Msg> {
+    (-90..-5_i64).map(|step| {
+        let records = (2_300.0 + 350.0 * (step as f64 / 7.0).sin()) as u64;
+        let writes = Writes { span: Duration::from_secs(2), records, bytes: Ok(records * 500) };
+        let measurement = TopicMeasurement {
+            topic: "orders".into(),
+            valid_for: Duration::from_secs(15),
+            records: Ok(9_400_000),
+            writes: Ok(writes),
+        };
+        Msg::Unrecorded(Time(NOW.0 + step * 2_000), UnrecordedObservation::Throughput(vec![measurement]))
+    })
+}
+
 /// Returns a screen on which a broker is fenced, a consumer has stopped and a transaction hangs.
 pub fn incident(columns: u16, rows: u16) -> Robot {
-    let mut robot = Robot::new(columns, rows, Palette::Dark);
-    groups::story().into_iter().chain(pages::script()).for_each(|msg| robot.send(msg));
+    let mut robot = Robot::fresh(columns, rows, Palette::Dark);
+    // The story of the group replaces its two polls in the script.
+    let cluster =
+        script().into_iter().filter(|msg| !matches!(msg, Msg::Observed(Observation::GroupDetails(_))));
+    let messages = cluster.chain(groups::story()).chain(earlier_writes()).chain(pages::script());
+    messages.for_each(|msg| robot.send(msg));
     robot
 }
 

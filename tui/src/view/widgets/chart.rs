@@ -10,6 +10,9 @@ use ratatui::widgets::{Axis, Chart, Dataset, GraphType, LineGauge, Sparkline};
 use crate::model::clock;
 use crate::theme::{Glyphs, Part, Theme, Tone};
 
+/// Shortest period of a chart, so that the first few points do not look like a trend.
+const PERIOD_MIN_S: f64 = 60.0;
+
 /// Draws the last values that fit as bars, with the newest at the right edge.
 pub fn sparkline(frame: &mut Frame<'_>, theme: Theme, area: Rect, values: &[u64], tone: Tone) {
     let values = &values[values.len().saturating_sub(usize::from(area.width))..];
@@ -30,7 +33,7 @@ pub fn trend_chart(
     if points.len() < 2 {
         return frame.render_widget(theme.dim("collecting data for the chart"), area);
     }
-    let start = points.iter().map(|(seconds, _)| *seconds).fold(-1.0, f64::min);
+    let start = points.iter().map(|(seconds, _)| *seconds).fold(-PERIOD_MIN_S, f64::min);
     let highest = points.iter().map(|(_, value)| *value).fold(1.0, f64::max);
     let ago = clock::span(Duration::from_secs(-start as u64));
     let axis = Axis::default().style(theme.part(Part::Rule));
