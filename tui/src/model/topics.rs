@@ -1,7 +1,9 @@
 //! Table of topics. A row is the index of the topic.
 
 use std::borrow::Cow;
+use std::time::Duration;
 
+use super::age::OFFSETS_CURRENT;
 use super::cluster_state::ClusterState;
 use super::health::Health;
 use super::measure::Measure;
@@ -106,11 +108,13 @@ const COLUMNS: &[Column] = &[
         measured(cluster_state, row, |found| found.latest.records.clone().map(Field::Number))
     })
     .ranked(2)
+    .aged(measurement_age)
     .about("end offsets minus start offsets; compaction and transactions leave fewer records"),
     Column::number("rate", "REC/S", 6, |cluster_state, row| {
         measured(cluster_state, row, |found| found.rate(WriteUnit::Records).map(Field::Rate))
     })
     .toned(activity)
+    .aged(measurement_age)
     .about("records written per second"),
     Column::number("bytes", "BYTES/S", 8, |cluster_state, row| {
         measured(cluster_state, row, |found| {
@@ -120,6 +124,7 @@ const COLUMNS: &[Column] = &[
     .measured(Measure::Bytes)
     .toned(activity)
     .ranked(1)
+    .aged(measurement_age)
     .about("bytes written per second, after compression and without replication"),
 ];
 
@@ -138,6 +143,10 @@ fn measured(
         None | Some(Err(UnknownReason::NotAsked)) => Field::Missing("-"),
         Some(Err(_)) => Field::Missing("?"),
     }
+}
+
+fn measurement_age(cluster_state: &ClusterState, row: RowId) -> Option<Duration> {
+    cluster_state.outdated(throughput(cluster_state, row)?.as_of, OFFSETS_CURRENT)
 }
 
 fn activity(cluster_state: &ClusterState, row: RowId) -> Tone {

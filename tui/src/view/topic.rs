@@ -23,13 +23,13 @@ use crate::model::throughput::WriteUnit;
 use crate::model::topic_summary::TopicEntry;
 use crate::model::unrecorded::EffectiveConfig;
 use crate::model::words::{count_more, ids, text_or};
-use crate::model::{Model, Page, clock, partitions};
+use crate::model::{Model, Page, clock, groups, partitions};
 use crate::page_needs::READERS_MAX;
 use crate::snapshot::{GroupOffset, UnknownReason};
 use crate::theme::{Theme, Tone};
 
 use super::detail::add_newest_events;
-use super::text::{TIE, age_after, section, shorten_middle, wrap};
+use super::text::{TIE, age, age_after, outdated, section, shorten_middle, wrap};
 use super::unrecorded::absent;
 use super::widgets::{DataTable, Heading, Pane, paragraph, sparkline, trend_chart};
 
@@ -57,6 +57,8 @@ pub fn draw(frame: &mut Frame<'_>, model: &Model, name: &Arc<str>, area: Rect) {
             0,
         );
     };
+    let measured = cluster.unrecorded.throughput(name, cluster.now);
+    let head = head.note(measured.map(|found| age(theme, cluster.now, found.as_of)).unwrap_or_default());
     let facts = wrap(facts(model, topic), area.inner(PANE_MARGIN).width, 0);
     let charts = match area.height {
         ..15 => 3,
@@ -77,7 +79,7 @@ pub fn draw(frame: &mut Frame<'_>, model: &Model, name: &Arc<str>, area: Rect) {
     let is_wide = is_page && area.width >= TWO_COLUMNS;
     let [left, right] = if is_wide { halves.areas(bottom) } else { [bottom, Rect::ZERO] };
     let width = left.inner(PANE_MARGIN).width;
-    let mut lines = groups(model, name, width);
+    let mut lines = readers(model, name, width);
     if is_wide {
         let inner =
             Pane::new(theme, "Configs set on this topic").hint(keys).focused(has_focus).draw(frame, right);
@@ -92,9 +94,9 @@ pub fn draw(frame: &mut Frame<'_>, model: &Model, name: &Arc<str>, area: Rect) {
     }
     lines.push(section(theme, "Events of this topic", width));
     add_newest_events(model, &Scope::Topic(Arc::clone(name)), width, &mut lines);
-    let readers = cluster.unrecorded.readers.as_ref();
-    let age = readers.map(|(as_of, _)| age_after(theme, cluster.now, *as_of, READERS_CURRENT));
-    let pane = Pane::new(theme, "Groups that read it").note(age.unwrap_or_default());
+    let polled = cluster.unrecorded.readers.as_ref();
+    let readers_age = polled.map(|(as_of, _)| age_after(theme, cluster.now, *as_of, READERS_CURRENT));
+    let pane = Pane::new(theme, "Groups that read it").note(readers_age.unwrap_or_default());
     let inner = pane.hint(if is_wide { "" } else { keys }).focused(has_focus).draw(frame, left);
     paragraph(frame, theme, inner, lines, model.detail_top);
 }
@@ -114,7 +116,10 @@ fn facts(model: &Model, topic: &TopicEntry) -> Line<'static> {
         ("replicas", replicas.map(|count| count.to_string())),
         ("min.isr", Some(text_or(summary.and_then(|summary| summary.min_isr()), "?"))),
         ("records", Some(records)),
-        ("size", cluster.topic_size(name).map(clock::bytes)),
+        (
+            "size",
+            cluster.topic_size(name).filter(|_| cluster.topic_size_age(name).is_none()).map(clock::bytes),
+        ),
         ("id", topic.columns.id.filter(|_| model.size.0 >= TWO_COLUMNS).map(|id| id.to_string())),
     ];
     let mut line = Line::from(theme.span(health.word(), partitions::tone(health)));
@@ -156,7 +161,7 @@ fn rate_pane(frame: &mut Frame<'_>, model: &Model, topic: &str, unit: WriteUnit,
     paragraph(frame, theme, inner, wrap(why, inner.width, 0), 0);
 }
 
-fn groups(model: &Model, topic: &str, width: u16) -> Vec<Line<'static>> {
+fn readers(model: &Model, topic: &str, width: u16) -> Vec<Line<'static>> {
     let (theme, cluster) = (model.theme, model.cluster_state());
     let Some((_, readers)) = &cluster.unrecorded.readers else {
         return vec![theme.line(absent(model), Tone::Dim)];
@@ -192,11 +197,7 @@ fn group_row(model: &Model, topic: &str, id: &str) -> Vec<Span<'static>> {
         return vec![theme.plain(id), theme.dim("?"), theme.dim("?"), theme.dim("?")];
     };
     let detail = &track.latest.value;
-    let tone = match &*detail.state {
-        "Stable" => Tone::Good,
-        "Empty" => Tone::Dim,
-        _ => Tone::Warn,
-    };
+    let tone = groups::state_tone(&detail.state);
     let in_topic = detail.offsets.iter().flatten().filter(|offset| *offset.topic_partition.topic == *topic);
     let total: TotalLag = in_topic.map(GroupOffset::unread).collect();
     let lag = match (total.exact(), total.at_least()) {
@@ -237,7 +238,8 @@ fn configs(model: &Model, topic: &str, width: u16, with_inherited: bool) -> Vec<
             _ => {
                 let own = seen.value.overrides.iter().cloned();
                 let config = |(name, value)| EffectiveConfig { name, value, source: ConfigSource::Topic };
-                (table(own.map(config).collect()), None)
+                let age = cluster.config_age(topic).map(|age| Line::from(outdated(theme, Some(age))));
+                (age.into_iter().chain(table(own.map(config).collect())).collect::<Vec<_>>(), None)
             }
         },
         (None, None) => return vec![theme.line(absent(model), Tone::Dim)],

@@ -150,7 +150,8 @@ fn topic_list_shows_counts_and_rates_until_they_are_outdated() {
     let mut robot = robot(80, 24);
     robot.press("4");
     assert!(line_with(&robot, "orders").ends_with("9,412,871 1,200 600.0 KB"), "{}", robot.text());
-    robot.send(Msg::Tick(Time(NOW.0 + 16_000)));
+    robot.send(Msg::Tick(Time(NOW.0 + 12_000)));
+    robot.expect("1,200 (12s old)").send(Msg::Tick(Time(NOW.0 + 16_000)));
     assert!(line_with(&robot, "orders").ends_with("- - -"), "{}", robot.text());
 }
 
@@ -198,7 +199,7 @@ fn denied_sizes_name_the_right_and_keep_the_record_rate() {
 #[test]
 fn past_shows_unrecorded_data_as_not_recorded() {
     for (keys, present) in
-        [("4", "9,412,871"), ("4 down d", "Records/s 1,200"), ("9", "billing-7"), ("0", "User:shop")]
+        [("4", "1,200"), ("4 down d", "Records/s 1,200"), ("9", "billing-7"), ("0", "User:shop")]
     {
         let mut robot = robot(80, 24);
         (1..=12).for_each(|second| robot.send(Msg::Tick(Time(NOW.0 + second * 1_000))));
