@@ -17,7 +17,7 @@ use crate::decode;
 const PREVIEW_BYTES: usize = 400;
 
 /// Maximum number of bytes of a key or value that are formatted.
-pub const FORMATTED_BYTES: usize = 256 * 1024;
+pub const FORMATTED_BYTES: usize = 250_000;
 
 /// Maximum depth that is indented.
 const INDENT_MAX: usize = 24;

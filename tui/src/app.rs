@@ -214,7 +214,7 @@ impl Core {
         }
         let before = PrivateState::of(&self.model);
         let wanted = update::fold(&mut self.model, msg.clone());
-        if !before.hides_input(PrivateState::of(&self.model)) {
+        if !before.hides_input(&msg, PrivateState::of(&self.model)) {
             self.record(&msg);
         }
         wanted

@@ -22,7 +22,7 @@ use crate::model::record_detail::RecordDetail;
 use crate::model::records::{RecordBrowser, RecordField, SearchState, SearchUpdate};
 use crate::model::table::{Entity, RecordSource};
 use crate::model::{Model, Overlay, Page, clock};
-use crate::msg::{COPY_MAX, Cmd, Key, KeyCode, Mouse, PollerCommand};
+use crate::msg::{COPY_MAX, Cmd, Key, KeyCode, Mouse, Msg, PollerCommand};
 use crate::record_layout::RecordPanes;
 use crate::text_input;
 
@@ -279,6 +279,7 @@ pub fn click(model: &mut Model, mouse: Mouse) -> bool {
 #[derive(Clone, Copy, Debug)]
 pub struct PrivateState {
     is_typing: bool,
+    ignores_paste: bool,
     is_on_list: bool,
     is_on_record: bool,
 }
@@ -287,7 +288,10 @@ impl PrivateState {
     /// Returns the state of a model.
     pub fn of(model: &Model) -> Self {
         Self {
-            is_typing: matches!(model.overlay, Some(Overlay::RecordInput { .. })),
+            is_typing: matches!(model.overlay, Some(Overlay::RecordInput { .. }))
+                || (model.records.is_some()
+                    && model.stray_text.as_ref().is_some_and(|stray| stray.has_begun)),
+            ignores_paste: model.overlay.is_none(),
             is_on_list: model.lists_records(),
             is_on_record: matches!(model.page(), Page::Detail(Entity::Record(..))),
         }
@@ -295,8 +299,9 @@ impl PrivateState {
 
     /// Returns true if an input between two states must not be recorded. A search text is often the content of a
     /// record. A replay has no record to open, so it must not get the key that closes one either.
-    pub fn hides_input(self, after: Self) -> bool {
+    pub fn hides_input(self, input: &Msg, after: Self) -> bool {
         (self.is_typing && after.is_typing)
+            || (self.ignores_paste && matches!(input, Msg::Paste(_)))
             || (self.is_on_list && after.is_on_record)
             || (self.is_on_record && after.is_on_list)
     }

@@ -410,7 +410,8 @@ fn recording_contains_neither_records_nor_the_text_of_a_search() {
     terminal.wait_text("1 match in");
     terminal.write("\r");
     terminal.wait_text("Value: text");
-    terminal.write("q");
+    // Neither of these has an input to go to.
+    terminal.write("\x1b[200~pin-\x1b[201~/7\rq");
     assert!(terminal.end().success());
     let [recorded] = &recorded_messages(terminal.home.path())[..] else {
         panic!("one recording is expected")

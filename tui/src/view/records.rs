@@ -119,7 +119,7 @@ fn status(frame: &mut Frame<'_>, model: &Model, browser: &RecordBrowser, area: R
         _ if is_partial => ("incomplete".to_owned(), Tone::Warn),
         _ if found.has_older || found.has_newer || browser.is_following() => (String::new(), Tone::Dim),
         _ if browser.request.query.is_some() => ("all records searched".to_owned(), Tone::Good),
-        _ => ("no others".to_owned(), Tone::Dim),
+        _ => ("all listed".to_owned(), Tone::Dim),
     };
     if !verdict.is_empty() {
         text.push_str(", ");
