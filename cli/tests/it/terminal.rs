@@ -335,7 +335,7 @@ fn recording_contains_the_frames_that_were_displayed() {
     // Declared after the terminal, which owns the home directory, so that the cluster is stopped before the directory
     // is removed.
     let _cluster = DevCluster(terminal.home.path().to_owned());
-    terminal.wait_text("live log");
+    terminal.wait_text("from the metadata log");
     terminal.write("5");
     terminal.wait_text("orders");
     kr(terminal.home.path(), &["dev", "kill", "2"]);
