@@ -286,7 +286,7 @@ pub fn tabs(model: &Model) -> Vec<Tab> {
         tabs.iter().map(Tab::width).sum::<usize>() <= usize::from(model.size.0) + usize::from(blank)
     };
     let forms = [(true, full), (false, full), (false, short)];
-    forms.into_iter().map(&form).find(fits).unwrap_or_else(|| form((false, none)))
+    forms.into_iter().map(form).find(fits).unwrap_or_else(|| form((false, none)))
 }
 
 /// Returns the screen whose tab is at a column.

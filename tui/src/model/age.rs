@@ -28,9 +28,13 @@ impl ClusterState {
     /// Returns true if the snapshot follows the metadata log, which reports every change of topics and configs. Moments
     /// before the start of the screen come from the log alone.
     pub fn follows_log(&self) -> bool {
-        let is_before_start = self.quorum.is_none()
-            && self.cluster.as_ref().is_some_and(|seen| seen.source == Source::MetadataLog);
-        self.traffic.is_exact || is_before_start
+        self.traffic.is_exact || self.is_before_start()
+    }
+
+    /// Returns true for a moment before the start of the screen. Its data is valid until the next record of the log.
+    pub fn is_before_start(&self) -> bool {
+        // The running screen asks the controllers for the quorum, even while it follows the log.
+        self.quorum.as_ref().is_some_and(|seen| seen.source == Source::MetadataLog)
     }
 
     /// Returns the age of the offsets of a partition's replicas, if they are outdated.

@@ -275,8 +275,7 @@ fn describe_playback(model: &Model, frozen: &ClusterState) -> Vec<String> {
 /// Returns the age of the page's main data if it is outdated. Values with polls of their own have their own ages.
 pub fn page_age(model: &Model) -> Option<Duration> {
     let cluster = model.cluster_state();
-    // Before the start of the screen, all data comes from the metadata log, and is valid until its next record.
-    if cluster.follows_log() && cluster.quorum.is_none() {
+    if cluster.is_before_start() {
         return None;
     }
     let is_polled_rarely = matches!(model.screen(), Screen::Groups | Screen::Transactions | Screen::Acls)

@@ -62,7 +62,7 @@ fn age(model: &Model, as_of: Option<Time>) -> Span<'static> {
     let cluster = model.cluster_state();
     match cluster.lost_since().or_else(|| cluster.quorum_lost_since()) {
         Some(since) => text::age_after(model.theme, cluster.now, since, std::time::Duration::ZERO),
-        None => match as_of {
+        None => match as_of.filter(|_| !cluster.is_before_start()) {
             Some(as_of) => text::age(model.theme, cluster.now, as_of),
             None => text::outdated(model.theme, super::header::page_age(model)),
         },

@@ -69,7 +69,8 @@ pub fn members(model: &Model) -> Option<Line<'static>> {
 fn leader(model: &Model, quorum: &Quorum, width: u16) -> Line<'static> {
     let theme = model.theme;
     let leader = text_or(quorum.leader, "none !!!");
-    let label = theme.plain(if width < 34 { "Controller " } else { "Active controller " });
+    let needed = if model.cluster_state().is_quorum_lost() { 46 } else { 34 };
+    let label = theme.plain(if width < needed { "Controller " } else { "Active controller " });
     let line = match model.cluster_state().is_quorum_lost() {
         false => label + theme.span(leader, Tone::Leader),
         true => label + theme.span("? !!!", Tone::Bad) + theme.plain(format!("  last {leader}")),

@@ -236,3 +236,18 @@ fn topic_page_is_live_while_the_metadata_log_is_followed() {
     robot.send(Msg::Observed(Observation::Quorum(quorum)));
     robot.expect("LIVE age");
 }
+
+#[test]
+fn moment_before_the_start_is_not_outdated() {
+    let live = Robot::new(80, 24, Palette::Mono).model.live.clone();
+    let (mut cluster, mut quorum) = (live.cluster.clone().unwrap(), live.quorum.clone().unwrap());
+    (cluster.source, quorum.source) = (Source::MetadataLog, Source::MetadataLog);
+    let mut robot = Robot::fresh(80, 24, Palette::Mono);
+    robot.send(Msg::Observed(Observation::Cluster(cluster)));
+    robot.send(Msg::Observed(Observation::Quorum(quorum)));
+    robot.send(Msg::Tick(Time(NOW.0 + 600_000)));
+    for keys in ["space", "2", "3"] {
+        let text = robot.press(keys).expect("PAUSED").text();
+        assert!(!text.contains("s old"), "{text}");
+    }
+}

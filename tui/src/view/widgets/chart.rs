@@ -31,7 +31,7 @@ pub fn trend_chart(
     label: impl Fn(f64) -> String,
 ) {
     if points.len() < 2 {
-        return frame.render_widget(theme.dim("collecting data for the chart"), area);
+        return frame.render_widget(theme.dim("collecting data"), area);
     }
     let start = points.iter().map(|(seconds, _)| *seconds).fold(-PERIOD_MIN_S, f64::min);
     let highest = points.iter().map(|(_, value)| *value).fold(1.0, f64::max);

@@ -69,7 +69,7 @@ impl Pane {
             block = block.title_bottom(label(theme.dim(self.hint).into(), room).right_aligned());
         }
         if self.note.width() > 0 {
-            let note = label(self.note, room.saturating_sub(self.title.width().min(12) as u16 + 4));
+            let note = label(self.note, room.saturating_sub(self.title.width().min(6) as u16 + 4));
             room = room.saturating_sub(note.width() as u16);
             block = block.title_top(note.right_aligned());
         }
