@@ -7,6 +7,7 @@ use kr_tui::event::{Change, Event, EventTime};
 use kr_tui::model::Screen;
 use kr_tui::model::alarms::alarms;
 use kr_tui::msg::Msg;
+use kr_tui::requests::TrafficSummary;
 use kr_tui::snapshot::{
     BrokerPulse, Observation, ObservedValue, Partition, PartitionElr, Source, Time, TopicColumns, Topics,
     UnknownReason,
@@ -36,6 +37,30 @@ fn every_page_shows_the_age_of_its_data_also_when_paused() {
             );
         }
     }
+}
+
+#[test]
+fn topic_without_changes_in_the_metadata_log_is_current() {
+    for keys in ["4", "4 d", "5 e", "1 e"] {
+        let mut robot = outdated();
+        let quorum =
+            ObservedValue { as_of: robot.model.live.now, ..robot.model.live.quorum.clone().unwrap() };
+        robot.send(Msg::Observed(Observation::Quorum(quorum)));
+        robot.send(Msg::Traffic(TrafficSummary { is_exact: true, ..TrafficSummary::default() }));
+        robot.press(keys).expect("LIVE age");
+    }
+}
+
+#[test]
+fn hidden_quorum_does_not_make_a_page_stale() {
+    let mut robot = Robot::new(200, 50, Palette::Mono);
+    let denied = Err(UnknownReason::Denied("needs Describe on the cluster".into()));
+    robot.send(Msg::Observed(Observation::Quorum(ObservedValue::new(
+        denied,
+        Time(NOW.0 - 14_000),
+        Source::Quorum,
+    ))));
+    robot.expect("LIVE age");
 }
 
 #[test]
