@@ -77,7 +77,7 @@ pub fn alarms(cluster: &ClusterState) -> Vec<Alarm> {
     alarms
 }
 
-/// Returns the alarms for hanging transactions and stuck rebalances. Each names its first object.
+/// Returns the alarms for hanging transactions and stuck groups. Each names its first object.
 fn searched(cluster: &ClusterState) -> impl Iterator<Item = (Tone, String)> {
     let diagnosis = &cluster.diagnosis;
     let partitions = |is_hanging: bool| -> BTreeSet<String> {
@@ -93,6 +93,7 @@ fn searched(cluster: &ClusterState) -> impl Iterator<Item = (Tone, String)> {
         (Tone::Bad, "hanging transaction in", partitions(true)),
         (Tone::Warn, "an open transaction may hang in", partitions(false)),
         (Tone::Warn, "stuck rebalance of group", groups),
+        (Tone::Warn, "no progress in group", super::groups::stalled(cluster).map(str::to_owned).collect()),
     ]
     .into_iter()
     .filter_map(alarm)

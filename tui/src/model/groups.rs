@@ -12,6 +12,9 @@ use super::cluster_state::{ClusterState, GroupTrack, SAMPLE_INTERVAL};
 use super::measure::Measure;
 use super::table::{Column, Entity, Field, RowId, Table};
 
+/// Lag in time from which a group without progress is an alarm.
+const STALLED_AFTER: Duration = Duration::from_secs(120);
+
 /// Table of groups.
 pub static GROUPS: Table = Table {
     columns: COLUMNS,
@@ -154,6 +157,18 @@ pub fn status(cluster_state: &ClusterState, id: &str) -> Option<GroupStatus> {
     Some(GroupStatus { word, tone, rank })
 }
 
+/// Returns the groups that have been stuck or blocked for so long that rare commits do not explain it. Stuck rebalances
+/// have an alarm of their own.
+pub fn stalled(cluster_state: &ClusterState) -> impl Iterator<Item = &str> {
+    let is_stalled = |track: &GroupTrack| {
+        matches!(verdict(track), Some(GroupVerdict::Stuck | GroupVerdict::Blocked))
+            && track.unread_since().and_then(|since| time_lag(since, track.latest.as_of))
+                >= Some(STALLED_AFTER)
+    };
+    let ids = cluster_state.group_details.keys().map(|id| &**id);
+    ids.filter(move |id| cluster_state.group_track(id).is_some_and(is_stalled))
+}
+
 /// Returns the tone of a state that a coordinator reports. Only the status says whether a stable group is healthy.
 pub fn state_tone(state: &str) -> Tone {
     match state {
@@ -222,6 +237,9 @@ pub fn catch_up(track: &GroupTrack) -> CatchUp {
     }
 }
 
+/// Default of `commit.interval.ms` in Kafka Streams, with some slack.
+const STREAMS_COMMIT_INTERVAL: Duration = Duration::from_secs(35);
+
 /// Number of samples from which even a small trend counts, because random changes rarely have the same direction for so
 /// long.
 const TREND_SAMPLES: usize = 6;
@@ -243,6 +261,7 @@ pub fn trend(track: &GroupTrack) -> Option<Trend> {
     let ((low, high), (new_low, new_high)) = range(older).zip(range(newer))?;
     let was_behind = Pace::of(&samples[..=older.len()]) != Some(Pace::KeepsUp);
     Some(match pace {
+        _ if awaits_streams_commit(track) => Trend::Steady,
         _ if new_high < low && was_behind => Trend::Falling,
         Pace::FallsBehind => Trend::Rising,
         Pace::Behind if new_low > high && samples.len() >= TREND_SAMPLES => Trend::Rising,
@@ -258,6 +277,16 @@ fn samples(track: &GroupTrack) -> Vec<LagSample> {
         Some(LagSample { at_ms: at.0, lag, end: *end })
     };
     track.lag.newest().filter_map(sample).collect()
+}
+
+/// Returns true if the lag of a Kafka Streams group is younger than the interval of its commits.
+fn awaits_streams_commit(track: &GroupTrack) -> bool {
+    let behind = track
+        .unread_since()
+        .filter(|since| since.is_exact)
+        .and_then(|since| time_lag(since, track.latest.as_of));
+    track.report().is_some_and(|report| &*report.group_type == "streams")
+        && behind.is_some_and(|behind| behind < STREAMS_COMMIT_INTERVAL)
 }
 
 fn verdict(track: &GroupTrack) -> Option<GroupVerdict> {

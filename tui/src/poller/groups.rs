@@ -49,10 +49,20 @@ pub(super) struct GroupWatch {
 }
 
 impl GroupWatch {
-    /// Takes note of the list of groups and of hidden topics.
-    pub(super) fn observe(&mut self, seen: &Observation) {
+    /// Takes note of the list of groups and of hidden topics. Groups whose coordinator is `silent` stay in the list,
+    /// with an unknown state.
+    pub(super) fn observe(&mut self, seen: &mut Observation, silent: &BTreeSet<NodeId>) {
         match seen {
-            Observation::Groups(seen) => self.listed.clone_from(&seen.value.0),
+            Observation::Groups(ObservedValue { value: (groups, gaps), .. }) => {
+                let listed: BTreeSet<Arc<str>> = groups.iter().map(|group| group.id.clone()).collect();
+                let is_missed = |group: &Group| {
+                    !gaps.is_empty() && silent.contains(&group.coordinator) && !listed.contains(&group.id)
+                };
+                groups.extend(
+                    self.listed.drain(..).filter(is_missed).map(|group| Group { state: None, ..group }),
+                );
+                self.listed.clone_from(groups);
+            }
             Observation::Hidden(seen) => self.hidden.clone_from(&seen.value.topics),
             _ => {}
         }
@@ -78,7 +88,8 @@ impl GroupWatch {
         let mut request = GroupRequest { silent, hidden: self.hidden.clone(), ..GroupRequest::default() };
         for id in ids {
             let history = self.histories.get(id).cloned().unwrap_or_default();
-            let coordinator = history.latest().and_then(|latest| latest.group.coordinator);
+            let listed = self.listed.iter().find(|group| group.id == *id).map(|group| group.coordinator);
+            let coordinator = listed.or_else(|| history.latest()?.group.coordinator);
             // One frozen coordinator would delay the groups of all others.
             if let Some(broker) = coordinator.filter(|broker| request.silent.contains(broker)) {
                 let reason = format!("its coordinator, broker {broker}, does not answer");
@@ -211,6 +222,20 @@ mod tests {
         let others = watch(&(0..103).map(states).collect::<Vec<_>>()).others(&["g101".into()]);
         assert_eq!(others.len(), OTHER_GROUPS_MAX);
         assert_eq!(others[..3], ["g100".into(), "g102".into(), "g000".into()]);
+    }
+
+    #[test]
+    fn groups_of_a_silent_coordinator_stay_in_the_list_with_an_unknown_state() {
+        let listed = |gaps: Vec<UnknownReason>| {
+            let mut watch = watch(&[("billing".to_owned(), "Stable")]);
+            let mut seen =
+                Observation::Groups(ObservedValue::new((Vec::new(), gaps), system_time(), Source::Groups));
+            watch.observe(&mut seen, &[NodeId(1)].into());
+            let Observation::Groups(seen) = seen else { unreachable!() };
+            seen.value.0.into_iter().map(|group| (group.id, group.state)).collect::<Vec<_>>()
+        };
+        assert_eq!(listed(vec![UnknownReason::NotAsked]), [(Arc::from("billing"), None)]);
+        assert!(listed(Vec::new()).is_empty());
     }
 
     #[test]

@@ -120,8 +120,8 @@ impl Poller {
             }
             _ => {}
         }
-        self.groups.observe(&seen);
         let mut events = self.infer.observe(&seen);
+        self.groups.observe(&mut seen, &self.silent);
         self.remove_reported(&mut events);
         let due = self.now() + LOG_LATE;
         self.unsaid.extend(self.infer.take_held().into_iter().map(|event| (due, event)));

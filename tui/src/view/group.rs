@@ -21,8 +21,9 @@ use crate::model::samples::Samples;
 use crate::model::{Model, Page, clock};
 use crate::snapshot::{ReportedFinding, Time};
 use crate::theme::{Part, Theme, Tone};
+use crate::why;
 
-use super::text::{section, shorten_middle, wrap};
+use super::text::{TIE, outdated, section, shorten_middle, wrap};
 use super::widgets::{Pane, paragraph, trend_chart};
 use tables::{GroupTable, GroupTables};
 
@@ -78,7 +79,7 @@ struct GroupPage<'a> {
 impl GroupPage<'_> {
     /// Returns a pane that shows the age of the details if they are outdated.
     fn aged(&self, pane: Pane) -> Pane {
-        pane.note(super::text::outdated(self.theme, self.model.cluster_state().group_age(self.id)))
+        pane.note(outdated(self.theme, self.model.cluster_state().group_age(self.id)))
     }
 
     /// Draws the summary and the charts. Returns the area below them.
@@ -94,7 +95,7 @@ impl GroupPage<'_> {
         let least = match (columns.len(), is_tall) {
             (1, _) => 0,
             (_, true) => TALL_CHART,
-            (_, false) => 6,
+            (_, false) => 7,
         };
         let height = (lines.len() as u16 + 2).max(least).min(area.height / 2 + 1).min(area.height);
         let row = |index: usize| columns.get(index).map(|column| Rect { height, ..*column });
@@ -212,6 +213,11 @@ impl GroupPage<'_> {
                 Tone::Warn,
             );
         }
+        let has_problem =
+            report.is_some_and(|report| report.findings.iter().any(|finding| finding.is_problem));
+        if let Some(reason) = why::failing_commits(cluster, self.id).filter(|_| has_problem) {
+            add(format!("the cause may be the cluster, which may reject commits: {reason}"), Tone::Bad);
+        }
         // The search through all groups may have watched the rebalance for longer.
         let stuck =
             cluster.stuck_rebalance(self.id).filter(|_| report.is_none_or(|report| report.stuck.is_none()));
@@ -240,7 +246,7 @@ impl GroupPage<'_> {
     fn finding(&self, finding: &ReportedFinding, width: u16) -> Vec<Line<'static>> {
         let theme = self.theme;
         let title = match finding.is_problem {
-            true => theme.span(format!("{} !", finding.what), Tone::Warn),
+            true => theme.span(format!("{}{TIE}!", finding.what), Tone::Warn),
             false => theme.span(&*finding.what, Tone::Note),
         };
         let mut lines = wrap(title, width, 2);

@@ -23,6 +23,7 @@ pub fn format_value(field: Field<'_>) -> String {
         Field::Number(number) => clock::count(number),
         Field::Rate(rate) => clock::per_second(rate),
         Field::Bytes(bytes) => clock::bytes(bytes),
+        Field::Span(span) if span.subsec_nanos() == 0 => clock::seconds(span),
         Field::Span(span) => clock::span(span),
         Field::Nodes(nodes) => words::ids(nodes),
     }

@@ -2,6 +2,7 @@
 //! and rules for facts that only the screen knows. The rules are pure and send no requests. If a cause cannot be
 //! determined, they return "unknown" instead of a guess.
 
+mod group;
 mod partition;
 mod quorum;
 
@@ -14,6 +15,7 @@ use crate::event::{Change, Event, EventTime};
 use crate::model::cluster_state::ClusterState;
 use crate::snapshot::{ObservedValue, Reachability, Source};
 
+pub use group::failing_commits;
 pub use partition::{blast, explain, findings, next_failure};
 pub use quorum::{margin, no_failover};
 

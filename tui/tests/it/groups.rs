@@ -5,7 +5,10 @@ use kr_client::health::{GroupHistory, GroupObservation, StuckRebalance};
 use kr_tui::model::playback::PlaybackPosition;
 use kr_tui::msg::Msg;
 use kr_tui::poller::groups::report;
-use kr_tui::snapshot::{Group, Observation, ObservedValue, Search, Source, Time, UnknownReason};
+use kr_tui::snapshot::{
+    BrokerPulse, Group, Observation, ObservedValue, Partition, Search, Source, Time, TopicColumns, Topics,
+    UnknownReason,
+};
 use kr_tui::theme::Palette;
 use kr_wire::ids::{NodeId, Offset};
 
@@ -186,6 +189,47 @@ fn stuck_rebalance_is_an_alarm_exactly_while_the_explanation_reports_it() {
     )));
     watch.poll(50, "Stable", vec![member("healthy-pod", &[1]), member("new-pod", &[0])], &[50, 50]);
     assert!(!watch.robot.text().contains("stuck"), "{}", watch.robot.text());
+}
+
+#[test]
+fn group_without_progress_is_an_alarm_after_two_minutes() {
+    let mut watch = Watch::new(200, 50);
+    for second in (0..=125).step_by(5) {
+        assert!(!watch.robot.text().contains("no progress in group billing"), "{second}");
+        watch.poll(second, "Stable", vec![member("frozen-pod", &[0])], &[second.min(2)]);
+    }
+    watch.robot.expect("no progress in group billing");
+}
+
+#[test]
+fn explanation_names_the_cluster_if_it_may_reject_commits() {
+    let mut watch = Watch::new(200, 50);
+    watch.freeze();
+    let (mut offsets, replicas) = (TopicColumns::new("__consumer_offsets", None, true), [1, 2].map(NodeId));
+    offsets.push(Partition {
+        leader: Some(NodeId(1)),
+        epoch: None,
+        replicas: &replicas,
+        isr: &replicas,
+        offline: &[],
+    });
+    let topics = Topics { is_complete: true, topics: vec![offsets.into()], gone: Vec::new() };
+    watch.observe(Observation::Topics(ObservedValue::new(topics, time(30), Source::Metadata)));
+    assert!(!watch.robot.press("6 e").text().contains("the cause may be the cluster"));
+    let silent = UnknownReason::Unreachable("no answer".into());
+    let pulse = BrokerPulse { id: NodeId(2), applied: Err(silent.clone()), round_trip: Err(silent) };
+    watch.observe(Observation::Pulses(ObservedValue::new(vec![pulse], time(30), Source::ApiVersions)));
+    watch.robot.expect("the cause may be the cluster");
+}
+
+#[test]
+fn streams_group_has_a_steady_lag_between_its_commits() {
+    let mut watch = Watch { group_type: GroupType::Streams, ..Watch::new(200, 50) };
+    watch.robot.press("6");
+    for second in (0..120).step_by(5) {
+        watch.poll(second, "Stable", vec![member("app", &[0])], &[second / 30 * 30]);
+        assert!(!watch.robot.text().contains("rising"), "{}", watch.robot.text());
+    }
 }
 
 #[test]
