@@ -5,7 +5,9 @@ use std::collections::BTreeSet;
 use kr_text::count::counted;
 
 use super::findings::{GroupFinding, names, note, problem};
-use super::{GroupEvidence, GroupObservation, LagSample, Pace, STREAMS_COMMITTED_WITHIN_MS, is_rebalancing};
+use super::{
+    GroupEvidence, GroupObservation, LagSample, Pace, STREAMS_COMMITTED_WITHIN_MS, Since, is_rebalancing,
+};
 use crate::admin::{GroupMember, GroupType, TopicPartition};
 
 /// Returns true if the group has read everything up to an open transaction.
@@ -123,9 +125,16 @@ pub(super) fn stuck_members(case: &GroupEvidence) -> Option<GroupFinding> {
     let mut stalled = stalled_partitions(case);
     stalled.retain(|stalled| !stalled.is_waiting);
     let evidence: Vec<String> = stalled.iter().map(|stalled| stalled.describe(case)).collect();
+    // A screen has often watched the partitions for longer than the compared observations cover.
+    let waiting_since_ms = |stalled: &StalledPartition<'_>| {
+        let times = case.second.times.partitions.get(stalled.partition)?;
+        Some(times.committed.at_ms.max(times.unread?.at_ms))
+    };
+    let at_ms = stalled.iter().filter_map(waiting_since_ms).fold(case.oldest().at_ms, i64::min);
+    let span = Since { at_ms, is_exact: false }.describe(case.second.at_ms);
     problem(
         "stuck",
-        format!("{}: no progress for at least {} s", counted(evidence.len(), "partition"), case.seconds()),
+        format!("{}: no progress for {span}", counted(evidence.len(), "partition")),
         evidence,
         "the member does not commit: it is stuck, fails on the same record again and again, or commits rarely",
     )
