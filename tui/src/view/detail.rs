@@ -18,7 +18,7 @@ use crate::snapshot::{Known, Partition, Reachability};
 use crate::theme::{Part, Tone};
 use crate::why;
 
-use super::text::{TIE, outdated, section, shorten_middle, wrap};
+use super::text::{TIE, outdated, outdated_remark, section, shorten_middle, wrap};
 use super::widgets::{DataTable, Heading, Pane, paragraph};
 
 /// Draws the details of an object, as a page or beside a list.
@@ -107,14 +107,14 @@ fn facts(model: &Model, topic_partition: &TopicPartition, partition: &Partition<
         + theme.plain(ids(partition.replicas))
         + theme.dim(format!("  min.isr{TIE}"))
         + theme.plain(min)
-        + outdated(theme, cluster.config_age(&topic_partition.topic));
+        + outdated_remark(theme, cluster.config_age(&topic_partition.topic));
     if let Some(elr) = cluster.elr.get(topic_partition) {
         let told = |nodes: &Known<Vec<NodeId>>| match nodes {
             Ok(nodes) => ids(nodes),
             Err(gap) => format!("? ({gap})"),
         };
         line = line + theme.dim(format!("  ELR{TIE}")) + theme.plain(told(&elr.value.eligible));
-        line += outdated(theme, cluster.elr_age(topic_partition));
+        line += outdated_remark(theme, cluster.elr_age(topic_partition));
     }
     if let Some(track) = cluster.ends.get(topic_partition) {
         let mark = match &track.latest.value.high_watermark {
@@ -122,7 +122,7 @@ fn facts(model: &Model, topic_partition: &TopicPartition, partition: &Partition<
             Err(gap) => format!("? ({gap})"),
         };
         line = line + theme.dim(format!("  HW{TIE}")) + theme.plain(mark);
-        line += outdated(theme, cluster.ends_age(topic_partition));
+        line += outdated_remark(theme, cluster.ends_age(topic_partition));
     }
     line
 }
@@ -225,11 +225,11 @@ fn broker(model: &Model, id: NodeId, width: u16) -> Vec<Line<'static>> {
             Ok(took) => format!("metadata applied up to {applied}, round trip {}", clock::span(*took)),
             Err(gap) => format!("does not answer: {gap}"),
         };
-        add(&mut lines, theme.plain(text) + outdated(theme, cluster.pulse_age(id)), width, 0);
+        add(&mut lines, theme.plain(text) + outdated_remark(theme, cluster.pulse_age(id)), width, 0);
     }
     if let Some(seen) = cluster.reach.get(&id) {
         let text = format!("connection from here: {}", describe_reachability(&seen.value));
-        add(&mut lines, theme.plain(text) + outdated(theme, cluster.reach_age(id)), width, 0);
+        add(&mut lines, theme.plain(text) + outdated_remark(theme, cluster.reach_age(id)), width, 0);
     }
     let title = if broker.is_fenced { "Effect of its failure" } else { "If it fails now" };
     lines.push(section(theme, title, width));
@@ -308,7 +308,7 @@ fn disks(model: &Model, id: NodeId, width: u16, lines: &mut Vec<Line<'static>>) 
                 );
                 add(
                     lines,
-                    theme.span(text, tone) + outdated(theme, model.cluster_state().disks_age(id)),
+                    theme.span(text, tone) + outdated_remark(theme, model.cluster_state().disks_age(id)),
                     width,
                     2,
                 );

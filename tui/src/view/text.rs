@@ -52,6 +52,11 @@ pub fn outdated(theme: Theme, age: Option<Duration>) -> Span<'static> {
     age.map(|age| theme.span(format!(" {} old", clock::span(age)), Tone::Warn)).unwrap_or_default()
 }
 
+/// Like [`outdated`], in parentheses, for a value within running text.
+pub fn outdated_remark(theme: Theme, age: Option<Duration>) -> Span<'static> {
+    age.map(|age| theme.span(format!(" ({} old)", clock::seconds(age)), Tone::Warn)).unwrap_or_default()
+}
+
 /// Wraps a line at spaces to fit the width. Continuation lines are indented. The line is never broken at a [`TIE`].
 pub fn wrap(line: impl Into<Line<'static>>, width: u16, indent: usize) -> Vec<Line<'static>> {
     let line = line.into();
