@@ -232,7 +232,7 @@ fn continue_change(model: &mut Model, mut dialog: Box<Dialog>, mut ran: CommandR
         model.show_notice(format!("done: {}", dialog.change.request()));
         return;
     } else if let Some(form) = dialog.form.take_if(|_| ran.code != 0) {
-        let error = Some(format!("{}{}", ran.output, ran.said).trim().to_owned());
+        let error = Some(format!("{}{}", ran.said, ran.output).trim().to_owned());
         model.overlay = Some(Overlay::Form(Form { error, ..form }));
         return;
     } else {

@@ -57,7 +57,7 @@ impl FormKind {
             ],
             Self::AddPartitions(_) => &[("partitions", "the new total, or +N for N more")],
             Self::EditConfig(_) => &[
-                ("config", "type a part of its name"),
+                ("config", "type a part of its name, or KEY=VALUE"),
                 ("value", "units such as 7d and 1Gi are allowed; empty restores the default"),
             ],
         }

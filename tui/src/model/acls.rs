@@ -23,7 +23,7 @@ pub static ACLS: Table = Table {
 };
 
 const COLUMNS: &[Column] = &[
-    Column::text("principal", "PRINCIPAL", 14, |cluster, row| text(cluster, row, |acl| &acl.principal))
+    Column::text("principal", "PRINCIPAL", 9, |cluster, row| text(cluster, row, |acl| &acl.principal))
         .named()
         .about("user that it applies to; User:* stands for all"),
     Column::text("permission", "PERMISSION", 5, |cluster, row| {
@@ -37,7 +37,7 @@ const COLUMNS: &[Column] = &[
         text(cluster, row, |acl| acl.resource_type.name())
     })
     .about("type of the resource"),
-    Column::text("name", "NAME", 12, |cluster, row| text(cluster, row, |acl| &acl.resource_name))
+    Column::text("name", "NAME", 8, |cluster, row| text(cluster, row, |acl| &acl.resource_name))
         .growing()
         .named()
         .about("name or prefix of the resource; * stands for all"),

@@ -32,6 +32,8 @@ pub struct TopicMeasurement {
     pub valid_for: Duration,
     /// Difference between the end and start offsets. Compaction and transactions leave fewer records.
     pub records: Known<i64>,
+    /// Size of the logs at the leaders, if all are known.
+    pub size: Option<u64>,
     /// Writes since the previous measurement; [`UnknownReason::NotAsked`] for the first one.
     pub writes: Known<Writes>,
 }
@@ -108,7 +110,13 @@ mod tests {
         let add = |before: Option<Throughput>, (index, records): (i64, &Known<u64>)| {
             let span = Duration::from_secs(2);
             let writes = records.clone().map(|records| Writes { span, records, bytes: Ok(records * 10) });
-            let latest = TopicMeasurement { topic: "t".into(), valid_for: span * 5, records: Ok(0), writes };
+            let latest = TopicMeasurement {
+                topic: "t".into(),
+                valid_for: span * 5,
+                records: Ok(0),
+                size: None,
+                writes,
+            };
             Some(Throughput::after(before.as_ref(), Time(index * 2_000), latest))
         };
         (0..).zip(records).fold(None, add).unwrap()

@@ -40,7 +40,7 @@ const COLUMNS: &[Column] = &[
     .ordered(|row| row.0)
     .searched(|cluster_state, word| cluster_state.partition_columns.names_containing(word))
     .about("topic name"),
-    Column::number("parts", "PARTS", 6, |cluster_state, row| {
+    Column::number("parts", "PARTS", 5, |cluster_state, row| {
         Field::maybe(topic_of(cluster_state, row).map(|topic| topic.columns.len() as i64), "-")
     })
     .about("partitions"),
@@ -96,7 +96,7 @@ const COLUMNS: &[Column] = &[
     .ranked(5)
     .aged(|cluster_state, row| cluster_state.topic_size_age(&topic_of(cluster_state, row)?.columns.name))
     .about("bytes of all replicas"),
-    Column::text("state", "STATE", 13, |cluster_state, row| {
+    Column::text("state", "STATE", 5, |cluster_state, row| {
         let health = worst_health(cluster_state, row);
         Field::Ranked(health as u8, health.word())
     })

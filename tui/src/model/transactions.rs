@@ -68,7 +68,11 @@ const COLUMNS: &[Column] = &[
     })
     .about("partitions of the open transaction"),
     Column::number("producer", "PRODUCER", 8, |cluster, row| {
-        Field::maybe(at(cluster, row).and_then(Transaction::producer_id), "-")
+        // Ids have no thousands separators.
+        producer_id(cluster, row).map_or(Field::Missing("-"), |id| Field::Text(Cow::Owned(id.to_string())))
+    })
+    .counted(|cluster, rows, numbers| {
+        numbers.extend(rows.iter().map(|row| producer_id(cluster, *row).map_or(f64::NAN, |id| id as f64)));
     })
     .ranked(1)
     .about("producer id"),
@@ -178,6 +182,10 @@ fn row_of(cluster: &ClusterState, key: &TransactionKey) -> Option<RowId> {
         }
     };
     Some(RowId(index as u64))
+}
+
+fn producer_id(cluster: &ClusterState, row: RowId) -> Option<i64> {
+    at(cluster, row)?.producer_id()
 }
 
 fn partitions(transaction: Transaction<'_>) -> Option<String> {

@@ -121,6 +121,7 @@ impl ThroughputScan {
                         topic: name,
                         valid_for,
                         records: Err(reason.clone()),
+                        size: None,
                         writes: Err(reason),
                     };
                 }
@@ -128,11 +129,14 @@ impl ThroughputScan {
             let before = self.baselines.get(&name).filter(|before| before.id == topic.id && before.at < at);
             let writes = before.map(|before| writes(&before.logs, &logs, at - before.at));
             let records = records(&logs);
+            let size =
+                logs.iter().try_fold(0_u64, |sum, log| sum.checked_add(*log.as_ref()?.bytes.as_ref().ok()?));
             self.baselines.insert(Arc::clone(&name), Baseline { at, valid_for, id: topic.id, logs });
             TopicMeasurement {
                 topic: name,
                 valid_for,
                 records,
+                size,
                 writes: writes.ok_or(UnknownReason::NotAsked),
             }
         };

@@ -34,7 +34,10 @@ pub fn draw(frame: &mut Frame<'_>, model: &Model, form: &Form) {
     lines.extend(present(model, form).into_iter().flat_map(|line| wrap(line, inner, LABEL)));
     let (label, about) = form.kind.fields()[form.focus];
     lines.extend(wrap(theme.dim(format!("{label}: {about}")), inner, 2));
-    for line in form.error.iter().flat_map(|error| error.lines()) {
+    let mut said: Vec<&str> = form.error.iter().flat_map(|error| error.lines()).collect();
+    // The reason must be visible even if the window is too low for the warnings.
+    said.sort_by_key(|line| line.starts_with("warning"));
+    for line in said {
         lines.extend(wrap(theme.span(line, Tone::Warn), inner, 2));
     }
     let (rows, hint) = match (form.is_choosing(), form.values.len()) {

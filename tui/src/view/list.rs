@@ -122,11 +122,24 @@ pub fn pane(model: &Model) -> Pane {
         false => Pane::new(theme, format!("{name}: {} of {total}", clock::count(list.rows.len() as i64)))
             .subtitle(theme.span(format!("  filter: {}", list.filter.text()), Tone::Note)),
     };
-    pane = pane.note(outdated(theme, page_age(model)));
+    pane = pane.note(match page_age(model) {
+        None if gaps(model).is_empty() && list.filter.is_empty() => theme.dim(keys_of_changes(model)),
+        age => outdated(theme, age),
+    });
     if !list.marks.is_empty() {
         pane = pane.subtitle(theme.span(format!("  {} marked", list.marks.len()), Tone::Note));
     }
     gaps(model).into_iter().fold(pane, |pane, gap| pane.subtitle(theme.span(format!("  {gap}"), Tone::Warn)))
+}
+
+/// Returns the keys for changes that the key hints have no room for.
+fn keys_of_changes(model: &Model) -> &'static str {
+    match model.screen() {
+        _ if model.settings.is_read_only || model.frozen.is_some() => "",
+        Screen::Topics => "n new topic, a add partitions, = config",
+        Screen::Transactions if model.list().total > 0 => "! aborts",
+        _ => "",
+    }
 }
 
 /// Returns the reasons why the list may be incomplete.

@@ -106,7 +106,8 @@ fn facts(model: &Model, topic: &TopicEntry) -> Line<'static> {
     let summary = cluster.topic_summary(name);
     let health = summary.as_ref().map_or(Health::Well, |summary| summary.worst());
     let replicas = topic.columns.partitions().next().map(|(_, first)| first.replicas.len());
-    let records = match cluster.unrecorded.throughput(name, cluster.now).map(|found| &found.latest.records) {
+    let measured = cluster.unrecorded.throughput(name, cluster.now);
+    let records = match measured.map(|found| &found.latest.records) {
         Some(Ok(records)) => clock::count(*records),
         Some(Err(_)) => "unknown".to_owned(),
         None => absent(model).to_owned(),
@@ -116,10 +117,7 @@ fn facts(model: &Model, topic: &TopicEntry) -> Line<'static> {
         ("replicas", replicas.map(|count| count.to_string())),
         ("min.isr", Some(text_or(summary.and_then(|summary| summary.min_isr()), "?"))),
         ("records", Some(records)),
-        (
-            "size",
-            cluster.topic_size(name).filter(|_| cluster.topic_size_age(name).is_none()).map(clock::bytes),
-        ),
+        ("leader size", measured.and_then(|found| found.latest.size).map(clock::bytes)),
         ("id", topic.columns.id.filter(|_| model.size.0 >= TWO_COLUMNS).map(|id| id.to_string())),
     ];
     let mut line = Line::from(theme.span(health.word(), partitions::tone(health)));

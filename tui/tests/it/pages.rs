@@ -25,6 +25,7 @@ fn measured(topic: &str, records: u64, bytes: Known<u64>) -> UnrecordedObservati
         topic: topic.into(),
         valid_for: Duration::from_secs(15),
         records: Ok(9_412_871),
+        size: Some(4_706_435_500),
         writes: Ok(Writes { span: Duration::from_secs(2), records, bytes }),
     }])
 }

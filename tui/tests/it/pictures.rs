@@ -46,6 +46,7 @@ fn earlier_writes() -> impl Iterator<Item = Msg> {
             topic: "orders".into(),
             valid_for: Duration::from_secs(15),
             records: Ok(9_400_000),
+            size: None,
             writes: Ok(writes),
         };
         Msg::Unrecorded(Time(NOW.0 + step * 2_000), UnrecordedObservation::Throughput(vec![measurement]))
