@@ -3,7 +3,9 @@
 use std::time::Duration;
 
 use kr_client::Options;
-use kr_tui::msg::Msg;
+use kr_tui::displayed::DisplayedContent;
+use kr_tui::model::unrecorded::UnrecordedObservation;
+use kr_tui::msg::{Msg, PollerCommand};
 use kr_tui::poll_schedule::Budget;
 use kr_tui::poller::{self, PollOptions};
 use kr_tui::snapshot::Observation;
@@ -16,6 +18,8 @@ use super::fake::FakeCluster;
 const LEADER_TIMEOUT: Duration = Duration::from_secs(120);
 /// Number of traffic reports to wait for; there is one per second.
 const REPORTS: u32 = 8;
+/// Number of topics on the screen.
+const SHOWN: usize = 40;
 
 #[tokio::test]
 async fn ten_thousand_topics_are_polled_within_the_budget() {
@@ -26,11 +30,14 @@ async fn ten_thousand_topics_are_polled_within_the_budget() {
     let mut client = Options::default();
     client.set_bootstrap(&cluster.bootstrap()).unwrap();
     let (sender, mut receiver) = mpsc::channel(64);
-    let (_wants, intents) = mpsc::unbounded_channel();
+    let (wants, intents) = mpsc::unbounded_channel();
+    let measured = (0..SHOWN).map(|number| format!("events.stream-{number:05}").into()).collect();
+    wants.send(PollerCommand::Focus(DisplayedContent { measured, ..DisplayedContent::default() })).unwrap();
     tokio::spawn(poller::run(PollOptions::new(client), intents, sender));
     let (mut partitions, mut polls, mut reports, mut requests) = (0, 0, 0, 0);
+    let (mut counted, mut largest) = (0, 0);
     let watched = timeout(LEADER_TIMEOUT, async {
-        while reports < REPORTS || partitions == 0 {
+        while reports < REPORTS || partitions == 0 || counted == 0 || largest == 0 {
             match receiver.recv().await.expect("the poller is running") {
                 Msg::Observed(Observation::Topics(seen)) => {
                     polls += 1;
@@ -39,6 +46,13 @@ async fn ten_thousand_topics_are_polled_within_the_budget() {
                 Msg::Traffic(traffic) => {
                     reports += 1;
                     requests += traffic.requests;
+                    let is_measurement =
+                        |api: &str| api.starts_with("ListOffsets") || api.starts_with("DescribeLogDirs");
+                    let measurements = traffic.calls.iter().filter(|call| is_measurement(&call.what));
+                    largest = measurements.map(|call| call.bytes).fold(largest, u64::max);
+                }
+                Msg::Unrecorded(_, UnrecordedObservation::Throughput(topics)) => {
+                    counted = topics.len().max(counted)
                 }
                 _ => {}
             }
@@ -46,6 +60,9 @@ async fn ten_thousand_topics_are_polled_within_the_budget() {
     });
     watched.await.expect("the cluster is observed");
     assert_eq!(partitions, 100_000);
+    // Only the displayed topics are measured. The offsets of all partitions of a broker would take 900 KB.
+    assert_eq!(counted, SHOWN);
+    assert!(largest < 20_000, "a response for {SHOWN} topics has {largest} bytes");
     // The unused budget of two seconds may be spent at once.
     let most = Budget::default().requests * (reports + 2);
     assert!(requests <= most, "{requests} requests in {reports} s, at most {most} are allowed");
