@@ -41,7 +41,7 @@ const SKIPPED_GAP: Duration = Duration::from_secs(5);
 const NO_FILE: u64 = u64::MAX;
 
 enum RecorderMessage {
-    EventLine(Time, Msg),
+    Record(Time, Box<Msg>),
     PlaybackRequest(PlaybackRequest),
 }
 
@@ -101,7 +101,7 @@ impl Recorder {
     /// later messages depends on the missing ones.
     pub fn record_message(&mut self, at: Time, msg: &Msg) -> bool {
         let Some(orders) = &self.orders else { return true };
-        if orders.try_send(RecorderMessage::EventLine(at, msg.clone())).is_ok() {
+        if orders.try_send(RecorderMessage::Record(at, Box::new(msg.clone()))).is_ok() {
             return true;
         }
         self.orders = None;
@@ -186,7 +186,7 @@ impl RecorderThread {
             let mut wanted = None;
             for order in first.into_iter().chain(inbox.try_iter().take(WAITING)) {
                 match order {
-                    RecorderMessage::EventLine(at, msg) => self.record_message(at, &msg),
+                    RecorderMessage::Record(at, msg) => self.record_message(at, &msg),
                     RecorderMessage::PlaybackRequest(PlaybackRequest::Show(moment)) => wanted = Some(moment),
                     RecorderMessage::PlaybackRequest(request) => self.handle(request),
                 }
