@@ -231,6 +231,9 @@ impl GroupPage<'_> {
             (Some(GroupVerdict::Measuring), _) => {
                 add("measuring: a verdict needs the time of a few commits".to_owned(), Tone::Dim);
             }
+            (Some(_), _) if !has_findings && cluster.group_age(self.id).is_some() => {
+                add("no problems were found at that time".to_owned(), Tone::Dim);
+            }
             (Some(_), _) if !has_findings => add("no problems found".to_owned(), Tone::Good),
             (Some(_), _) => {}
         }
