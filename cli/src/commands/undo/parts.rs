@@ -1,7 +1,7 @@
 //! Undo of a change with several parts, such as `kr apply`. The parts are undone from last to first.
 //!
 //! The journal has each part before it is sent. So a part may not have been made, or may already be undone by an earlier
-//! attempt. Values that are as they were before the change are skipped.
+//! attempt. Values that are as they were before the change are no conflict.
 
 use std::collections::BTreeSet;
 
@@ -23,10 +23,9 @@ pub async fn read(client: &Client, undo: &UndoData) -> Result<Vec<(UndoData, Und
             continue;
         }
         let mut plan = UndoPlan::read(client, &part).await?;
+        // A busy broker may still report the old values, so they are only hidden. Their requests are harmless to repeat.
         plan.steps.retain(|step| step.now != step.then);
-        if !plan.steps.is_empty() {
-            plans.push((part, plan));
-        }
+        plans.push((part, plan));
     }
     Ok(plans)
 }
