@@ -8,6 +8,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -26,6 +29,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -66,12 +72,13 @@ module completions {
     --listen: string          # Listen on this address too, for clients in containers and on other machines; 0.0.0.0 is every address. Without --secure, anyone who can reach the cluster has full access
     --advertise: string       # Address that clients from elsewhere connect to. A port is that of the first broker; the others follow [default: the address that the client connected to]
     --profile: string@"nu-complete kr dev up profile" # Timers: `fast` reacts to failures within milliseconds, `real` uses Kafka's defaults [default: fast]
-    --set: string             # Set a Kafka property on every node; times and sizes may have units, such as 7d or 1Gi; may be repeated
+    --set: string             # Set a Kafka property on every node; times and sizes may have units, such as 7d or 1Gi; a secret may be env:NAME or file:PATH; may be repeated
     --topic: string           # Create this topic if it does not exist; may be repeated
     --secure: string@"nu-complete kr dev up secure" # Use TLS and this kind of login, and enforce ACLs and quotas; creates certificates, users and client files
     --wrong-certificate: string@"nu-complete kr dev up wrong_certificate" # Give the brokers a certificate that clients must reject, until the cluster stops
     --learn-acls              # Allow everything and record the ACLs that clients need, until the cluster stops; see `kr dev acls`
     --enforce-quotas          # Enforce quotas and replication throttles, as a secured cluster does
+    --file: path              # Create the topics, ACLs, quotas, users, records and offsets of a cluster file or folder, such as `kr export` writes; may be repeated
     --port: string            # Port of the first broker; the others follow; 0 selects free ports [default: 9092]
     --metadata: path          # Start a new cluster with the brokers, racks, topics, configs, users, ACLs and quotas of a metadata snapshot, such as `kr migrate dry-run --out` writes
     --copy-of: string         # Id of the cluster that the snapshot comes from; the new cluster gets the same id
@@ -92,6 +99,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -121,6 +131,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -149,6 +162,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -177,6 +193,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -212,12 +231,13 @@ module completions {
     --listen: string          # Listen on this address too, for clients in containers and on other machines; 0.0.0.0 is every address. Without --secure, anyone who can reach the cluster has full access
     --advertise: string       # Address that clients from elsewhere connect to. A port is that of the first broker; the others follow [default: the address that the client connected to]
     --profile: string@"nu-complete kr dev run profile" # Timers: `fast` reacts to failures within milliseconds, `real` uses Kafka's defaults [default: fast]
-    --set: string             # Set a Kafka property on every node; times and sizes may have units, such as 7d or 1Gi; may be repeated
+    --set: string             # Set a Kafka property on every node; times and sizes may have units, such as 7d or 1Gi; a secret may be env:NAME or file:PATH; may be repeated
     --topic: string           # Create this topic if it does not exist; may be repeated
     --secure: string@"nu-complete kr dev run secure" # Use TLS and this kind of login, and enforce ACLs and quotas; creates certificates, users and client files
     --wrong-certificate: string@"nu-complete kr dev run wrong_certificate" # Give the brokers a certificate that clients must reject, until the cluster stops
     --learn-acls              # Allow everything and record the ACLs that clients need, until the cluster stops; see `kr dev acls`
     --enforce-quotas          # Enforce quotas and replication throttles, as a secured cluster does
+    --file: path              # Create the topics, ACLs, quotas, users, records and offsets of a cluster file or folder, such as `kr export` writes; may be repeated
     --user: string            # Give the command the credentials of this user [default: admin]
     --context(-c): string     # Context to use, see `kr context list`
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
@@ -226,6 +246,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -246,6 +269,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -278,6 +304,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -306,6 +335,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -340,6 +372,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -347,6 +382,97 @@ module completions {
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
+  ]
+
+  def "nu-complete kr dev export to" [] {
+    [ "properties" "compose" "strimzi" ]
+  }
+
+  def "nu-complete kr dev export output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Write a cluster for Apache Kafka: as properties, a Compose file or Strimzi resources
+  export extern "kr dev export" [
+    --name: string            # Name of the cluster [default: $KR_DEV_NAME, or the cluster of the current context, or dev]
+    --to: string@"nu-complete kr dev export to" # Form of the exported cluster
+    --data                    # Copy the records, committed offsets and transactions too; needs `--to properties` and a stopped cluster
+    --out: path               # Directory for the files, which must be new or empty [default: NAME-FORM]
+    --output(-o): string@"nu-complete kr dev export output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help (see more with '--help')
+  ]
+
+  def "nu-complete kr dev import profile" [] {
+    [ "fast" "real" ]
+  }
+
+  def "nu-complete kr dev import secure" [] {
+    [ "tls" "mtls" "plain" "scram" "oauth" ]
+  }
+
+  def "nu-complete kr dev import wrong_certificate" [] {
+    [ "expired" "host-name" "authority" ]
+  }
+
+  def "nu-complete kr dev import output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Start a cluster on copies of Apache Kafka's log directories
+  export extern "kr dev import" [
+    --name: string            # Name of the cluster [default: $KR_DEV_NAME, or dev]
+    --force                   # Import even if the copy differs from the original, for example because nodes are missing
+    --replace                 # Delete the data of a stopped cluster with this name. If it has the same cluster id, it keeps its ports, settings, certificates and users
+    --port: string            # Port of the first broker; the others follow; 0 selects free ports [default: 9092]
+    --profile: string@"nu-complete kr dev import profile" # Timers: `fast` reacts to failures within milliseconds, `real` uses Kafka's defaults [default: fast]
+    --set: string             # Set a Kafka property on every node, as in the server.properties of the original; may be repeated
+    --secure: string@"nu-complete kr dev import secure" # Use TLS and this kind of login, and enforce ACLs and quotas; creates certificates, users and client files
+    --wrong-certificate: string@"nu-complete kr dev import wrong_certificate" # Give the brokers a certificate that clients must reject, until the cluster stops
+    --learn-acls              # Allow everything and record the ACLs that clients need, until the cluster stops; see `kr dev acls`
+    --enforce-quotas          # Enforce quotas and replication throttles, as a secured cluster does
+    --detach(-d)              # Run the cluster in the background
+    --wait: string            # Maximum time to wait until the cluster is ready, after the copy [default: 60s]
+    --context(-c): string     # Context to use, see `kr context list`
+    --output(-o): string@"nu-complete kr dev import output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --help(-h)                # Print help (see more with '--help')
+    ...directories: path      # Log directories of stopped brokers and controllers, or directories that contain them
   ]
 
   def "nu-complete kr dev list output" [] {
@@ -367,6 +493,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -395,6 +524,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -424,6 +556,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -453,6 +588,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -482,6 +620,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -511,6 +652,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -539,6 +683,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -568,6 +715,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -604,12 +754,13 @@ module completions {
     --listen: string          # Listen on this address too, for clients in containers and on other machines; 0.0.0.0 is every address. Without --secure, anyone who can reach the cluster has full access
     --advertise: string       # Address that clients from elsewhere connect to. A port is that of the first broker; the others follow [default: the address that the client connected to]
     --profile: string@"nu-complete kr dev supervise profile" # Timers: `fast` reacts to failures within milliseconds, `real` uses Kafka's defaults [default: fast]
-    --set: string             # Set a Kafka property on every node; times and sizes may have units, such as 7d or 1Gi; may be repeated
+    --set: string             # Set a Kafka property on every node; times and sizes may have units, such as 7d or 1Gi; a secret may be env:NAME or file:PATH; may be repeated
     --topic: string           # Create this topic if it does not exist; may be repeated
     --secure: string@"nu-complete kr dev supervise secure" # Use TLS and this kind of login, and enforce ACLs and quotas; creates certificates, users and client files
     --wrong-certificate: string@"nu-complete kr dev supervise wrong_certificate" # Give the brokers a certificate that clients must reject, until the cluster stops
     --learn-acls              # Allow everything and record the ACLs that clients need, until the cluster stops; see `kr dev acls`
     --enforce-quotas          # Enforce quotas and replication throttles, as a secured cluster does
+    --file: path              # Create the topics, ACLs, quotas, users, records and offsets of a cluster file or folder, such as `kr export` writes; may be repeated
     --port: string            # Port of the first broker; the others follow; 0 selects free ports [default: 9092]
     --metadata: path          # Start a new cluster with the brokers, racks, topics, configs, users, ACLs and quotas of a metadata snapshot, such as `kr migrate dry-run --out` writes
     --copy-of: string         # Id of the cluster that the snapshot comes from; the new cluster gets the same id
@@ -625,6 +776,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -641,6 +795,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -678,6 +835,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -700,7 +860,7 @@ module completions {
     --config-entry(-C): string # Set a topic config; may be repeated
     --assign: string          # Brokers of each partition, preferred leader first, such as 1:2:3,2:3:1
     --like: string            # Copy partitions, replicas and configs of this topic, unless other options set them
-    --from-file: string       # Read topics from a YAML or JSON file: a list of name, partitions, replication_factor, configs, assign
+    --from-file: string       # Read topics from a YAML or JSON file: a list of name, partitions, replication_factor, configs, assign; a cluster file; or the output of `kr topic describe`
     --if-not-exists           # Succeed if the topic already exists, even with other settings
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
@@ -715,6 +875,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -753,6 +916,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -788,6 +954,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -818,6 +987,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -855,6 +1027,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -874,6 +1049,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -906,6 +1084,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -938,6 +1119,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -970,6 +1154,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -1003,6 +1190,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -1035,6 +1225,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -1063,6 +1256,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -1097,6 +1293,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -1133,6 +1332,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -1164,6 +1366,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -1197,6 +1402,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -1226,6 +1434,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -1284,6 +1495,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -1345,6 +1559,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -1363,6 +1580,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -1397,6 +1617,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -1434,6 +1657,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -1445,7 +1671,7 @@ module completions {
   ]
 
   def "nu-complete kr group lag output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" "prometheus" ]
   }
 
   # Show the lag of groups, in records and time
@@ -1457,7 +1683,7 @@ module completions {
     --time                    # Also show the age of the oldest unread record
     --topic(-t): string       # Only show this topic; may be repeated
     --partitions              # Show one row per partition
-    --output(-o): string@"nu-complete kr group lag output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --output(-o): string@"nu-complete kr group lag output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT, prometheus
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
     --no-headers              # Omit the header row
@@ -1469,6 +1695,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -1502,6 +1731,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -1533,6 +1765,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -1570,6 +1805,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -1604,6 +1842,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -1640,6 +1881,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -1671,6 +1915,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -1707,6 +1954,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -1725,6 +1975,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -1755,6 +2008,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -1773,6 +2029,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -1805,6 +2064,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -1837,6 +2099,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -1855,6 +2120,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -1885,6 +2153,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -1903,6 +2174,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -1930,6 +2204,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -1948,6 +2225,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -1975,6 +2255,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -2005,6 +2288,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -2035,6 +2321,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -2065,6 +2354,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -2083,6 +2375,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -2120,6 +2415,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -2151,6 +2449,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -2169,6 +2470,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -2203,6 +2507,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -2238,6 +2545,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -2269,6 +2579,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -2300,6 +2613,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -2358,6 +2674,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -2419,6 +2738,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -2479,6 +2801,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -2497,6 +2822,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -2530,6 +2858,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -2563,6 +2894,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -2573,12 +2907,12 @@ module completions {
   ]
 
   def "nu-complete kr pulse output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" "prometheus" ]
   }
 
   # Print a summary of the health of the cluster
   export extern "kr pulse" [
-    --output(-o): string@"nu-complete kr pulse output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --output(-o): string@"nu-complete kr pulse output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT, prometheus
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
     --no-headers              # Omit the header row
@@ -2590,6 +2924,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -2604,7 +2941,7 @@ module completions {
   }
 
   def "nu-complete kr doctor output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" "prometheus" ]
   }
 
   # Find problems in the cluster and suggest fixes
@@ -2612,7 +2949,7 @@ module completions {
     --fail-on: string@"nu-complete kr doctor fail_on" # Exit with code 3 if a finding has at least this severity
     --only: string            # Only run these checks
     --list                    # List the checks without running them
-    --output(-o): string@"nu-complete kr doctor output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --output(-o): string@"nu-complete kr doctor output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT, prometheus
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
     --no-headers              # Omit the header row
@@ -2624,6 +2961,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -2659,6 +2999,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -2676,7 +3019,7 @@ module completions {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
   }
 
-  # Compare two clusters
+  # Compare a cluster with a cluster file, or two clusters
   export extern "kr diff" [
     --section: string@"nu-complete kr diff section" # Only compare this part [default: everything that both clusters support]
     --include-internal        # Include Kafka's internal topics
@@ -2692,6 +3035,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -2699,8 +3045,8 @@ module completions {
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help (see more with '--help')
-    left: string              # First cluster: a context, or HOST:PORT of a broker
-    right: string             # Second cluster
+    left: string              # Cluster file or folder (- is standard input), or the first of two clusters: a context, or HOST:PORT of a broker
+    ...others: string         # Second cluster, or more files
   ]
 
   # Print the records of Kafka's internal topics in readable form
@@ -2718,6 +3064,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -2736,6 +3085,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -2763,6 +3115,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -2790,6 +3145,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -2820,6 +3178,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -2847,6 +3208,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -2880,6 +3244,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -2897,6 +3264,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -2925,6 +3295,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -2952,6 +3325,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -2962,6 +3338,39 @@ module completions {
     ...brokers: string        # Broker ids: 1, 1-3 or 0,2-4
   ]
 
+  def "nu-complete kr broker can-stop output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Check whether brokers or controllers can be stopped now without an outage
+  export extern "kr broker can-stop" [
+    --wait: string            # Repeat the check until the answer is yes, at most for this time
+    --allow-unavoidable       # Accept outages of partitions and quorums that have no replica to spare even though all are in sync
+    --output(-o): string@"nu-complete kr broker can-stop output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help
+    ...nodes: string          # Ids of the brokers or controllers that would be stopped together
+  ]
+
   # Get, set and compare broker configs
   export extern "kr broker config" [
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
@@ -2970,6 +3379,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -3000,6 +3412,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -3030,6 +3445,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -3060,6 +3478,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -3089,6 +3510,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -3107,6 +3531,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -3134,6 +3561,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -3164,6 +3594,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -3194,6 +3627,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -3225,6 +3661,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -3243,6 +3682,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -3270,6 +3712,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -3298,6 +3743,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -3316,6 +3764,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -3343,6 +3794,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -3370,6 +3824,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -3400,6 +3857,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -3431,6 +3891,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -3449,6 +3912,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -3478,6 +3944,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -3508,6 +3977,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -3538,6 +4010,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -3569,6 +4044,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -3600,6 +4078,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -3619,6 +4100,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -3636,6 +4120,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -3673,6 +4160,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -3709,6 +4199,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -3746,6 +4239,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -3782,6 +4278,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -3819,6 +4318,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -3855,6 +4357,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -3882,6 +4387,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -3917,6 +4425,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -3945,6 +4456,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -3974,6 +4488,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -3992,6 +4509,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -4020,6 +4540,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -4050,6 +4573,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -4067,6 +4593,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -4105,6 +4634,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -4133,6 +4665,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -4162,6 +4697,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -4180,6 +4718,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -4212,6 +4753,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -4239,6 +4783,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -4268,6 +4815,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -4301,6 +4851,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -4331,6 +4884,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -4360,6 +4916,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -4378,6 +4937,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -4406,6 +4968,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -4435,6 +5000,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -4466,6 +5034,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -4494,6 +5065,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -4522,6 +5096,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -4551,6 +5128,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -4568,6 +5148,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -4595,6 +5178,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -4622,6 +5208,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -4654,6 +5243,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -4683,6 +5275,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -4701,6 +5296,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -4766,6 +5364,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -4823,6 +5424,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -4867,6 +5471,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -4919,6 +5526,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -4977,6 +5587,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -5008,6 +5621,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -5037,6 +5653,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -5080,6 +5699,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -5133,6 +5755,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -5171,6 +5796,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -5188,6 +5816,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -5244,6 +5875,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -5300,6 +5934,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -5356,6 +5993,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -5412,6 +6052,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -5467,6 +6110,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -5521,6 +6167,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -5538,6 +6187,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -5592,6 +6244,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -5630,6 +6285,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -5678,6 +6336,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -5695,6 +6356,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -5744,6 +6408,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -5772,7 +6439,7 @@ module completions {
     --producer                # Add all ACLs of a producer: write, describe and create topics, use transactional ids
     --consumer                # Add all ACLs of a consumer: read and describe topics, read groups
     --idempotent              # With --producer: allow idempotent writes, which need an ACL of their own before Kafka 2.8
-    --file: string            # Add the ACLs in the JSON output of `kr acl list` or `kr dev acls`; - is standard input
+    --file: string            # Add the ACLs of a cluster file, or in the JSON output of `kr acl list` or `kr dev acls`; - is standard input
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
     --context(-c): string     # Context to use, see `kr context list`
@@ -5787,6 +6454,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -5837,6 +6507,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -5864,6 +6537,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -5894,6 +6570,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -5924,6 +6603,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -5941,6 +6623,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -5968,6 +6653,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -5995,6 +6683,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -6032,6 +6723,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -6066,6 +6760,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -6084,6 +6781,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -6116,6 +6816,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -6144,6 +6847,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -6175,6 +6881,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -6207,6 +6916,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -6225,6 +6937,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -6258,6 +6973,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -6291,6 +7009,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -6325,6 +7046,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -6361,6 +7085,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -6392,6 +7119,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -6420,6 +7150,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -6427,6 +7160,79 @@ module completions {
     --no-color                # Disable colors
     --context(-c): string     # Context to use, see `kr context list`
     --help(-h)                # Print help
+  ]
+
+  def "nu-complete kr export sections" [] {
+    [ "topics" "acls" "quotas" "users" ]
+  }
+
+  def "nu-complete kr export format" [] {
+    [ "yaml" "json" ]
+  }
+
+  # Print the topics, ACLs, quotas and users as a cluster file
+  export extern "kr export" [
+    --section: string@"nu-complete kr export sections" # Only these sections, separated by commas [default: all]
+    --topic: string           # Only export these topics and their ACLs; * stands for any text; may be repeated
+    --user: string            # Only export these users with their ACLs and quotas; * stands for any text; may be repeated
+    --output(-o): string@"nu-complete kr export format" # Format of the file
+    --schema                  # Print the JSON schema of the file instead
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help (see more with '--help')
+  ]
+
+  def "nu-complete kr apply sections" [] {
+    [ "topics" "acls" "quotas" "users" ]
+  }
+
+  def "nu-complete kr apply output" [] {
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+  }
+
+  # Make the cluster match a cluster file
+  export extern "kr apply" [
+    --prune                   # Also delete what the files do not list, but only inside the scope that they declare
+    --section: string@"nu-complete kr apply sections" # Only these sections, separated by commas [default: all]
+    --reset-passwords         # Also set the passwords of users that exist; they cannot be compared
+    --allow-lockout           # Apply the files even if this user loses access
+    --dry-run                 # Show what would change, without changing anything
+    --yes(-y)                 # Do not ask for confirmation
+    --output(-o): string@"nu-complete kr apply output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --columns: string         # Only show these columns, in this order; table headings and field names both work
+    --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
+    --no-headers              # Omit the header row
+    --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
+    --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
+    --config: path            # Configuration file [default: ~/.config/kr/config.toml]
+    --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
+    --property(-X): string    # Set a Kafka client property; may be repeated
+    --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
+    --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
+    --utc                     # Read and print times in UTC instead of the local time zone
+    --verbose(-v)             # Log requests and responses to stderr; -vv logs more
+    --quiet(-q)               # Print only errors to stderr
+    --no-color                # Disable colors
+    --context(-c): string     # Context to use, see `kr context list`
+    --help(-h)                # Print help
+    ...files: path            # Cluster files, or folders of them; - is standard input
   ]
 
   def "nu-complete kr journal output" [] {
@@ -6449,6 +7255,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -6466,6 +7275,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -6493,6 +7305,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -6520,6 +7335,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -6550,6 +7368,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -6568,6 +7389,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -6595,6 +7419,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -6612,6 +7439,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -6640,6 +7470,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -6667,6 +7500,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -6711,6 +7547,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -6755,6 +7594,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -6774,6 +7616,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -6792,6 +7637,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -6829,6 +7677,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -6855,6 +7706,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -6883,6 +7737,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -6902,6 +7759,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -6923,6 +7783,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
@@ -6942,6 +7805,9 @@ module completions {
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property; may be repeated
     --sasl-password-stdin     # Read the SASL password from the first line of standard input
+    --address-map: string     # Connect to another address than the advertised one, such as a port forward: kafka-1:9092=localhost:19092; may be repeated
+    --proxy: string           # Connect through this SOCKS5 proxy, which also resolves host names: socks5://HOST:PORT
+    --proxy-command: string   # Connect through a command that opens a tunnel to host %h and port %p: 'ssh -W %h:%p bastion'
     --timeout: string         # Maximum time to wait for the cluster, such as 30s or 2m
     --utc                     # Read and print times in UTC instead of the local time zone
     --verbose(-v)             # Log requests and responses to stderr; -vv logs more
