@@ -3,7 +3,6 @@
 //! Without a terminal the user cannot be asked, so destructive changes are rejected with exit code 6 instead of waiting
 //! forever. [`crate::change`] uses this for all changes to a cluster.
 
-use std::io;
 use std::time::Instant;
 
 use crate::context::Context;
@@ -44,14 +43,6 @@ impl Question<'_> {
     }
 }
 
-/// Converts an error while reading the answer. Ctrl-C ends the command as usual.
-pub fn unanswered(error: io::Error) -> CliError {
-    match error.kind() {
-        io::ErrorKind::Interrupted => CliError::new(Kind::Interrupted, "interrupted"),
-        _ => CliError::failed("cannot read the answer").caused_by(error),
-    }
-}
-
 /// Asks for confirmation unless `yes` is true. Returns an error if the user declines.
 pub fn confirm(context: &mut Context, question: &Question<'_>, yes: bool) -> Result<(), CliError> {
     if yes {
@@ -69,7 +60,7 @@ pub fn confirm(context: &mut Context, question: &Question<'_>, yes: bool) -> Res
     };
     // The time for the answer does not count towards the time limit of the command.
     context.deadline.extend(asked.elapsed());
-    match agreed.map_err(unanswered)? {
+    match agreed.map_err(CliError::unanswered)? {
         true => Ok(()),
         false => Err(refused("not confirmed")),
     }

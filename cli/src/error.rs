@@ -139,6 +139,14 @@ impl CliError {
         Self::new(Kind::Failed, message)
     }
 
+    /// Converts an error while reading the answer to a question. Ctrl-C ends the command as usual.
+    pub fn unanswered(error: io::Error) -> Self {
+        match error.kind() {
+            io::ErrorKind::Interrupted => Self::new(Kind::Interrupted, "interrupted"),
+            _ => Self::failed("cannot read the answer").caused_by(error),
+        }
+    }
+
     /// Creates an error for a bug in `kr` or for exhausted resources of the machine.
     pub fn internal(message: impl Into<String>) -> Self {
         Self::new(Kind::Internal, message)

@@ -27,6 +27,7 @@ pub mod schemas;
 mod signals;
 pub mod sizes;
 pub mod spans;
+mod spelling;
 mod suggest;
 pub mod tree;
 mod watch;

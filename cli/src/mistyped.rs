@@ -8,7 +8,7 @@ use clap::error::ErrorKind;
 use kr_client::options::properties::is_secret;
 use kr_text::shell;
 
-use crate::{suggest, tree};
+use crate::{spelling, tree};
 
 /// Subcommands of `kr dev` that users type without `dev`.
 const OF_DEV: [&str; 10] = ["up", "down", "run", "kill", "start", "stop", "pause", "resume", "heal", "logs"];
@@ -51,7 +51,7 @@ pub fn similar_command(words: &[String], unknown: &str) -> Option<String> {
     let (command, path, rest) = descend(&root, &words);
     let at = words.len() - rest.len() + rest.iter().position(|word| *word == unknown)?;
     let names = command.get_subcommands().filter(|inner| !inner.is_hide_set()).map(Command::get_name);
-    Some(match suggest::nearest(unknown, names) {
+    Some(match spelling::nearest(unknown, names) {
         Some(near) => propose(&root, &[&words[..at], &[near], &words[at + 1..]].concat()),
         None => format!("list the commands with `kr {path}--help`"),
     })

@@ -46,7 +46,7 @@ use kr_client::safety::Operation;
 use crate::args::GlobalArgs;
 use crate::environment::Environment;
 use crate::error::{CliError, Kind, with_causes};
-use crate::suggest;
+use crate::spelling;
 
 pub use secrets::SecretResolver;
 pub use store::{Color, ContextEntry, Registered, Store, forget_dev_context, register_dev_context};
@@ -384,7 +384,7 @@ fn without_servers(file: &Path, properties: &[Property]) -> CliError {
     let message = format!("{} does not specify a cluster: bootstrap.servers is missing", file.display());
     let error = CliError::new(Kind::Config, message);
     let keys = properties.iter().map(|property| property.key.as_str());
-    let error = match suggest::nearest("bootstrap.servers", keys) {
+    let error = match spelling::nearest("bootstrap.servers", keys) {
         Some(near) => error.hint(format!("it contains \"{near}\", which is not a known property")),
         None => error,
     };
@@ -498,7 +498,7 @@ impl Layers<'_> {
             if name.value.parse::<u64>().is_ok() {
                 error = error.hint("-c selects a context; to limit the number of records, use -n");
             }
-            if let Some(near) = suggest::nearest(&name.value, self.store.contexts.keys().map(String::as_str))
+            if let Some(near) = spelling::nearest(&name.value, self.store.contexts.keys().map(String::as_str))
             {
                 error = error.hint(format!("did you mean \"{near}\"?"));
             }

@@ -169,7 +169,7 @@ impl SecretResolver<'_> {
         match &mut self.io {
             Some(io) if io.is_interactive() => {
                 let answer = io.ask.secret(question);
-                answer.map(Some).map_err(crate::confirm::unanswered)
+                answer.map(Some).map_err(CliError::unanswered)
             }
             _ => Ok(None),
         }

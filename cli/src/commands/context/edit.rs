@@ -280,7 +280,7 @@ fn password(
                 .hint("use --sasl-password-stdin"));
         }
         let answer = context.io.ask.secret("password");
-        answer.map_err(crate::confirm::unanswered)?
+        answer.map_err(CliError::unanswered)?
     } else {
         return Ok(None);
     };

@@ -28,7 +28,7 @@ pub fn run(args: &RemoveArgs, context: &mut Context) -> Result<Exit, CliError> {
     if context.io.is_interactive() && !args.confirm.yes {
         let question = format!("remove {names} from {}?", file.display());
         let agreed = context.io.ask.agree(&question);
-        if !agreed.map_err(crate::confirm::unanswered)? {
+        if !agreed.map_err(CliError::unanswered)? {
             return Err(CliError::new(Kind::Refused, "removed nothing: not confirmed"));
         }
     }

@@ -36,7 +36,7 @@ pub fn run(args: &TrustArgs, context: &mut Context) -> Result<Exit, CliError> {
             context.warn(&format!("  {line}"));
         }
         let agreed = context.io.ask.agree(&format!("accept {file}?"));
-        if !agreed.map_err(crate::confirm::unanswered)? {
+        if !agreed.map_err(CliError::unanswered)? {
             return Err(CliError::new(Kind::Refused, format!("did not accept {file}: not confirmed")));
         }
     }

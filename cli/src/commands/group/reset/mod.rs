@@ -24,7 +24,7 @@ use super::topics::{self, TopicChoice};
 use crate::commands::names::read_text;
 use crate::commands::prelude::*;
 use crate::spans::parse_duration;
-use crate::suggest;
+use crate::spelling;
 
 use apply::Words;
 use changes::RequestedPositions;
@@ -201,7 +201,7 @@ async fn warn_of_new_groups(client: &Client, changes: &[changes::GroupChange], c
     let known = client.list_groups().await.map(|(groups, _)| groups).unwrap_or_default();
     for name in created.iter().take(GROUPS_NAMED) {
         context.warn(&format!("warning: group \"{name}\" does not exist: it will be created"));
-        if let Some(near) = suggest::nearest(name, known.iter().map(|group| group.id.as_str())) {
+        if let Some(near) = spelling::nearest(name, known.iter().map(|group| group.id.as_str())) {
             context.warn(&format!("hint: did you mean \"{near}\"?"));
         }
     }
