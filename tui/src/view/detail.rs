@@ -28,7 +28,16 @@ pub fn draw(frame: &mut Frame<'_>, model: &Model, entity: &Entity, area: Rect) {
     let (title, lines) = match entity {
         Entity::Topic(name) => return super::topic::draw(frame, model, name, area),
         Entity::Group(id) => return super::group::draw(frame, model, id, area),
-        _ => of(model, entity, width),
+        // The records page draws these itself.
+        Entity::Records(_) | Entity::Record(..) => Default::default(),
+        Entity::Partition(topic_partition) => {
+            (topic_partition.to_string(), partition(model, topic_partition, width))
+        }
+        Entity::Broker(id) => (format!("broker {id}"), broker(model, *id, width)),
+        Entity::Voter(id) => (format!("node {id}"), voter(model, *id, width)),
+        Entity::Transaction(key) => (key.to_string(), super::transaction::lines(model, key, width)),
+        Entity::Acl(acl) => ("ACL".to_owned(), super::acl::lines(model, acl, width)),
+        Entity::Event(number) => ("event".to_owned(), event(model, *number, width)),
     };
     let is_polled = matches!(entity, Entity::Partition(_) | Entity::Broker(_) | Entity::Voter(_));
     let age = super::header::page_age(model).filter(|_| is_polled);
@@ -39,24 +48,6 @@ pub fn draw(frame: &mut Frame<'_>, model: &Model, entity: &Entity, area: Rect) {
         .focused(has_focus && model.overlay.is_none())
         .draw(frame, area);
     paragraph(frame, theme, inner, lines, model.detail_top);
-}
-
-/// Returns the title and the lines of an object, wrapped to the width.
-fn of(model: &Model, entity: &Entity, width: u16) -> (String, Vec<Line<'static>>) {
-    match entity {
-        Entity::Partition(topic_partition) => {
-            (topic_partition.to_string(), partition(model, topic_partition, width))
-        }
-        Entity::Broker(id) => (format!("broker {id}"), broker(model, *id, width)),
-        Entity::Voter(id) => (format!("node {id}"), voter(model, *id, width)),
-        // These have several panes.
-        Entity::Topic(name) | Entity::Group(name) => (name.to_string(), Vec::new()),
-        Entity::Transaction(key) => (key.to_string(), super::transaction::lines(model, key, width)),
-        Entity::Acl(acl) => ("ACL".to_owned(), super::acl::lines(model, acl, width)),
-        // The records page draws these itself.
-        Entity::Records(_) | Entity::Record(..) => Default::default(),
-        Entity::Event(number) => ("event".to_owned(), event(model, *number, width)),
-    }
 }
 
 /// Adds a line, wrapped to the width.
