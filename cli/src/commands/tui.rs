@@ -2,6 +2,7 @@
 //!
 //! It starts before a broker responds, so that it can also show a cluster that is down.
 
+mod args;
 mod contexts;
 mod replay;
 
@@ -15,84 +16,9 @@ use kr_tui::theme::{Glyphs, Palette, Theme};
 
 use crate::commands::prelude::*;
 use crate::environment::Environment;
+pub use args::TuiArgs;
 use contexts::ConfiguredContexts;
 use kr_text::zone;
-
-const EXAMPLES: &str = "Examples:
-  kr tui
-  kr tui -c staging --read-only
-  kr tui --theme deuteranopia --ascii
-  kr tui --replay dev-20261121-120431.krs --at 12:04:22 --speed 10
-  kr tui --replay dev-20261121-120431.krs --at 12:04:22 --press '5 e' --size 120x40 --export why.svg";
-
-/// Arguments of `kr tui`.
-#[derive(Debug, Args)]
-#[command(after_help = EXAMPLES)]
-pub struct TuiArgs {
-    /// Color theme [default: dark, or mono on terminals without colors]
-    #[arg(long, value_enum, value_name = "NAME")]
-    theme: Option<ThemeName>,
-    /// Use ASCII characters only
-    #[arg(long)]
-    ascii: bool,
-    /// Disable mouse support
-    #[arg(long)]
-    no_mouse: bool,
-    /// Refuse all changes, even if the context allows them
-    #[arg(long)]
-    read_only: bool,
-    /// Do not record this session
-    #[arg(long)]
-    no_record: bool,
-    /// Replay a recording (.krs); press w on the screen to see where they are stored
-    #[arg(long, value_name = "FILE")]
-    replay: Option<PathBuf>,
-    /// Start the replay at a time (12:04:22), after the beginning (+1m) or before the end (-10s)
-    #[arg(long, value_name = "TIME", requires = "replay", allow_hyphen_values = true)]
-    at: Option<String>,
-    /// Replay speed, as a multiple of the original
-    #[arg(long, value_name = "N", requires = "replay", default_value = "1", value_parser = replay::parse_speed)]
-    speed: f64,
-    /// Export the page at that moment to a .svg, .html, .txt, .csv or .json file
-    #[arg(long, value_name = "FILE", requires = "replay")]
-    export: Option<PathBuf>,
-    /// Size of the exported page, such as 120x40 [default: as recorded]
-    #[arg(long, value_name = "SIZE", requires = "export", value_parser = replay::parse_size)]
-    size: Option<(u16, u16)>,
-    /// Keys to press before the export, such as "5 down enter" [default: the recorded page]
-    #[arg(long, value_name = "KEYS", requires = "export")]
-    press: Option<String>,
-}
-
-/// Colour themes.
-#[derive(Clone, Copy, Debug, ValueEnum)]
-enum ThemeName {
-    /// For dark backgrounds
-    Dark,
-    /// For light backgrounds
-    Light,
-    /// Strong colors, nothing dim
-    HighContrast,
-    /// Blue against orange
-    Deuteranopia,
-    /// Red against cyan
-    Tritanopia,
-    /// No colors: bold, underline and reverse only
-    Mono,
-}
-
-impl From<ThemeName> for Palette {
-    fn from(name: ThemeName) -> Self {
-        match name {
-            ThemeName::Dark => Self::Dark,
-            ThemeName::Light => Self::Light,
-            ThemeName::HighContrast => Self::HighContrast,
-            ThemeName::Deuteranopia => Self::Deuteranopia,
-            ThemeName::Tritanopia => Self::Tritanopia,
-            ThemeName::Mono => Self::Mono,
-        }
-    }
-}
 
 /// Runs `kr tui`.
 pub async fn run(args: &TuiArgs, context: &mut Context) -> Result<Exit, CliError> {

@@ -16,7 +16,7 @@ use kr_tui::recording::{self, RecordingBuffer};
 use kr_tui::snapshot::Time;
 use kr_tui::theme::Theme;
 
-use super::TuiArgs;
+use super::args::TuiArgs;
 use crate::context::Context;
 use crate::error::{CliError, Exit};
 use crate::spans::parse_time;
@@ -103,22 +103,6 @@ fn keys(text: &str) -> Result<Vec<Key>, CliError> {
     text.split_whitespace().map(key).collect()
 }
 
-/// Parses columns and rows, such as `120x40`.
-pub(super) fn parse_size(text: &str) -> Result<(u16, u16), String> {
-    let size =
-        text.split_once('x').and_then(|(columns, rows)| Some((columns.parse().ok()?, rows.parse().ok()?)));
-    size.filter(|(columns, rows)| (60..=500).contains(columns) && (15..=300).contains(rows))
-        .ok_or_else(|| format!("`{text}` is not a size between 60x15 and 500x300"))
-}
-
-/// Parses the playback speed.
-pub(super) fn parse_speed(text: &str) -> Result<f64, String> {
-    let speed = text.trim_end_matches('x').parse::<f64>().ok();
-    speed
-        .filter(|speed| (0.01..=10_000.0).contains(speed))
-        .ok_or_else(|| format!("`{text}` is not a speed such as 0.5, 1 or 10"))
-}
-
 /// Parses a moment of a recording. `12:04:22` is the last occurrence of this time, `+1m` is relative to the beginning
 /// and `-10s` to the end. Anything else is a point in time.
 fn parse_moment(text: &str, (first, end): (Time, Time), zone: &TimeZone) -> Option<Time> {
@@ -154,13 +138,5 @@ mod tests {
         assert_eq!(at("00:05"), Some(900));
         assert_eq!(at("2026-11-21T00:00:00Z"), Some(600));
         assert_eq!(at("soon"), None);
-    }
-
-    #[test]
-    fn sizes_and_speeds_are_limited() {
-        assert_eq!(parse_size("120x40"), Ok((120, 40)));
-        assert!(parse_size("120").is_err() && parse_size("1x1").is_err());
-        assert_eq!(parse_speed("10x"), Ok(10.0));
-        assert!(parse_speed("0").is_err() && parse_speed("fast").is_err());
     }
 }
