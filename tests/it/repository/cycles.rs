@@ -39,16 +39,17 @@ struct Paths<'a> {
 
 #[test]
 fn import_cycles_are_small() {
+    let mut faults = Vec::new();
     for (name, limit) in LARGEST_CYCLES {
-        let cycle = largest_cycle(name);
-        let modules: Vec<String> = cycle.iter().map(|module| module.join("::")).collect();
-        assert!(
-            cycle.len() <= limit,
-            "{} files of {name} import each other in a cycle, and at most {limit} may: {}",
-            cycle.len(),
-            modules.join(", ")
-        );
+        let cycle: Vec<String> = largest_cycle(name).iter().map(|module| module.join("::")).collect();
+        if cycle.len() > limit {
+            let (count, modules) = (cycle.len(), cycle.join(", "));
+            faults.push(format!(
+                "{count} files of {name} import each other in a cycle, and at most {limit} may: {modules}"
+            ));
+        }
     }
+    assert!(faults.is_empty(), "{}", faults.join("\n"));
 }
 
 #[test]
