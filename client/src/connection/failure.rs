@@ -1,6 +1,48 @@
-//! Errors of TLS and SASL: the failed step, its cause and advice.
+//! Errors of TLS and SASL: the wrong setting or failed step, its cause and advice.
 
 use kr_text::duration::show_duration;
+
+/// Supported mechanisms, for error messages.
+const MECHANISMS: &str = "PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER or AWS_MSK_IAM";
+
+/// Error in the security configuration or in one of its files.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum PrepareError {
+    /// A certificate or key cannot be used.
+    #[error("cannot use {location}: {reason}")]
+    Store {
+        /// File and property.
+        location: String,
+        /// Description of the error. Names the entry, alias or certificate if there are several.
+        reason: String,
+    },
+    /// The SASL mechanism is not supported.
+    #[error("sasl.mechanism {named} is not supported; use {MECHANISMS}")]
+    Mechanism {
+        /// Name of the mechanism.
+        named: String,
+    },
+    /// A property is missing that other properties require.
+    #[error("{wanted} is missing: {reason}")]
+    Missing {
+        /// Name of the missing property or properties.
+        wanted: &'static str,
+        /// Setting that requires it.
+        reason: &'static str,
+    },
+}
+
+impl PrepareError {
+    /// Advice for the user.
+    pub fn hint(&self) -> Option<&'static str> {
+        match self {
+            Self::Mechanism { named } if named == "GSSAPI" => Some(
+                "Java uses GSSAPI if sasl.mechanism is not set; if the broker has a listener with SCRAM or OAUTHBEARER, use that",
+            ),
+            _ => None,
+        }
+    }
+}
 
 /// Error in a step of TLS or SASL.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]

@@ -55,9 +55,9 @@ use opening::{API_VERSIONS, AuthenticationResult, Stream, decode_versions, versi
 use throttle::Throttle;
 use tls::Tls;
 
-pub use failure::SecurityError;
+pub use failure::{PrepareError, SecurityError};
 pub(crate) use opening::decode;
-pub use prepared::{PrepareError, PreparedSecurity, prepared};
+pub use prepared::{PreparedSecurity, prepared};
 pub use sasl::assertion::Algorithm;
 pub use sasl::oauth::Token;
 pub use tls::certificate::{CertificateView, is_name_of};

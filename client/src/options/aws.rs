@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use super::Secret;
 use super::jaas::JaasEntry;
-use super::properties::hidden;
+use super::value::hidden;
 
 /// SASL mechanism of IAM authentication.
 pub const MECHANISM: &str = "AWS_MSK_IAM";

@@ -1,8 +1,9 @@
 //! Applies the options of the login module in `sasl.jaas.config`. [`super::jaas`] parses them.
 
 use super::jaas::{self, JaasEntry};
-use super::properties::{InvalidValue, filled, find, hidden};
+use super::properties::find;
 use super::security::SaslOptions;
+use super::value::{InvalidValue, filled, hidden};
 use super::{Options, aws};
 
 /// Options that PLAIN and SCRAM use.

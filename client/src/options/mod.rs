@@ -3,6 +3,7 @@
 //! [`properties`] contains the table of names, [`security`] the options for TLS and SASL, and [`tunnel`] those for
 //! proxies.
 
+mod address;
 pub mod aws;
 mod deadline;
 pub mod jaas;
@@ -11,18 +12,20 @@ pub mod properties;
 pub mod secret;
 pub mod security;
 pub mod tunnel;
+mod value;
 
 use std::sync::Arc;
 use std::time::Duration;
 
-use crate::connection::PrepareError;
 use crate::safety::Guard;
 use crate::tap::Tap;
 
+pub use address::Address;
 pub use deadline::Deadline;
 pub use secret::Secret;
 pub use security::Security;
 pub use tunnel::Tunnel;
+pub use value::OptionsError;
 
 /// Options of a client. Kafka's defaults apply unless there is a reason against them.
 #[derive(Clone, Debug)]
@@ -82,79 +85,6 @@ impl Default for Options {
     }
 }
 
-/// Address of a broker.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub struct Address {
-    /// Host name or IP address. An IPv6 address has no brackets here.
-    pub host: String,
-    /// TCP port.
-    pub port: u16,
-}
-
-impl std::fmt::Display for Address {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        if self.host.contains(':') {
-            write!(f, "[{}]:{}", self.host, self.port)
-        } else {
-            write!(f, "{}:{}", self.host, self.port)
-        }
-    }
-}
-
-impl std::str::FromStr for Address {
-    type Err = OptionsError;
-
-    /// Parses `HOST:PORT`, `[IPV6]:PORT`, or a host alone, which gets Kafka's port 9092. A listener name in front
-    /// (`PLAINTEXT://`) is ignored.
-    fn from_str(text: &str) -> Result<Self, OptionsError> {
-        let wrong = || OptionsError::Address { text: secret::redact(text).into_owned() };
-        let plain = text.trim();
-        let plain = plain.split_once("://").map_or(plain, |(_, rest)| rest);
-        let (host, port) = match plain.strip_prefix('[') {
-            Some(rest) => {
-                let (host, rest) = rest.split_once(']').ok_or_else(wrong)?;
-                (host, if rest.is_empty() { None } else { Some(rest.strip_prefix(':').ok_or_else(wrong)?) })
-            }
-            // Several colons mean an IPv6 address, or a list with separators other than commas.
-            None if plain.matches(':').count() > 1 => {
-                let address = plain.split('%').next().unwrap_or_default();
-                address.parse::<std::net::Ipv6Addr>().map_err(|_| wrong())?;
-                (plain, None)
-            }
-            None => plain.split_once(':').map_or((plain, None), |(host, port)| (host, Some(port))),
-        };
-        let port = match port {
-            Some(port) => port.parse().ok().filter(|port| *port != 0).ok_or_else(wrong)?,
-            None => 9092,
-        };
-        let is_wrong_host = host.is_empty() || host.chars().any(|c| c.is_whitespace() || c.is_control());
-        if is_wrong_host { Err(wrong()) } else { Ok(Self { host: host.to_owned(), port }) }
-    }
-}
-
-/// Error in an option.
-#[derive(Debug, thiserror::Error)]
-pub enum OptionsError {
-    /// No broker was specified.
-    #[error("specify a broker")]
-    NoBroker,
-    /// The address is invalid.
-    #[error("\"{text}\" is not HOST:PORT")]
-    Address { text: String },
-    /// The property is unknown.
-    #[error("unknown client property \"{key}\"")]
-    Unknown { key: String },
-    /// The property requests a feature that this client does not support.
-    #[error("{key}={value} is not supported: {reason}")]
-    Unsupported { key: String, value: String, reason: &'static str },
-    /// The value is invalid.
-    #[error("{key}={value} is invalid: expected {wanted}")]
-    Invalid { key: String, value: String, wanted: &'static str },
-    /// Certificates, keys or credentials cannot be used.
-    #[error(transparent)]
-    Security(#[from] PrepareError),
-}
-
 impl Options {
     /// Replaces the bootstrap servers.
     pub fn set_bootstrap<T: AsRef<str>>(&mut self, servers: &[T]) -> Result<(), OptionsError> {
@@ -175,27 +105,5 @@ impl Options {
     pub fn prepare_security(&self) -> Result<(), OptionsError> {
         crate::connection::prepared(&self.security)?;
         Ok(())
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn addresses_are_parsed_in_all_usual_forms() {
-        for (text, host, port) in [
-            ("a:1", "a", 1),
-            ("a", "a", 9092),
-            ("[::1]:9093", "::1", 9093),
-            ("::1", "::1", 9092),
-            ("fe80::1%eth0", "fe80::1%eth0", 9092),
-            ("PLAINTEXT://h:7", "h", 7),
-        ] {
-            assert_eq!(text.parse::<Address>().unwrap(), Address { host: host.to_owned(), port }, "{text}");
-        }
-        for text in ["", ":1", "a:", "a:0", "a:99999", "a b:1", "[::1", "a:1;b:2", "a:1:2"] {
-            assert!(text.parse::<Address>().is_err(), "{text}");
-        }
     }
 }

@@ -8,7 +8,8 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use super::security::{Material, MaterialLocation, Protocol};
-use super::{Options, OptionsError, Secret, aws, login_module, secret, tunnel};
+use super::value::{InvalidValue, filled, hidden};
+use super::{Options, OptionsError, aws, login_module, secret, tunnel};
 use crate::connection::Algorithm;
 
 /// Known client property.
@@ -33,12 +34,6 @@ enum Setter {
     To(fn(&mut Options, &'static str, &str) -> Result<(), InvalidValue>),
     /// The property exists in other clients but has no effect here.
     Nothing,
-}
-
-/// Error in a value.
-pub(super) enum InvalidValue {
-    Wanted(&'static str),
-    Refused(&'static str),
 }
 
 /// Returns all known properties.
@@ -278,14 +273,6 @@ const TABLE: &[Property] = &[
     nothing("socket.keepalive.enable", "no effect"),
 ];
 
-pub(super) fn filled(value: &str) -> Option<String> {
-    Some(value.trim()).filter(|value| !value.is_empty()).map(str::to_owned)
-}
-
-pub(super) fn hidden(value: &str) -> Option<Secret> {
-    (!value.is_empty()).then(|| Secret::new(value))
-}
-
 fn file(property: &'static str, value: &str) -> Option<Material> {
     let value = filled(value)?;
     // In librdkafka, this value selects the authorities of the system.
@@ -388,6 +375,7 @@ mod tests {
     use std::collections::BTreeSet;
 
     use super::*;
+    use crate::options::Secret;
 
     fn with(properties: &[(&str, &str)]) -> Options {
         let mut options = Options::default();

@@ -5,7 +5,7 @@
 
 use std::fmt;
 
-use super::properties::{InvalidValue, filled};
+use super::value::{InvalidValue, filled};
 use super::{Address, Secret};
 
 /// Property with the rules of the address map.

@@ -14,7 +14,7 @@ use rustls::pki_types::PrivateKeyDer;
 use serde_json::{Map, Value};
 
 use super::oauth::read_token_file;
-use crate::connection::prepared::PrepareError;
+use crate::connection::failure::PrepareError;
 use crate::connection::tls::private_key;
 use crate::options::security::{AssertionOptions, Material, MaterialLocation};
 

@@ -5,22 +5,19 @@
 
 pub mod assertion;
 pub mod aws;
+mod exchange;
 pub mod oauth;
 pub mod scram;
 
 use std::sync::Arc;
 
-use super::failure::SecurityError;
-use super::prepared::PrepareError;
-use crate::options::Secret;
+use super::failure::{PrepareError, SecurityError};
 use crate::options::security::SaslOptions;
 use aws::MskIam;
+pub use exchange::{ClientMessage, Credentials};
 use kr_security::scram::Hash;
 use oauth::TokenSource;
 use scram::Scram;
-
-/// Supported mechanisms, for error messages.
-pub const BUILT_IN: &str = "PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER or AWS_MSK_IAM";
 
 /// SASL mechanism with its credentials.
 #[derive(Clone, Debug)]
@@ -33,17 +30,6 @@ pub enum Mechanism {
     OauthBearer(Arc<TokenSource>),
     /// IAM of Amazon MSK, as `AWS_MSK_IAM` or OAUTHBEARER.
     MskIam(Arc<MskIam>),
-}
-
-/// User and password, or id and HMAC of a delegation token.
-#[derive(Clone, Debug)]
-pub struct Credentials {
-    /// Name of the user.
-    pub username: String,
-    /// Password of the user.
-    pub password: Secret,
-    /// True if it is a delegation token (KIP-48).
-    pub is_delegation_token: bool,
 }
 
 impl Mechanism {
@@ -89,14 +75,6 @@ fn credentials(options: &SaslOptions) -> Result<Credentials, PrepareError> {
     })
 }
 
-/// Next message of the client.
-pub enum ClientMessage {
-    /// Send this message. The broker answers it.
-    Send(Vec<u8>),
-    /// Nothing to send: the authentication is complete on both sides.
-    Done,
-}
-
 /// State of a running authentication.
 pub enum Authentication {
     /// One message.
@@ -126,6 +104,7 @@ pub fn plain(credentials: &Credentials) -> Vec<u8> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::options::Secret;
 
     fn options(mechanism: Option<&str>) -> SaslOptions {
         SaslOptions { mechanism: mechanism.map(str::to_owned), ..SaslOptions::default() }
@@ -135,7 +114,8 @@ mod tests {
     fn unsupported_and_missing_mechanisms_are_rejected() {
         for named in ["GSSAPI", "DIGEST-MD5"] {
             let error = Mechanism::of(&options(Some(named))).unwrap_err();
-            assert_eq!(error.to_string(), format!("sasl.mechanism {named} is not supported; use {BUILT_IN}"));
+            let start = format!("sasl.mechanism {named} is not supported; use PLAIN, SCRAM-SHA-256");
+            assert!(error.to_string().starts_with(&start), "{error}");
         }
         let error = Mechanism::of(&options(None)).unwrap_err().to_string();
         assert!(error.starts_with("sasl.mechanism is missing"), "{error}");

@@ -11,10 +11,9 @@ use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use serde::Deserialize;
 
-use super::ClientMessage;
 use super::assertion::Assertion;
-use crate::connection::failure::SecurityError;
-use crate::connection::prepared::PrepareError;
+use super::exchange::ClientMessage;
+use crate::connection::failure::{PrepareError, SecurityError};
 use crate::connection::tls::Tls;
 use crate::connection::token_endpoint::{self, Endpoint, OauthClient, TokenError};
 use crate::options::Tunnel;

@@ -14,7 +14,7 @@ use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use kr_security::scram::{Hash, MIN_ITERATIONS, is_same_secret};
 
-use super::{ClientMessage, Credentials};
+use super::exchange::{ClientMessage, Credentials};
 use crate::connection::failure::SecurityError;
 
 /// Maximum number of iterations. More would take seconds. Kafka itself allows 16,384.

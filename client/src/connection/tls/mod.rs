@@ -25,8 +25,7 @@ use tokio_rustls::{Connect, TlsConnector};
 use x509_parser::prelude::{FromDer, X509Certificate};
 
 use super::dial::Duplex;
-use super::failure::SecurityError;
-use super::prepared::PrepareError;
+use super::failure::{PrepareError, SecurityError};
 use crate::options::security::TlsOptions;
 use certificate::CertificateView;
 use verify::CertificateVerifier;

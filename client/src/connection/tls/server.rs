@@ -19,7 +19,7 @@ use x509_parser::prelude::{AttributeTypeAndValue, FromDer, X509Certificate};
 use super::certificate::CertificateView;
 use super::verify::CertificateVerifier;
 use super::{certified_key, of_system, path, provider, store, versions};
-use crate::connection::prepared::PrepareError;
+use crate::connection::failure::PrepareError;
 use crate::options::security::TlsOptions;
 
 /// `ssl.client.auth`.

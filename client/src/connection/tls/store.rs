@@ -11,7 +11,7 @@ use rustls_pki_types::{
 
 use super::certificate::CertificateView;
 use super::{jks, pem};
-use crate::connection::prepared::PrepareError;
+use crate::connection::failure::PrepareError;
 use crate::options::Secret;
 use crate::options::security::{Material, MaterialLocation, TlsOptions};
 
