@@ -122,10 +122,7 @@ pub fn pane(model: &Model) -> Pane {
         false => Pane::new(theme, format!("{name}: {} of {total}", clock::count(list.rows.len() as i64)))
             .subtitle(theme.span(format!("  filter: {}", list.filter.text()), Tone::Note)),
     };
-    pane = pane.note(match page_age(model) {
-        None if gaps(model).is_empty() && list.filter.is_empty() => theme.dim(keys_of_changes(model)),
-        age => outdated(theme, age),
-    });
+    pane = pane.note(outdated(theme, page_age(model))).tip(keys_of_changes(model));
     if !list.marks.is_empty() {
         pane = pane.subtitle(theme.span(format!("  {} marked", list.marks.len()), Tone::Note));
     }

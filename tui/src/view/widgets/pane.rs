@@ -16,6 +16,7 @@ pub struct Pane {
     theme: Theme,
     title: Line<'static>,
     note: Line<'static>,
+    tip: &'static str,
     hint: String,
     is_focused: bool,
 }
@@ -24,7 +25,7 @@ impl Pane {
     /// Creates a pane.
     pub fn new(theme: Theme, title: impl Into<String>) -> Self {
         let title = theme.line(title, Part::Title);
-        Self { theme, title, note: Line::default(), hint: String::new(), is_focused: false }
+        Self { theme, title, note: Line::default(), tip: "", hint: String::new(), is_focused: false }
     }
 
     /// Appends text in another style to the title.
@@ -36,6 +37,11 @@ impl Pane {
     /// Sets the text at the top right, such as the age of the content. It may displace the end of the title.
     pub fn note(self, note: impl Into<Line<'static>>) -> Self {
         Self { note: note.into(), ..self }
+    }
+
+    /// Sets ASCII text for the top right. It is left out if there is a note, or if it would shorten the title.
+    pub fn tip(self, tip: &'static str) -> Self {
+        Self { tip, ..self }
     }
 
     /// Sets the text at the bottom right.
@@ -72,6 +78,8 @@ impl Pane {
             let note = label(self.note, room.saturating_sub(self.title.width().min(6) as u16 + 4));
             room = room.saturating_sub(note.width() as u16);
             block = block.title_top(note.right_aligned());
+        } else if !self.tip.is_empty() && self.title.width() + self.tip.len() + 4 <= usize::from(room) {
+            block = block.title_top(label(theme.dim(self.tip).into(), room).right_aligned());
         }
         frame.render_widget(block.title_top(label(self.title, room)), area);
         area.inner(PANE_MARGIN)
