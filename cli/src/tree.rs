@@ -2,7 +2,7 @@
 //! commands of a kind have in common.
 
 use std::ffi::OsString;
-use std::mem::ManuallyDrop;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use clap::error::ErrorKind;
 use clap::{Arg, ArgMatches, Args as _, Command, CommandFactory, FromArgMatches};
@@ -26,16 +26,25 @@ const VERSION: [&str; 2] = ["--version", "-V"];
 ///
 /// Returns clap's errors, which include requests for help and the version.
 pub fn parse(words: &[OsString]) -> Result<(Cli, ArgMatches), clap::Error> {
-    // Dropping the tree would take as long as building it, and the process ends soon.
-    let mut tree = ManuallyDrop::new(match words {
+    static IS_FIRST: AtomicBool = AtomicBool::new(true);
+    let mut tree = match words {
         [_, word] if VERSION.iter().any(|name| word == name) => {
             Command::new("kr").version(env!("CARGO_PKG_VERSION"))
         }
         _ => for_line(words),
-    });
+    };
+    let parsed = parse_with(&mut tree, words);
+    // Dropping the tree takes as long as building it, and most processes parse only one line.
+    if IS_FIRST.swap(false, Ordering::Relaxed) {
+        std::mem::forget(tree);
+    }
+    parsed
+}
+
+fn parse_with(tree: &mut Command, words: &[OsString]) -> Result<(Cli, ArgMatches), clap::Error> {
     let wrong = match tree.try_get_matches_from_mut(words) {
         Ok(matches) => {
-            let cli = Cli::from_arg_matches(&matches).map_err(|error| error.format(&mut tree))?;
+            let cli = Cli::from_arg_matches(&matches).map_err(|error| error.format(tree))?;
             return Ok((cli, matches));
         }
         Err(error) => error,
@@ -46,7 +55,7 @@ pub fn parse(words: &[OsString]) -> Result<(Cli, ArgMatches), clap::Error> {
             | ErrorKind::DisplayHelpOnMissingArgumentOrSubcommand
             | ErrorKind::UnknownArgument
     );
-    let meant = with_list(&tree, words).filter(|_| is_short);
+    let meant = with_list(tree, words).filter(|_| is_short);
     meant.and_then(|words| parse(&words).ok()).ok_or(wrong)
 }
 
