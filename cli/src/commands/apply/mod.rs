@@ -166,8 +166,9 @@ pub fn note_omissions(plan: &ChangePlan, context: &mut Context) {
     let objects: BTreeSet<Object> = plan.unpruned.iter().map(Change::object).collect();
     if !objects.is_empty() {
         let objects = count_objects(&objects);
-        context
-            .note(&format!("in the scope but not in the files: {objects}; `kr apply --prune` deletes them"));
+        context.note(&format!(
+            "in the scope but not in the files: {objects}; to delete, run `kr apply --prune`"
+        ));
     }
 }
 
