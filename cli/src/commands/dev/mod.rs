@@ -11,7 +11,6 @@ mod detach;
 mod down;
 mod env;
 mod export;
-mod fault;
 mod foreground;
 mod global_options;
 mod import;
@@ -19,6 +18,7 @@ mod list;
 mod logs;
 mod other_target;
 mod partition;
+mod process;
 mod renew;
 mod run;
 mod security_args;
@@ -37,7 +37,7 @@ use crate::commands::prelude::*;
 
 use clusters::NameArgs;
 pub use clusters::{supervisor, up_error};
-use fault::FaultArgs;
+use process::FaultArgs;
 pub use run::start_temporary;
 pub use up::{RolesArg, ShapeArgs};
 
@@ -138,11 +138,11 @@ pub async fn run(command: DevCommand, context: &mut Context) -> Result<Exit, Cli
         DevCommand::Export(args) => export::run(args, context).await,
         DevCommand::Import(args) => import::run(args, context).await,
         DevCommand::List => list::run(context),
-        DevCommand::Kill(args) => fault::run(Action::Kill, args, context).await,
-        DevCommand::Stop(args) => fault::run(Action::Stop, args, context).await,
-        DevCommand::Start(args) => fault::run(Action::Start, args, context).await,
-        DevCommand::Pause(args) => fault::run(Action::Pause, args, context).await,
-        DevCommand::Resume(args) => fault::run(Action::Resume, args, context).await,
+        DevCommand::Kill(args) => process::run(Action::Kill, args, context).await,
+        DevCommand::Stop(args) => process::run(Action::Stop, args, context).await,
+        DevCommand::Start(args) => process::run(Action::Start, args, context).await,
+        DevCommand::Pause(args) => process::run(Action::Pause, args, context).await,
+        DevCommand::Resume(args) => process::run(Action::Resume, args, context).await,
         DevCommand::Partition(args) => partition::run(args, context).await,
         DevCommand::Heal(args) => partition::heal(args, context).await,
         DevCommand::Supervise(args) => detach::supervise(args, context).await,

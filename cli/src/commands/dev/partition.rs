@@ -3,7 +3,7 @@
 use kr_devcluster::NodeView;
 
 use super::clusters::{WhichArgs, remote_error, running};
-use super::fault::{self, WaitArgs};
+use super::process::{self, WaitArgs};
 use crate::commands::prelude::*;
 
 const EXAMPLES: &str = "Examples:
@@ -76,7 +76,7 @@ impl Item for HealedNodeRow {
     const COLUMNS: Columns<Self> = &[
         ("NODE", |row| Cell::number(row.node)),
         ("STATE", |row| Cell::text(&row.state)),
-        ("NOTE", |row| fault::unchanged_note(row.changed)),
+        ("NOTE", |row| process::unchanged_note(row.changed)),
     ];
 }
 
@@ -86,7 +86,7 @@ published!(HealedNodeRow, "dev heal");
 pub async fn run(args: PartitionArgs, context: &mut Context) -> Result<Exit, CliError> {
     let groups = args.groups.iter().flat_map(|text| text.split('/')).filter(|group| !group.is_empty());
     let groups: Vec<Vec<String>> =
-        groups.map(|group| fault::read_targets(group.split(','))).collect::<Result<_, _>>()?;
+        groups.map(|group| process::read_targets(group.split(','))).collect::<Result<_, _>>()?;
     let remote = running(context, &args.name.name(context)?)?;
     remote.partition(groups).await.map_err(remote_error)?;
     let status = remote.status().await.map_err(remote_error)?;
@@ -97,7 +97,7 @@ pub async fn run(args: PartitionArgs, context: &mut Context) -> Result<Exit, Cli
 pub async fn heal(args: HealArgs, context: &mut Context) -> Result<Exit, CliError> {
     let remote = running(context, &args.name.name(context)?)?;
     let reports = remote.heal().await.map_err(remote_error)?;
-    let report = fault::outcomes(reports, |node, state, changed| HealedNodeRow { node, state, changed });
+    let report = process::outcomes(reports, |node, state, changed| HealedNodeRow { node, state, changed });
     args.wait.wait_if_requested(&remote, context).await?;
     context.show(&report)
 }
