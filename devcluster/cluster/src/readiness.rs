@@ -122,7 +122,7 @@ pub fn controller(seen: &[Seen]) -> Option<i32> {
 #[cfg(test)]
 mod tests {
     use kr_node::{BrokerStatus, QuorumStatus, Roles};
-    use kr_wire::ids::{BrokerEpoch, LeaderEpoch, NodeId, Offset};
+    use kr_wire::ids::{BrokerEpoch, DirectoryId, LeaderEpoch, NodeId, Offset};
 
     use super::*;
 
@@ -134,6 +134,9 @@ mod tests {
             high_watermark: Some(Offset(10)),
             log_end: Offset(10),
             applied: Offset(10),
+            directory: DirectoryId::MIGRATING,
+            kraft_version: 0,
+            voters: [].into(),
         };
         let broker = BrokerStatus {
             epoch: Some(BrokerEpoch(7)),

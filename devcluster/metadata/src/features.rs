@@ -98,6 +98,8 @@ pub mod gate {
     pub const CONTROLLER_REGISTRATION: i16 = 15;
     /// Directory ids of replicas (KIP-858).
     pub const DIRECTORIES: i16 = 17;
+    /// `kraft.version` 1 (KIP-853).
+    pub const DYNAMIC_QUORUM: i16 = 21;
     /// ELR fields of partition records (KIP-966).
     pub const ELR: i16 = 23;
     /// Cordoned log directories (KIP-1066).
@@ -124,7 +126,7 @@ pub struct Feature {
 pub const FEATURES: &[Feature] = &[
     Feature { name: ELR_VERSION, max: 1, needs: gate::ELR, defaults: &[(26, 1)] },
     Feature { name: GROUP_VERSION, max: 1, needs: 0, defaults: &[(22, 1)] },
-    Feature { name: KRAFT_VERSION, max: 0, needs: 0, defaults: &[(21, 1)] },
+    Feature { name: KRAFT_VERSION, max: 0, needs: gate::DYNAMIC_QUORUM, defaults: &[(21, 1)] },
     Feature { name: SHARE_VERSION, max: 2, needs: 0, defaults: &[(28, 1), (31, 2)] },
     Feature { name: STREAMS_VERSION, max: 1, needs: 0, defaults: &[(29, 1)] },
     Feature { name: TRANSACTION_VERSION, max: 2, needs: 0, defaults: &[(24, 2)] },

@@ -14,7 +14,7 @@ use std::time::Duration;
 
 use kr_coordinator::{GroupConfig, ShareStateConfig, TxnConfig};
 use kr_security::quota::ENFORCE_QUOTAS;
-use kr_wire::ids::NodeId;
+use kr_wire::ids::{DirectoryId, NodeId};
 use kr_wire::metadata_records::MetadataRecord;
 
 use self::listeners::{ListenerConfig, Listeners};
@@ -68,7 +68,22 @@ pub enum Profile {
     Real,
 }
 
-/// Controller of the static quorum (`controller.quorum.voters`).
+/// Source of the voters of the metadata quorum.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub enum QuorumMode {
+    /// [`NodeConfig::voters`] are the voters (`controller.quorum.voters`), until `kraft.version` is upgraded to 1.
+    #[default]
+    Static,
+    /// The metadata log names the voters (KIP-853). [`NodeConfig::voters`] are the bootstrap servers
+    /// (`controller.quorum.bootstrap.servers`).
+    Dynamic {
+        /// First voters of a new cluster with the ids of their metadata directories, which [`crate::format`] writes to
+        /// an empty directory (`--initial-controllers`). Empty for a node that joins a cluster.
+        initial_voters: BTreeMap<NodeId, DirectoryId>,
+    },
+}
+
+/// Controller with the address of its listener.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Voter {
     /// `node.id` of the controller.
@@ -102,8 +117,11 @@ pub struct NodeConfig {
     pub listener_ports: BTreeMap<String, u16>,
     /// Port of the controller listener, if the node is a controller.
     pub controller_port: u16,
-    /// Voters of the static quorum, including this node if it is a controller.
+    /// Controllers of the cluster, including this node if it is one. Their addresses replace those that the metadata
+    /// log has at startup, so a dynamic quorum can move to other ports.
     pub voters: Vec<Voter>,
+    /// Static or dynamic quorum.
+    pub quorum: QuorumMode,
     /// Absolute path of the first directory in `log.dirs`. It contains the metadata log and partitions.
     pub log_dir: PathBuf,
     /// Absolute paths of the other directories in `log.dirs`. They contain only partitions.
@@ -116,6 +134,9 @@ pub struct NodeConfig {
     pub properties: BTreeMap<String, String>,
     /// Initial metadata of a new cluster.
     pub seed: Option<Arc<Seed>>,
+    /// Feature levels of a new cluster without a seed, by name. The other features get Kafka's default for the
+    /// `metadata.version`.
+    pub feature_levels: BTreeMap<String, i16>,
     /// Additional records of a new cluster, such as its first users. They must be the same on all nodes.
     pub first_records: Vec<MetadataRecord>,
     /// Secret with which the nodes of a secured cluster log in to each other.
@@ -140,12 +161,14 @@ impl NodeConfig {
             listener_ports: BTreeMap::new(),
             controller_port: 0,
             voters: Vec::new(),
+            quorum: QuorumMode::default(),
             log_dir,
             more_log_dirs: Vec::new(),
             rack: None,
             profile: Profile::default(),
             properties: BTreeMap::new(),
             seed: None,
+            feature_levels: BTreeMap::new(),
             first_records: Vec::new(),
             node_secret: None,
             check_stores: None,
@@ -204,13 +227,21 @@ impl NodeConfig {
         let id = self.node_id.to_string();
         let log_dirs =
             [&self.log_dir].into_iter().chain(&self.more_log_dirs).map(|dir| dir.display().to_string());
-        let voters = self.voters.iter().map(|voter| format!("{}@{}:{}", voter.id, voter.host, voter.port));
+        let list = |entry: fn(&Voter) -> String| self.voters.iter().map(entry).collect::<Vec<_>>().join(",");
+        let (quorum_key, controllers) = match self.quorum {
+            QuorumMode::Static => {
+                ("controller.quorum.voters", list(|v| format!("{}@{}:{}", v.id, v.host, v.port)))
+            }
+            QuorumMode::Dynamic { .. } => {
+                ("controller.quorum.bootstrap.servers", list(|v| format!("{}:{}", v.host, v.port)))
+            }
+        };
         [
             ("node.id", Some(id.clone())),
             ("broker.id", Some(id)),
             ("process.roles", Some(self.roles.as_str().to_owned())),
             ("controller.listener.names", Some("CONTROLLER".to_owned())),
-            ("controller.quorum.voters", Some(voters.collect::<Vec<_>>().join(","))),
+            (quorum_key, Some(controllers)),
             ("log.dirs", Some(log_dirs.collect::<Vec<_>>().join(","))),
             ("broker.rack", self.rack.clone()),
         ]

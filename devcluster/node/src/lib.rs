@@ -27,13 +27,15 @@ mod start;
 mod status;
 mod view;
 
+pub use kr_metadata::bootstrap::{check_feature_levels, parse_feature_level};
 pub use kr_metadata::snapshot::SnapshotError;
 
 pub use api::table::{served, versions};
 pub use config::listeners::{ListenerConfig, Listeners, SecurityProtocol, SocketRules};
 pub use config::login::{ListenerError, TlsSettings};
 pub use config::{
-    BadProperty, NodeConfig, Profile, Roles, Settings, SettingsError, StoreCheck, Voter, check_property,
+    BadProperty, NodeConfig, Profile, QuorumMode, Roles, Settings, SettingsError, StoreCheck, Voter,
+    check_property,
 };
 pub use event::{CleaningToken, ConnId, Event, FlushToken, LinkDownReason, LinkId, Listener};
 pub use inspect::{CoordinatorView, Inspection, ReplicaView};

@@ -32,6 +32,9 @@ pub enum StartError {
     /// A property has an invalid value.
     #[error(transparent)]
     Property(#[from] SettingsError),
+    /// The feature levels of a new cluster are invalid.
+    #[error("{0}")]
+    Features(String),
     /// The directory has no `meta.properties`.
     #[error("{} is not a formatted log directory", .0.display())]
     NotFormatted(PathBuf),
@@ -98,10 +101,8 @@ pub fn format(config: &NodeConfig, disk: &dyn Disk, directory: DirectoryId) -> R
             seed.write_snapshot(&config.first_records, disk, dir)?;
             seed.features()
         }
-        None => {
-            [bootstrap::records(kr_metadata::features::LATEST_METADATA_VERSION), config.first_records.clone()]
-                .concat()
-        }
+        None => bootstrap::first_records(&config.feature_levels, &config.first_records)
+            .map_err(StartError::Features)?,
     };
     let bytes = snapshot::write(&records, kr_wire::ids::LeaderEpoch(0), 0);
     disk.put(&path, &bytes, true).map_err(io("write", path.clone()))?;

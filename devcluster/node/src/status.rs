@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use kr_metadata::Image;
-use kr_wire::ids::{BrokerEpoch, LeaderEpoch, NodeId, Offset};
+use kr_wire::ids::{BrokerEpoch, DirectoryId, LeaderEpoch, NodeId, Offset};
 
 use crate::config::Roles;
 
@@ -22,6 +22,12 @@ pub struct QuorumStatus {
     pub log_end: Offset,
     /// End offset of the applied metadata.
     pub applied: Offset,
+    /// Id of this node's metadata directory.
+    pub directory: DirectoryId,
+    /// `kraft.version` in this node's log: 0 for a static quorum, 1 for a dynamic one.
+    pub kraft_version: i16,
+    /// Latest voters in this node's log, committed or not. Static voters have no directory id.
+    pub voters: BTreeMap<NodeId, Option<DirectoryId>>,
 }
 
 /// Status of a broker.

@@ -2,7 +2,7 @@
 
 use std::collections::VecDeque;
 
-use kr_wire::ids::{LeaderEpoch, NodeId, Offset};
+use kr_wire::ids::{DirectoryId, LeaderEpoch, NodeId, Offset};
 use kr_wire::time::{Mono, Now};
 use rand_chacha::ChaCha8Rng;
 use rand_chacha::rand_core::SeedableRng;
@@ -17,6 +17,7 @@ use crate::log_view::LogView;
 use crate::output::Output;
 use crate::rpc::{Endpoint, Refusal, ReplicaKey, Request, Response};
 use crate::state::{State, Unattached};
+use crate::voters::VoterSet;
 
 /// Maximum number of timers to handle per event. Each one leads to a state with a later deadline, so few are needed.
 const MAX_STEPS: usize = 8;
@@ -162,6 +163,16 @@ impl Raft {
     /// Returns the election state that is on disk after all outputs so far have been performed.
     pub fn election(&self) -> Election {
         self.state.election(self.own_key())
+    }
+
+    /// Returns the id of this replica's metadata directory.
+    pub fn directory(&self) -> DirectoryId {
+        self.config.directory_id
+    }
+
+    /// Returns the current voters.
+    pub fn voters(&self) -> &VoterSet {
+        &self.config.voters
     }
 
     /// Returns the addresses of a voter or of the current leader; empty if unknown.

@@ -50,6 +50,16 @@ impl VoterSet {
         ReplicaKey { id, directory: self.voters.get(&id).and_then(|voter| voter.directory) }
     }
 
+    /// Returns the keys of all voters, in ascending order.
+    pub fn keys(&self) -> impl Iterator<Item = ReplicaKey> + '_ {
+        self.ids().map(|id| self.key(id))
+    }
+
+    /// Returns the `kraft.version` of a quorum with these voters: 1 if they have directory ids, otherwise 0.
+    pub fn kraft_version(&self) -> i16 {
+        self.keys().any(|key| key.directory.is_some()).into()
+    }
+
     /// Returns the addresses of a voter; empty for other nodes.
     pub fn endpoints(&self, id: NodeId) -> &[Endpoint] {
         self.voters.get(&id).map_or(&[], |voter| &voter.endpoints)
