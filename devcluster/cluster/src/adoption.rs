@@ -12,10 +12,11 @@ use kr_wire::metadata_records::MetadataRecord;
 use crate::cluster_dir::{ClusterDir, ClusterLock, SECURITY};
 use crate::error::UpError;
 use crate::plan::{self, NodePlan, Plan, PlanError, PortRule};
+use crate::reservation::{ports_of_other_clusters, reserve_ports_with_retry};
 use crate::secure;
 use crate::spec::{Layout, Spec};
 use crate::state_file::{NodeState, State};
-use crate::up::{lock, ports_of_other_clusters, reserve_ports_with_retry};
+use crate::up::lock;
 
 /// Name of the staging directory. With this suffix, a leftover does not prevent a new cluster.
 const STAGING: &str = "import.tmp";

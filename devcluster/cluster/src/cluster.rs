@@ -60,7 +60,8 @@ pub struct Cluster {
 
 pub(crate) struct Inner {
     pub(crate) cluster_dir: ClusterDir,
-    pub(crate) state: State,
+    /// Replaced when a node is added or removed.
+    pub(crate) state: watch::Sender<Arc<State>>,
     pub(crate) commands: mpsc::Sender<Command>,
     pub(crate) notices: broadcast::Sender<Notice>,
     pub(crate) started: Instant,
@@ -80,8 +81,8 @@ impl Cluster {
     }
 
     /// Returns the identity, nodes and ports of the cluster.
-    pub fn state(&self) -> &State {
-        &self.inner.state
+    pub fn state(&self) -> Arc<State> {
+        Arc::clone(&self.inner.state.borrow())
     }
 
     /// Returns the directory of the cluster.
@@ -91,7 +92,7 @@ impl Cluster {
 
     /// Returns the addresses for clients, as in `bootstrap.servers`.
     pub fn bootstrap(&self) -> String {
-        self.inner.state.bootstrap()
+        self.state().bootstrap()
     }
 
     /// Returns a receiver of all nodes that end unexpectedly from now on.
@@ -106,7 +107,8 @@ impl Cluster {
     /// Fails if a node failed, the faults leave the quorum without a majority, or the timeout has passed.
     pub async fn ready(&self, timeout: Duration) -> Result<(), UpError> {
         let began = Instant::now();
-        let State { name, nodes, .. } = &self.inner.state;
+        let state = self.state();
+        let State { name, nodes, .. } = &*state;
         let own: Vec<i32> = nodes.iter().map(|node| node.id).collect();
         let voters: Vec<i32> =
             nodes.iter().filter(|node| node.roles.is_controller()).map(|node| node.id).collect();
@@ -161,7 +163,7 @@ impl Cluster {
             };
             seen.status.as_ref().map_or(view.clone(), |status| view.with(status))
         });
-        let state = &self.inner.state;
+        let state = &self.state();
         let mut status = ClusterStatus {
             nodes: views.collect(),
             pid: Some(std::process::id()),
@@ -200,7 +202,7 @@ impl Cluster {
         for group in groups {
             sides.push(self.resolve(group).await?);
         }
-        let cuts = Cuts::between(&sides, &self.inner.state.nodes)?;
+        let cuts = Cuts::between(&sides, &self.state().nodes)?;
         let _ = self.ask(|reply| Command::Cut(cuts, reply)).await;
         Ok(())
     }
@@ -281,7 +283,7 @@ impl Cluster {
                 *leader = Err(format!("its last leader, node {id}, is down"));
             }
         }
-        targets::resolve(targets, &View { nodes: &self.inner.state.nodes, controller, leaders: &leaders })
+        targets::resolve(targets, &View { nodes: &self.state().nodes, controller, leaders: &leaders })
     }
 
     async fn brokers(&self, snapshots: &[NodeSnapshot]) -> Brokers<'_> {
@@ -316,7 +318,8 @@ impl Cluster {
 
     /// Stops the brokers while the controllers can still handle their shutdown, then the controllers.
     async fn stop_all(&self) {
-        let nodes = &self.inner.state.nodes;
+        let state = self.state();
+        let nodes = &state.nodes;
         let brokers = nodes.iter().filter(|node| !node.roles.is_controller());
         self.act_on(Action::Stop, brokers.map(|node| node.id).collect()).await;
         self.act_on_all(Action::Stop).await;
@@ -330,11 +333,11 @@ impl Cluster {
         if lock.as_ref().is_some_and(ClusterLock::is_in_place) {
             let cluster_dir = &self.inner.cluster_dir;
             let _ = fs::remove_file(cluster_dir.control_socket());
-            if self.inner.state.ephemeral {
+            if self.state().ephemeral {
                 let _ = cluster_dir.remove();
             } else {
                 // The pid is only for information. An error, such as a full disk, must not prevent the shutdown.
-                let mut state = self.inner.state.clone();
+                let mut state = State::clone(&self.state());
                 state.pid = None;
                 let _ = state.write(cluster_dir.dir());
             }
@@ -353,7 +356,7 @@ impl Cluster {
     }
 
     async fn act_on_all(&self, action: Action) -> Vec<NodeReport> {
-        self.act_on(action, self.inner.state.nodes.iter().map(|node| node.id).collect()).await
+        self.act_on(action, self.state().nodes.iter().map(|node| node.id).collect()).await
     }
 
     async fn act_on(&self, action: Action, nodes: BTreeSet<i32>) -> Vec<NodeReport> {
@@ -392,7 +395,7 @@ pub(crate) async fn watch_directory(inner: Weak<Inner>) {
 
 impl fmt::Debug for Cluster {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "Cluster({}, {})", self.inner.state.name, self.inner.cluster_dir.dir().display())
+        write!(f, "Cluster({}, {})", self.state().name, self.inner.cluster_dir.dir().display())
     }
 }
 

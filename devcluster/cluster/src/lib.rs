@@ -27,6 +27,7 @@ mod plan;
 mod ports;
 mod properties;
 mod readiness;
+mod reservation;
 mod running;
 mod secure;
 mod secure_mode;

@@ -2,11 +2,13 @@
 //! cluster.
 
 use std::collections::BTreeMap;
+use std::fmt;
 use std::net::IpAddr;
 use std::path::PathBuf;
 use std::str::FromStr;
 
 use kr_node::Profile;
+use serde::{Deserialize, Serialize};
 
 use crate::listen::AdvertisedAddress;
 use crate::secure_mode::{CertificateDefect, SecureMode};
@@ -15,7 +17,7 @@ use crate::secure_mode::{CertificateDefect, SecureMode};
 pub const MAX_NODES: u32 = 100;
 
 /// Distribution of the controller and broker roles over nodes.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Layout {
     /// The first nodes are both brokers and controllers.
     #[default]
@@ -25,7 +27,7 @@ pub enum Layout {
 }
 
 /// Cluster that a user requests.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct Spec {
     /// Name of the cluster, which selects its directory.
     pub name: String,
@@ -46,6 +48,7 @@ pub struct Spec {
     /// Address for clients that do not connect through 127.0.0.1 or ::1. Applies to this run only.
     pub advertise: Option<AdvertisedAddress>,
     /// Profile, which selects the timeouts.
+    #[serde(with = "is_real")]
     pub profile: Option<Profile>,
     /// Kafka properties of every node.
     pub properties: BTreeMap<String, String>,
@@ -76,7 +79,7 @@ impl Spec {
 }
 
 /// Topic to create: `NAME[:PARTITIONS[:REPLICATION_FACTOR]]`.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TopicSpec {
     /// Name of the topic.
     pub name: String,
@@ -113,6 +116,29 @@ impl FromStr for TopicSpec {
     }
 }
 
+impl fmt::Display for TopicSpec {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.name)?;
+        let mut numbers = self.partitions.into_iter().chain(self.replication_factor.map(i32::from));
+        numbers.try_for_each(|number| write!(f, ":{number}"))
+    }
+}
+
+/// Serializes an optional profile as an optional flag.
+mod is_real {
+    use kr_node::Profile;
+    use serde::{Deserialize, Deserializer, Serialize, Serializer};
+
+    pub(super) fn serialize<S: Serializer>(profile: &Option<Profile>, to: S) -> Result<S::Ok, S::Error> {
+        profile.map(|profile| profile == Profile::Real).serialize(to)
+    }
+
+    pub(super) fn deserialize<'de, D: Deserializer<'de>>(from: D) -> Result<Option<Profile>, D::Error> {
+        let is_real = Option::<bool>::deserialize(from)?;
+        Ok(is_real.map(|is_real| if is_real { Profile::Real } else { Profile::Fast }))
+    }
+}
+
 /// Returns true if the name is valid for a cluster, and thus for a directory and a context.
 pub fn is_valid_name(name: &str) -> bool {
     let allowed = |c: char| c.is_ascii_alphanumeric() || matches!(c, '-' | '_' | '.');
@@ -133,6 +159,7 @@ mod tests {
         assert_eq!("orders".parse(), Ok(topic(None, None)));
         assert_eq!("orders:6".parse(), Ok(topic(Some(6), None)));
         assert_eq!("orders:6:3".parse(), Ok(topic(Some(6), Some(3))));
+        assert_eq!(topic(Some(6), Some(3)).to_string(), "orders:6:3");
         for bad in ["", ":6", "orders:", "orders:0", "orders:six", "orders:6:3:1", "orders:6:-1"] {
             assert!(bad.parse::<TopicSpec>().is_err(), "{bad}");
         }

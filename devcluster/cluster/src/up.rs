@@ -1,15 +1,14 @@
 //! Starts a cluster: reads the existing state, plans, reserves ports, writes the new state and starts the nodes.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::io::{self, Read};
-use std::net::IpAddr;
 use std::path::Path;
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 use kr_log::RealDisk;
 use kr_log::meta_properties::MetaProperties;
-use kr_node::{Listener, Listeners, Seed};
+use kr_node::{Listeners, Seed};
 use kr_server::FlushPool;
 use tokio::sync::{broadcast, mpsc, watch};
 
@@ -18,12 +17,13 @@ use crate::cluster_dir::{ClusterDir, ClusterLock};
 use crate::control::{self, Remote};
 use crate::dispatcher::{COMMANDS, Dispatcher};
 use crate::error::UpError;
-use crate::host::{Host, Site, random_id, random_secret};
+use crate::host::{Site, random_id, random_secret};
 use crate::listen::addresses;
 use crate::open_files;
 use crate::plan::{self, NodePlan, Plan, PlanError, PortRule};
-use crate::ports::{Port, PortError};
+use crate::ports::PortError;
 use crate::properties;
+use crate::reservation::{ports_of_other_clusters, reserve_ports_with_retry, take};
 use crate::running;
 use crate::secure::{self, TokenEndpoint};
 use crate::secure_mode::SecureMode;
@@ -33,8 +33,6 @@ use crate::state_file::{NodeState, State, StateError};
 /// Maximum time to wait for a process that has the lock but does not respond.
 const BUSY_TIMEOUT: Duration = Duration::from_secs(10);
 const BUSY_POLL: Duration = Duration::from_millis(20);
-/// Maximum time to wait for a port of another `kr`, which may be shutting down.
-const PORT_TIMEOUT: Duration = Duration::from_secs(1);
 /// Number of notices that a slow receiver can be behind before it loses some.
 const NOTICES: usize = 256;
 
@@ -188,18 +186,6 @@ fn existing_state(cluster_dir: &ClusterDir, spec: &Spec) -> Result<Option<State>
     Ok(state)
 }
 
-/// Returns the ports that are reserved for other clusters, with the names of these clusters.
-pub(crate) fn ports_of_other_clusters(root: &Path, name: &str) -> BTreeMap<u16, String> {
-    let states = ClusterDir::all(root).into_iter().filter_map(|cluster_dir| {
-        let state = cluster_dir.state().ok()??;
-        // An ephemeral cluster that is not running keeps no ports.
-        (state.name != name && (!state.ephemeral || cluster_dir.is_running())).then_some(state)
-    });
-    states
-        .flat_map(|state| state.ports().map(|port| (port, state.name.clone())).collect::<Vec<_>>())
-        .collect()
-}
-
 async fn start(
     cluster_dir: ClusterDir,
     lock: ClusterLock,
@@ -244,6 +230,7 @@ async fn start(
     dispatcher.start_all();
     tokio::spawn(dispatcher.run(inbox));
     let lock = Mutex::new(Some(lock));
+    let state = watch::Sender::new(Arc::new(state));
     let inner = Arc::new(Inner { cluster_dir, state, commands, notices, started, node_secret, lock, ended });
     tokio::spawn(control::serve(socket, Arc::downgrade(&inner)));
     tokio::spawn(cluster::watch_directory(Arc::downgrade(&inner)));
@@ -286,103 +273,5 @@ fn check_identity(
     match meta.node_id {
         Some(other) if other.0 != planned.node.id => Err(foreign(format!("it belongs to node {other}"))),
         _ => Ok(()),
-    }
-}
-
-/// Reserves the ports of all nodes. Waits for a port that another `kr` uses, because that process may be about to end
-/// after its directory was deleted. While it ends, the port has no visible owner.
-pub(crate) async fn reserve_ports_with_retry(
-    plan: &Plan,
-    others: &BTreeMap<u16, String>,
-) -> Result<Vec<Host>, UpError> {
-    let began = Instant::now();
-    loop {
-        match reserve_ports(plan, others) {
-            Err(PortError::Taken { by, .. })
-                if by.as_ref().is_none_or(|by| by.starts_with("kr (")) && began.elapsed() < PORT_TIMEOUT =>
-            {
-                tokio::time::sleep(BUSY_POLL).await;
-            }
-            taken => return Ok(taken?),
-        }
-    }
-}
-
-fn reserve_ports(plan: &Plan, others: &BTreeMap<u16, String>) -> Result<Vec<Host>, PortError> {
-    let (for_brokers, for_controllers) = (addresses(plan.state.listen), addresses(None));
-    // A port that is reserved for another cluster or requested by another node must not be used by a node that accepts
-    // any port.
-    let mut promised: BTreeSet<u16> = others.keys().copied().collect();
-    for planned in &plan.nodes {
-        promised.extend(planned.node.listener_ports.values());
-        promised.extend([planned.broker_port, planned.controller_port].into_iter().filter_map(|rule| {
-            match rule {
-                Some(PortRule::Exactly(port)) => Some(port),
-                _ => None,
-            }
-        }));
-    }
-    // Linux may let a second socket bind a port that does not listen yet, so binding alone does not exclude it.
-    let mut take = |rule: PortRule, addresses: &[IpAddr]| {
-        let port = take(rule, addresses, &promised, others)?;
-        promised.insert(port.number());
-        Ok::<_, PortError>(port)
-    };
-    // Brokers come first, because users type their ports.
-    let mut reserved = Vec::new();
-    for NodePlan { node, broker_port, .. } in &plan.nodes {
-        let (mut node, mut ports) = (node.clone(), Vec::new());
-        if let Some(rule) = broker_port {
-            let first = take(*rule, &for_brokers)?;
-            node.broker_port = first.number();
-            ports.push((Listener::Broker, first));
-            for (name, rule) in &plan.more_listeners {
-                let rule = node.listener_ports.get(name).copied().map_or(*rule, PortRule::Exactly);
-                let port = take(rule, &for_brokers)?;
-                node.listener_ports.insert(name.clone(), port.number());
-                ports.push((Listener::Broker, port));
-            }
-        }
-        reserved.push((node, ports));
-    }
-    for ((node, ports), planned) in reserved.iter_mut().zip(&plan.nodes) {
-        if let Some(rule) = planned.controller_port {
-            let port = take(rule, &for_controllers)?;
-            node.controller_port = port.number();
-            ports.push((Listener::Controller, port));
-        }
-    }
-    Ok(reserved.into_iter().map(|(node, ports)| Host::new(node, ports)).collect())
-}
-
-fn take(
-    rule: PortRule,
-    addresses: &[IpAddr],
-    promised: &BTreeSet<u16>,
-    others: &BTreeMap<u16, String>,
-) -> Result<Port, PortError> {
-    let mut refused = Vec::new();
-    let mut rule = rule;
-    loop {
-        let port = Port::reserve(rule, addresses).map_err(|error| named(error, others))?;
-        if matches!(rule, PortRule::Exactly(_)) || !promised.contains(&port.number()) {
-            return Ok(port);
-        }
-        if let PortRule::From(_) = rule {
-            rule = port.number().checked_add(1).map_or(PortRule::Any, PortRule::From);
-        }
-        // Kept until the search ends, so that the same port is not selected again.
-        refused.push(port);
-    }
-}
-
-/// Replaces the process by the name of the cluster that the port is reserved for, which is more helpful.
-fn named(error: PortError, others: &BTreeMap<u16, String>) -> PortError {
-    match error {
-        PortError::Taken { port, by } => match others.get(&port) {
-            Some(name) => PortError::Taken { port, by: Some(format!("cluster \"{name}\"")) },
-            None => PortError::Taken { port, by },
-        },
-        other => other,
     }
 }

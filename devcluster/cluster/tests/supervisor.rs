@@ -32,7 +32,8 @@ async fn fails(root: &Path, spec: &Spec) -> UpError {
 }
 
 fn dial(cluster: &Cluster, node: i32) -> io::Result<TcpStream> {
-    let found = cluster.state().nodes.iter().find(|found| found.id == node).expect("it exists");
+    let state = cluster.state();
+    let found = state.nodes.iter().find(|found| found.id == node).expect("it exists");
     TcpStream::connect(("127.0.0.1", found.broker_port))
 }
 
@@ -51,7 +52,7 @@ async fn act(cluster: &Cluster, action: Action, target: &str) -> String {
 async fn cluster_keeps_identity_and_ports_over_down_and_up() {
     let root = tempfile::tempdir().expect("a directory");
     let cluster = start(root.path(), &spec()).await;
-    let first = cluster.state().clone();
+    let first = cluster.state();
     assert_eq!(first.nodes.len(), 3);
     assert_eq!(cluster.status().await.state, "ready");
     cluster.down().await;

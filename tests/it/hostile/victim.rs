@@ -40,7 +40,8 @@ impl Victim {
         let runtime = Runtime::new().expect("the system can start threads");
         let root = tempfile::tempdir().expect("a directory");
         let cluster = runtime.block_on(started(root.path()));
-        let listeners = cluster.state().nodes.iter().flat_map(|node| {
+        let state = cluster.state();
+        let listeners = state.nodes.iter().flat_map(|node| {
             [(Listener::Broker, node.broker_port), (Listener::Controller, node.controller_port)]
         });
         let listeners =

@@ -1,6 +1,6 @@
 //! `kr dev up -d`: runs the cluster in its own process, which continues after this one ends.
 //!
-//! The process runs the same program in a new session. It reads the properties from its standard input, because other
+//! The process runs the same program in a new session. It reads the options from its standard input, because other
 //! users can see its command line. Through a pipe on its standard output, it reports that the cluster is ready or why it
 //! failed. Then both processes close the pipe.
 
@@ -16,7 +16,8 @@ use tokio::process::{Child, Command};
 
 use super::clusters::{cluster_directory, remove_leftovers, up_error};
 use super::foreground::StatusLine;
-use super::up::{ReadyCluster, UpArgs, serve, start, take_signals};
+use super::launch::{Launch, serve, start, take_signals};
+use super::ready::ReadyCluster;
 use crate::context::Context;
 use crate::error::{CliError, Exit, Kind};
 use crate::output::json;
@@ -34,21 +35,21 @@ enum SupervisorMessage {
 
 /// Starts the supervisor and waits for its message.
 pub(super) async fn start_supervisor(
-    args: &UpArgs,
+    launch: &Launch,
     context: &Context,
     began: Instant,
 ) -> Result<ReadyCluster, CliError> {
-    check(&args.spec()).map_err(|error| up_error(error.into()))?;
+    check(&launch.spec).map_err(|error| up_error(error.into()))?;
     remove_leftovers(context).await?;
-    let cluster_dir = cluster_directory(context, args.name.as_str())?;
+    let cluster_dir = cluster_directory(context, &launch.spec.name)?;
     cluster_dir.create().map_err(up_error)?;
     let log = cluster_dir.process_log().map_err(up_error)?;
-    let mut child = spawn(args, &cluster_dir, log, context).map_err(|error| {
+    let mut child = spawn(&cluster_dir, log, context).map_err(|error| {
         CliError::internal("cannot start the process that runs the cluster").caused_by(error)
     })?;
     let mut signals = take_signals()?;
     let word = tokio::select! {
-        word = talk_to(&mut child, args) => word,
+        word = talk_to(&mut child, launch) => word,
         () = signals.next() => {
             let _ = child.kill().await;
             return Err(CliError::new(Kind::Interrupted, "interrupted before the cluster was ready"));
@@ -72,11 +73,12 @@ pub(super) async fn start_supervisor(
     }
 }
 
-fn spawn(args: &UpArgs, cluster_dir: &ClusterDir, log: File, context: &Context) -> io::Result<Child> {
+fn spawn(cluster_dir: &ClusterDir, log: File, context: &Context) -> io::Result<Child> {
     let config = context.global.config.as_ref().map(std::path::absolute).transpose()?;
     Command::new(std::env::current_exe()?)
         .args(["dev", "supervise"])
-        .args(args.to_args())
+        // The name only identifies the process in a process list.
+        .arg(format!("--name={}", cluster_dir.name()))
         // The supervisor removes the context of an ephemeral cluster from this file.
         .args(config.iter().flat_map(|file| ["--config".as_ref(), file.as_os_str()]))
         .env_clear()
@@ -90,11 +92,11 @@ fn spawn(args: &UpArgs, cluster_dir: &ClusterDir, log: File, context: &Context) 
         .spawn()
 }
 
-/// Sends the properties, and returns the answer.
-async fn talk_to(child: &mut Child, args: &UpArgs) -> io::Result<SupervisorMessage> {
+/// Sends the options, and returns the answer.
+async fn talk_to(child: &mut Child, launch: &Launch) -> io::Result<SupervisorMessage> {
     let mut stdin = child.stdin.take().ok_or(io::ErrorKind::BrokenPipe)?;
     // If the process has ended, its exit status says more than this error.
-    let _ = stdin.write_all(&serde_json::to_vec(&args.shape.set)?).await;
+    let _ = stdin.write_all(&serde_json::to_vec(launch)?).await;
     drop(stdin);
     let stdout = child.stdout.take().ok_or(io::ErrorKind::BrokenPipe)?;
     let mut line = String::new();
@@ -109,13 +111,13 @@ async fn talk_to(child: &mut Child, args: &UpArgs) -> io::Result<SupervisorMessa
 }
 
 /// Runs in the new process: starts the cluster and continues until it is stopped.
-pub(super) async fn supervise(mut args: UpArgs, context: &mut Context) -> Result<Exit, CliError> {
+pub(super) async fn supervise(context: &mut Context) -> Result<Exit, CliError> {
     // This fails if the process already leads a session, which is harmless.
     let _ = leave_session();
     let began = Instant::now();
-    args.shape.set = serde_json::from_str(&context.io.read_text()?).map_err(CliError::json)?;
+    let launch: Launch = serde_json::from_str(&context.io.read_text()?).map_err(CliError::json)?;
     let mut signals = take_signals()?;
-    let (word, cluster) = match start(&args, &mut signals, context, began).await {
+    let (word, cluster) = match start(&launch, &mut signals, context, began).await {
         Ok((ready, cluster)) => (SupervisorMessage::Ready(ready), cluster),
         Err(error) => (failed(&error), None),
     };
@@ -125,7 +127,7 @@ pub(super) async fn supervise(mut args: UpArgs, context: &mut Context) -> Result
     let Some(cluster) = cluster else { return Ok(Exit::DONE) };
     release_stdout()
         .map_err(|error| CliError::internal("cannot detach from the terminal").caused_by(error))?;
-    serve(&cluster, &args, &mut signals, StatusLine::Hidden, context).await
+    serve(&cluster, &launch, &mut signals, StatusLine::Hidden, context).await
 }
 
 fn failed(error: &CliError) -> SupervisorMessage {

@@ -9,8 +9,9 @@ use kr_interchange::Import;
 use super::clusters::{NameArgs, remove_leftovers, root};
 use super::security_args::SecurityArgs;
 use super::set_option::{self, Property, warn_of_visible_secrets};
+use super::shape_args::{ProfileArg, ShapeArgs};
 use super::transfer::{interchange_error, with_progress};
-use super::up::{self, ProfileArg, ShapeArgs, UpArgs};
+use super::up::{self, UpArgs};
 use crate::commands::prelude::*;
 use crate::spans::parse_duration;
 

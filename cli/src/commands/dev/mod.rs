@@ -14,16 +14,19 @@ mod export;
 mod foreground;
 mod global_options;
 mod import;
+mod launch;
 mod list;
 mod logs;
 mod other_target;
 mod partition;
 mod process;
+mod ready;
 mod renew;
 mod run;
 mod security_args;
 mod selection;
 mod set_option;
+mod shape_args;
 mod status;
 mod test_data;
 mod transfer;
@@ -39,7 +42,7 @@ use clusters::NameArgs;
 pub use clusters::{supervisor, up_error};
 use process::FaultArgs;
 pub use run::start_temporary;
-pub use up::{RolesArg, ShapeArgs};
+pub use shape_args::{RolesArg, ShapeArgs};
 
 /// Verbs of `kr dev`.
 #[derive(Debug, Subcommand)]
@@ -84,7 +87,7 @@ pub enum DevCommand {
     Heal(partition::HealArgs),
     /// Runs the cluster that `up -d` starts
     #[command(hide = true)]
-    Supervise(up::UpArgs),
+    Supervise(NameArgs),
 }
 
 /// A new cluster that begins with the metadata of a file.
@@ -105,7 +108,7 @@ pub struct ClusterFromMetadata {
 pub async fn up_seeded(seeded: ClusterFromMetadata, context: &mut Context) -> Result<Exit, CliError> {
     let args = up::UpArgs {
         name: NameArgs { name: Some(seeded.name) },
-        shape: up::ShapeArgs::default(),
+        shape: ShapeArgs::default(),
         files: cluster_file::FileArgs::default(),
         port: seeded.port,
         metadata: Some(seeded.metadata),
@@ -145,6 +148,6 @@ pub async fn run(command: DevCommand, context: &mut Context) -> Result<Exit, Cli
         DevCommand::Resume(args) => process::run(Action::Resume, args, context).await,
         DevCommand::Partition(args) => partition::run(args, context).await,
         DevCommand::Heal(args) => partition::heal(args, context).await,
-        DevCommand::Supervise(args) => detach::supervise(args, context).await,
+        DevCommand::Supervise(_) => detach::supervise(context).await,
     }
 }

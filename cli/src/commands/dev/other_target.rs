@@ -4,8 +4,8 @@
 
 use kr_text::shell::quoted;
 
+use super::ready::ReadyCluster;
 use super::selection::clusters_at;
-use super::up::ReadyCluster;
 use crate::args::GlobalArgs;
 use crate::config::{Config, ValueSource, project, split};
 use crate::context::Context;

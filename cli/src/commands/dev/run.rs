@@ -17,9 +17,10 @@ use super::cluster_file::{ClusterFiles, FileArgs};
 use super::clusters::{ready_timeout, remove_leftovers, root, up_error};
 use super::env::variables;
 use super::foreground::DIRECTORY_DELETED;
+use super::launch::wait_until_ready;
 use super::security_args::{warn_of_access, warn_of_wrong_certificate};
 use super::set_option::{self, warn_of_visible_secrets};
-use super::up::{ShapeArgs, wait_until_ready};
+use super::shape_args::ShapeArgs;
 use crate::config::forget_dev_context;
 use crate::context::Context;
 use crate::error::{CliError, Exit, report};
@@ -57,7 +58,7 @@ pub async fn run(mut args: RunArgs, context: &mut Context) -> Result<Exit, CliEr
         .map_err(|error| CliError::internal("cannot handle signals").caused_by(error))?;
     let cluster = start_temporary(&args.shape, context).await?;
     args.shape.note_unused_properties(context);
-    warn_of_access(cluster.state(), context);
+    warn_of_access(&cluster.state(), context);
     warn_of_wrong_certificate(cluster.state().wrong_certificate, context);
     let exit = with_cluster(&cluster, &args, files, &mut signals, context).await;
     // The data is deleted, so no clean shutdown is needed.
@@ -107,7 +108,7 @@ async fn with_cluster(
     let topics = args.shape.spec(&cluster.state().name).topics;
     wait_until_ready(cluster, &topics, ready_timeout(None, context), signals.next()).await?;
     if let Some(files) = files {
-        files.apply_until(signals.next(), cluster.cluster_dir(), cluster.state(), context).await?;
+        files.apply_until(signals.next(), cluster.cluster_dir(), &cluster.state(), context).await?;
     }
     let (program, arguments) =
         args.command.split_first().ok_or_else(|| CliError::usage("specify a command"))?;
@@ -115,7 +116,7 @@ async fn with_cluster(
         .args(arguments)
         .env_clear()
         .envs(context.environment.variables())
-        .envs(variables(cluster.cluster_dir(), cluster.state(), args.user.as_deref(), context)?)
+        .envs(variables(cluster.cluster_dir(), &cluster.state(), args.user.as_deref(), context)?)
         .env(RUN_VARIABLE, &cluster.state().cluster_id)
         .kill_on_drop(true)
         .spawn();

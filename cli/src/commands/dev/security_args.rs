@@ -88,17 +88,6 @@ impl SecurityArgs {
             ..spec
         }
     }
-
-    /// Returns the equivalent command-line arguments.
-    pub(super) fn to_args(&self) -> impl Iterator<Item = String> {
-        let args = [
-            self.secure.map(|secure| format!("--secure={}", secure.mode().name())),
-            self.wrong_certificate.map(|wrong| format!("--wrong-certificate={}", wrong.defect().name())),
-            self.learn_acls.then(|| "--learn-acls".to_owned()),
-            self.enforce_quotas.then(|| "--enforce-quotas".to_owned()),
-        ];
-        args.into_iter().flatten()
-    }
 }
 
 /// Warns if clients can access a secured cluster without a login, or other machines can access any cluster.

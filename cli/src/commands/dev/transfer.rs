@@ -6,7 +6,7 @@ use std::time::Duration;
 use kr_interchange::{InterchangeError, Transfer};
 
 use super::clusters::up_error;
-use super::up::take_signals;
+use super::launch::take_signals;
 use crate::commands::prelude::*;
 use crate::progress::Progress;
 

@@ -1,0 +1,133 @@
+//! Runs a cluster in this process: starts it, waits until it is ready, and serves it until it is stopped.
+
+use std::path::PathBuf;
+use std::time::{Duration, Instant};
+
+use kr_devcluster::{Cluster, Remote, SecurityDir, Spec, TopicSpec, Up, up};
+use serde::Deserialize;
+
+use super::clusters::{cluster_directory, remote_error, root, up_error};
+use super::foreground::{StatusLine, wait_until_stopped};
+use super::ready::ReadyCluster;
+use crate::commands::prelude::*;
+use crate::config::forget_dev_context;
+use crate::signals::Signals;
+
+/// Request to run a cluster. The supervisor of a detached cluster receives it as JSON.
+#[derive(Debug, Serialize, Deserialize)]
+pub(super) struct Launch {
+    pub(super) spec: Spec,
+    /// Maximum time to wait until the cluster is ready.
+    pub(super) ready_timeout: Duration,
+}
+
+/// Starts the cluster and waits until it is ready. Returns no cluster if another process runs it.
+pub(super) async fn start(
+    launch: &Launch,
+    signals: &mut Signals,
+    context: &Context,
+    began: Instant,
+) -> Result<(ReadyCluster, Option<Cluster>), CliError> {
+    match up(&root(context)?, &launch.spec).await.map_err(up_error)? {
+        Up::Running(remote) => Ok((describe_running_cluster(&remote, launch, context, began).await?, None)),
+        Up::Started(cluster) => {
+            Ok((wait_for_new_cluster(&cluster, launch, signals, began).await?, Some(cluster)))
+        }
+    }
+}
+
+/// Waits until the cluster is stopped. Removes the context of a cluster that is deleted then.
+pub(super) async fn serve(
+    cluster: &Cluster,
+    launch: &Launch,
+    signals: &mut Signals,
+    line: StatusLine,
+    context: &mut Context,
+) -> Result<Exit, CliError> {
+    let exit = wait_until_stopped(cluster, signals, line, context).await;
+    if launch.spec.ephemeral {
+        forget_dev_context(&context.environment, context.global.config.as_deref(), &launch.spec.name)?;
+    }
+    Ok(exit)
+}
+
+/// Registers the signal handlers, so that signals cause a clean shutdown.
+pub(super) fn take_signals() -> Result<Signals, CliError> {
+    Signals::take().map_err(|error| CliError::internal("cannot handle signals").caused_by(error))
+}
+
+/// Waits until a new cluster and its topics are ready, or until the interruption.
+pub(super) async fn wait_until_ready(
+    cluster: &Cluster,
+    topics: &[TopicSpec],
+    ready_timeout: Duration,
+    interruption: impl Future,
+) -> Result<(), CliError> {
+    let ready = async {
+        cluster.ready(ready_timeout).await?;
+        cluster.create_topics(topics, ready_timeout).await
+    };
+    tokio::select! {
+        outcome = ready => outcome.map_err(up_error),
+        _ = interruption => Err(CliError::new(Kind::Interrupted, "interrupted before the cluster was ready")),
+    }
+}
+
+/// Waits until a new cluster and its topics are ready. If that fails, stops the cluster.
+async fn wait_for_new_cluster(
+    cluster: &Cluster,
+    launch: &Launch,
+    signals: &mut Signals,
+    began: Instant,
+) -> Result<ReadyCluster, CliError> {
+    let outcome = wait_until_ready(cluster, &launch.spec.topics, launch.ready_timeout, signals.next()).await;
+    if let Err(error) = outcome {
+        cluster.crash().await;
+        return Err(error);
+    }
+    let state = cluster.state();
+    Ok(ReadyCluster {
+        name: state.name.clone(),
+        cluster_id: state.cluster_id.clone(),
+        bootstrap_servers: cluster.bootstrap(),
+        advertised_servers: state.advertised_servers(),
+        nodes: state.nodes.iter().map(|node| node.id).collect(),
+        pid: Some(std::process::id()),
+        ready_ms: began.elapsed().as_millis() as u64,
+        already_running: false,
+        data_dir: cluster.cluster_dir().dir().to_owned(),
+        kr_context: None,
+        secure: state.secure.map(|mode| mode.name().to_owned()),
+        users: SecurityDir::of(cluster.cluster_dir()).users().map_err(up_error)?,
+    })
+}
+
+/// Waits until a running cluster is ready and describes it.
+async fn describe_running_cluster(
+    remote: &Remote,
+    launch: &Launch,
+    context: &Context,
+    began: Instant,
+) -> Result<ReadyCluster, CliError> {
+    remote.ready(launch.ready_timeout).await.map_err(remote_error)?;
+    let topics: Vec<String> = launch.spec.topics.iter().map(ToString::to_string).collect();
+    if !topics.is_empty() {
+        remote.create_topics(topics, launch.ready_timeout).await.map_err(remote_error)?;
+    }
+    let status = remote.status().await.map_err(remote_error)?;
+    let users = SecurityDir::of(&cluster_directory(context, &status.name)?).users().map_err(up_error)?;
+    Ok(ReadyCluster {
+        secure: status.secure,
+        users,
+        name: status.name,
+        cluster_id: status.cluster_id,
+        bootstrap_servers: status.bootstrap,
+        advertised_servers: status.advertised_servers,
+        nodes: status.nodes.iter().map(|node| node.id).collect(),
+        pid: status.pid,
+        ready_ms: began.elapsed().as_millis() as u64,
+        already_running: true,
+        data_dir: PathBuf::from(status.data_dir),
+        kr_context: None,
+    })
+}

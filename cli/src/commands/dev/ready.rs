@@ -1,0 +1,71 @@
+//! Description of a cluster that is ready, as `kr dev up` prints it.
+
+use std::collections::BTreeMap;
+use std::path::PathBuf;
+
+use serde::Deserialize;
+
+use crate::commands::prelude::*;
+
+/// A cluster that is ready.
+#[derive(Clone, Debug, JsonSchema, Serialize, Deserialize)]
+pub struct ReadyCluster {
+    /// Name of the cluster.
+    pub name: String,
+    /// `cluster.id`
+    pub cluster_id: String,
+    /// Addresses for clients.
+    pub bootstrap_servers: String,
+    /// Addresses for clients in containers and on other machines; null if there are none, or if they depend on the
+    /// address that the client connects to.
+    pub advertised_servers: Option<String>,
+    /// Ids of its nodes.
+    pub nodes: Vec<i32>,
+    /// Id of the process that runs the cluster.
+    pub pid: Option<u32>,
+    /// Milliseconds from the start of the command until the cluster was ready.
+    pub ready_ms: u64,
+    /// True if the cluster was already running.
+    pub already_running: bool,
+    /// Directory of its state.
+    pub data_dir: PathBuf,
+    /// The context that points to it.
+    pub kr_context: Option<String>,
+    /// `tls`, `mtls`, `plain`, `scram` or `oauth`; null without `--secure`.
+    pub secure: Option<String>,
+    /// Directory with the credentials and client files of each user; empty without `--secure`.
+    pub users: BTreeMap<String, PathBuf>,
+}
+
+impl Item for ReadyCluster {
+    const KIND: &'static str = "kr.dev.up/v1";
+
+    fn write(items: &[Self], page: &mut Page) {
+        for ready in items {
+            if ready.already_running {
+                page.line(&format!("cluster \"{}\" is already running", ready.name));
+            } else {
+                page.line(&format!("cluster \"{}\" is ready after {} ms", ready.name, ready.ready_ms));
+            }
+            let nodes: Vec<_> = ready.nodes.iter().map(ToString::to_string).collect();
+            let mut fields = vec![
+                ("bootstrap", ready.bootstrap_servers.clone()),
+                ("nodes", nodes.join(", ")),
+                ("data", ready.data_dir.display().to_string()),
+                ("context", ready.kr_context.clone().unwrap_or_else(|| "-".to_owned())),
+            ];
+            if let Some(servers) = &ready.advertised_servers {
+                fields.insert(1, ("advertised", servers.clone()));
+            }
+            fields.extend(ready.secure.clone().map(|mode| ("secure", mode)));
+            fields.extend(ready.users.values().map(|directory| ("user", directory.display().to_string())));
+            page.fields(fields);
+        }
+    }
+
+    fn name(&self) -> String {
+        self.name.clone()
+    }
+}
+
+published!(ReadyCluster, "dev up", "dev import");
