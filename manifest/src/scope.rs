@@ -72,7 +72,9 @@ impl Selector {
     }
 
     fn matches(&self, object: &Object) -> bool {
-        self.0.iter().all(|(field, pattern)| value_of(object, field).is_some_and(|v| matches(pattern, &v)))
+        self.0.iter().all(|(field, pattern)| {
+            value_of(object, field).is_some_and(|v| kr_text::wildcard::matches(pattern, &v))
+        })
     }
 }
 
@@ -95,36 +97,11 @@ fn value_of(object: &Object, field: &str) -> Option<String> {
     }
 }
 
-fn matches(pattern: &str, text: &str) -> bool {
-    let Some((start, rest)) = pattern.split_once('*') else { return pattern == text };
-    let (middle, end) = rest.rsplit_once('*').unwrap_or(("", rest));
-    let between = text.strip_prefix(start).and_then(|text| text.strip_suffix(end));
-    between
-        .and_then(|text| middle.split('*').try_fold(text, |text, part| Some(text.split_once(part)?.1)))
-        .is_some()
-}
-
 #[cfg(test)]
 mod tests {
     use kr_security::acl::{Acl, AclOperation, Permission, ResourceType};
 
     use super::*;
-
-    #[test]
-    fn star_stands_for_any_text() {
-        for (pattern, text, wanted) in [
-            ("billing.*", "billing.in", true),
-            ("billing.*", "billing-in", false),
-            ("*-changelog", "app-store-changelog", true),
-            ("a*b*c", "a-c-b", false),
-            ("a*b*c", "abc", true),
-            ("ab*ba", "aba", false),
-            ("orders", "orders-2", false),
-            ("*", "", true),
-        ] {
-            assert_eq!(matches(pattern, text), wanted, "{pattern} {text}");
-        }
-    }
 
     #[test]
     fn prefixed_acl_is_selected_only_if_all_its_resources_are() {

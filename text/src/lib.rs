@@ -6,7 +6,7 @@
 //! running command. [`whole`] parses integers in JSON and YAML files, and [`count`] formats numbers with their nouns.
 //! [`escape`] and [`json`] make text safe for a terminal, [`shell`] for a shell and [`spreadsheet`] for CSV files. [`names`]
 //! writes and reads lists of names, and [`named_enum!`] declares an enum whose values have names.
-//! Nothing here is specific to Kafka.
+//! [`wildcard`] matches names with patterns. Nothing here is specific to Kafka.
 
 pub mod count;
 pub mod document;
@@ -25,4 +25,5 @@ pub mod spreadsheet;
 pub mod stream;
 pub mod time;
 pub mod whole;
+pub mod wildcard;
 pub mod zone;
