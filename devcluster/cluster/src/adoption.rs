@@ -11,7 +11,8 @@ use kr_wire::metadata_records::MetadataRecord;
 
 use crate::cluster_dir::{ClusterDir, ClusterLock, SECURITY};
 use crate::error::UpError;
-use crate::plan::{self, NodePlan, Plan, PlanError, PortRule};
+use crate::plan::{self, NodePlan, Plan, PortRule};
+use crate::plan_error::PlanError;
 use crate::reservation::{ports_of_other_clusters, reserve_ports_with_retry};
 use crate::secure;
 use crate::spec::{Layout, Spec};

@@ -7,7 +7,7 @@ use std::time::Duration;
 use rustix::io::Errno;
 
 use crate::open_files::TooFew;
-use crate::plan::PlanError;
+use crate::plan_error::PlanError;
 use crate::ports::PortError;
 use crate::running::OptionRefused;
 

@@ -8,6 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use kr_node::{Listeners, Roles, Seed};
 
 use crate::listen::is_localhost;
+use crate::plan_error::PlanError;
 use crate::properties;
 use crate::secure_mode::describe_mode;
 use crate::secure_properties::planned_properties;
@@ -58,141 +59,6 @@ pub struct Plan {
     pub nodes: Vec<NodePlan>,
     /// Broker listeners after the first one, each with the rule for brokers that have no port for it yet.
     pub more_listeners: Vec<(String, PortRule)>,
-}
-
-/// Reason why the requested cluster is not possible.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum PlanError {
-    /// The name is not valid for a directory.
-    #[error("cluster name {0:?} must have 1 to 64 letters, digits, dots, dashes and underscores")]
-    Name(String),
-    /// The number of nodes is too low or too high.
-    #[error("a cluster cannot have {count} {what}; use 1 to {max}")]
-    Count {
-        /// Kind of node.
-        what: &'static str,
-        /// Requested number.
-        count: u32,
-        /// Maximum number.
-        max: u32,
-    },
-    /// The number of brokers would decrease. Brokers hold data, so they are never removed this way.
-    #[error("cluster \"{name}\" has {has} brokers; this number cannot be reduced to {wanted}")]
-    Shrink {
-        /// Name of the cluster.
-        name: String,
-        /// Current number of brokers.
-        has: usize,
-        /// Requested number of brokers.
-        wanted: u32,
-    },
-    /// The number of log directories would decrease. They hold data, so they are never removed this way.
-    #[error(
-        "the brokers of cluster \"{name}\" have {has} log directories; this number cannot be reduced to {wanted}"
-    )]
-    LogDirs {
-        /// Name of the cluster.
-        name: String,
-        /// Current number of log directories of a broker.
-        has: u32,
-        /// Requested number of log directories.
-        wanted: u32,
-    },
-    /// The quorum would change. It is fixed when the cluster is created.
-    #[error("cluster \"{name}\" was created with {has}; its quorum cannot be changed")]
-    Quorum {
-        /// Name of the cluster.
-        name: String,
-        /// Description of the current quorum.
-        has: String,
-    },
-    /// The ports would change. They are fixed when the cluster is created.
-    #[error("cluster \"{name}\" uses the ports from {has} on; they cannot be changed")]
-    Port {
-        /// Name of the cluster.
-        name: String,
-        /// Port of the first broker.
-        has: u16,
-    },
-    /// The racks would change. They are fixed when the broker is created.
-    #[error("the racks of cluster \"{name}\" cannot be changed after it was created")]
-    Racks {
-        /// Name of the cluster.
-        name: String,
-    },
-    /// The way in which clients log in would change. The first users are created with the cluster.
-    #[error("cluster \"{name}\" was created {has}; this cannot be changed")]
-    SecureMode {
-        /// Name of the cluster.
-        name: String,
-        /// Description of the current mode.
-        has: String,
-    },
-    /// A wrong certificate was requested, but the cluster has no generated one.
-    #[error("--wrong-certificate needs a cluster with --secure")]
-    WrongCertificateWithoutSecure,
-    /// A metadata snapshot was given, but the cluster already exists.
-    #[error("cluster \"{name}\" exists; only a new cluster can start from a metadata snapshot")]
-    Metadata {
-        /// Name of the cluster.
-        name: String,
-    },
-    /// An option conflicts with the brokers in the metadata snapshot.
-    #[error("the metadata snapshot defines the brokers; leave out {0}")]
-    ConflictsWithMetadata(&'static str),
-    /// A property that is mistyped, or that belongs to a plugin or another release of Kafka.
-    #[error("`kr dev` does not support the broker property \"{0}\"")]
-    UnknownProperty(String),
-    /// The cluster sets this property for each node itself.
-    #[error("the cluster sets property {name} of each node itself; use {option}")]
-    OwnProperty {
-        /// Name of the property.
-        name: String,
-        /// Option of `kr dev up` that influences the property.
-        option: &'static str,
-    },
-    /// The value of a property is invalid.
-    #[error("{reason}")]
-    PropertyValue {
-        /// Names the property and its value, and describes the error.
-        reason: String,
-    },
-    /// An advertised address was given, but the brokers listen only on loopback.
-    #[error("an advertised address has no effect without --listen")]
-    AdvertiseWithoutListen,
-    /// The ports would exceed 65535.
-    #[error("{count} ports do not fit after {first}")]
-    PortRange {
-        /// First port.
-        first: u16,
-        /// Number of ports.
-        count: u32,
-    },
-}
-
-impl PlanError {
-    /// Advice for the user.
-    pub fn hint(&self) -> Option<&'static str> {
-        match self {
-            Self::Shrink { .. }
-            | Self::LogDirs { .. }
-            | Self::Quorum { .. }
-            | Self::Port { .. }
-            | Self::Racks { .. }
-            | Self::SecureMode { .. }
-            | Self::Metadata { .. } => {
-                Some("leave out the option, use another --name, or start again with --fresh")
-            }
-            Self::UnknownProperty(_) => Some("list the properties with `kr broker config get 1 --all`"),
-            Self::ConflictsWithMetadata(_) => None,
-            Self::Name(_) | Self::Count { .. } | Self::OwnProperty { .. } | Self::PropertyValue { .. } => {
-                None
-            }
-            Self::WrongCertificateWithoutSecure => Some("add --secure, for example --secure tls"),
-            Self::AdvertiseWithoutListen => Some("add --listen, for example --listen 0.0.0.0"),
-            Self::PortRange { .. } => Some("choose a lower --port, or --port 0 for any free ones"),
-        }
-    }
 }
 
 /// Rejects options that are never valid, whatever the existing state.
