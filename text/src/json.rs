@@ -17,17 +17,27 @@ pub fn line<T: Serialize>(value: &T) -> serde_json::Result<Vec<u8>> {
     serde_json::to_string(value).map(finish)
 }
 
-/// Adds the line end, and escapes unsafe characters. JSON contains these only in strings, except for the line breaks
-/// between its lines.
-fn finish(mut json: String) -> Vec<u8> {
-    json.push('\n');
-    let is_escaped = |c: char| c != '\n' && is_unsafe(c);
-    // Almost all text is printable ASCII.
-    if json.bytes().all(|byte| matches!(byte, b' '..=b'~' | b'\n')) || !json.contains(is_escaped) {
-        return json.into_bytes();
+fn finish(json: String) -> Vec<u8> {
+    let mut json = json.into_bytes();
+    escape_from(&mut json, 0);
+    json.push(b'\n');
+    json
+}
+
+/// Escapes the unsafe characters of the JSON that starts at a position. They may occur only in its strings, except for
+/// line breaks, which are kept.
+pub fn escape_from(json: &mut Vec<u8>, start: usize) {
+    // Almost all text is printable ASCII. Without an early exit, the compiler tests many bytes at once.
+    if json[start..].iter().fold(true, |is_plain, byte| is_plain & matches!(byte, b' '..=b'~' | b'\n')) {
+        return;
     }
-    let mut safe = String::with_capacity(json.len() + 8);
-    for c in json.chars() {
+    let is_escaped = |c: char| c != '\n' && is_unsafe(c);
+    let text = String::from_utf8_lossy(&json[start..]);
+    if !text.contains(is_escaped) {
+        return;
+    }
+    let mut safe = String::with_capacity(text.len() + 8);
+    for c in text.chars() {
         if !is_escaped(c) {
             safe.push(c);
             continue;
@@ -37,7 +47,8 @@ fn finish(mut json: String) -> Vec<u8> {
             let _ = write!(safe, "\\u{unit:04x}");
         }
     }
-    safe.into_bytes()
+    json.truncate(start);
+    json.extend_from_slice(safe.as_bytes());
 }
 
 #[cfg(test)]
