@@ -171,9 +171,13 @@ fn read_source(
     limit: &LazyCell<usize, LengthLimit>,
     batches: &Batches,
 ) -> Result<(), Unreadable> {
+    let mut recipe = recipe.clone();
     let (mut reader, file): (Box<dyn Read>, Option<Arc<str>>) = match source {
         Source::Stdin(reader) => (reader, None),
         Source::File(path) => {
+            if let Some(part) = recipe.file_key {
+                recipe.key = part.of(&path);
+            }
             let name = path.display().to_string();
             match File::open(&path) {
                 Ok(opened) => (Box::new(opened), Some(name.into())),
@@ -181,14 +185,14 @@ fn read_source(
             }
         }
     };
-    let is_text = is_text(cut, recipe);
+    let is_text = is_text(cut, &recipe);
     if is_text {
         reader = Box::new(TextStream::new(reader));
     }
     let has_returns = is_text && matches!(cut, Cut::Delimiter(delimiter) if delimiter == b"\n");
     let mut splitter = Splitter {
         cut,
-        recipe: recipe.clone(),
+        recipe,
         has_returns,
         is_utf8_so_far: is_text,
         limit,

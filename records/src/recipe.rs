@@ -1,5 +1,6 @@
 //! Converts input to records, using the options for all records and the fields of each one.
 
+use std::path::Path;
 use std::sync::Arc;
 
 use bytes::Bytes;
@@ -21,6 +22,29 @@ pub enum Ignored {
     Headers,
 }
 
+/// Part of the path of a file that is the key of its record.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum FileKey {
+    /// Name without the directory.
+    Name,
+    /// Name without the directory and the extension.
+    Stem,
+    /// Path as given.
+    Path,
+}
+
+impl FileKey {
+    /// Returns the key for a file.
+    pub fn of(self, path: &Path) -> Option<Bytes> {
+        let part = match self {
+            Self::Name => path.file_name()?,
+            Self::Stem => path.file_stem()?,
+            Self::Path => path.as_os_str(),
+        };
+        Some(Bytes::copy_from_slice(part.as_encoded_bytes()))
+    }
+}
+
 /// Rules that turn input into records.
 #[derive(Clone, Debug, Default)]
 pub struct Recipe {
@@ -28,6 +52,8 @@ pub struct Recipe {
     pub topic: Option<Arc<str>>,
     /// Key of records without their own.
     pub key: Option<Bytes>,
+    /// Part of the path of each file that replaces `key`.
+    pub file_key: Option<FileKey>,
     /// Delimiter between key and value.
     pub key_delimiter: Option<Vec<u8>>,
     /// Headers that are appended to those of each record.

@@ -1,6 +1,7 @@
 //! Tests of `kr produce` and `kr consume`.
 
 mod incomplete;
+mod keys;
 
 use std::io::Write;
 use std::time::{Duration, Instant};

@@ -19,7 +19,7 @@ use kr_records::feed::{FeedError, RecordFeed, SizeLimits};
 use kr_records::format::{self as record_format, read::RecordReader};
 use kr_records::input::{self, Cut, InputBatches, Origin, OtherEncoding, Source};
 use kr_records::rate::{Rate, RateLimiter, parse_rate};
-use kr_records::recipe::{Ignored, Recipe};
+use kr_records::recipe::{FileKey, Ignored, Recipe};
 use kr_wire::compression::Codec;
 use kr_wire::ids::PartitionId;
 
@@ -81,6 +81,10 @@ pub struct ProduceArgs {
     /// Write each file as one record
     #[arg(long, conflicts_with_all = ["delimiter", "format", "json", "key_delimiter"])]
     file_per_record: bool,
+    /// Use the name of each file as the key of its record
+    #[arg(long, value_enum, value_name = "PART", num_args = 0..=1, require_equals = true)]
+    #[arg(default_missing_value = "name", requires = "file_per_record", conflicts_with = "key")]
+    file_key: Option<FileKeyArg>,
     /// Compression codec
     #[arg(short = 'z', long = "compression", value_name = "CODEC", value_enum, default_value_t)]
     compression: Compression,
@@ -106,7 +110,7 @@ Examples:
   kr produce orders -K : < orders.txt
   kr consume orders -J | kr produce orders-copy -J --ignore partition
   kr produce orders -f '%k\\t%T\\t%v\\n' --txn import-1 orders.tsv
-  kr produce images --file-per-record -k logo logo.png";
+  kr produce images --file-per-record --file-key logo.png icon.png";
 
 fn after_long_help() -> String {
     format!("{}\n\n{AFTER_HELP}", record_format::TOKENS)
@@ -188,6 +192,27 @@ impl From<PartitionerArg> for Partitioner {
     }
 }
 
+/// `--file-key`.
+#[derive(Clone, Copy, Debug, ValueEnum)]
+enum FileKeyArg {
+    /// Name without the directory; the default
+    Name,
+    /// Name without the directory and the extension
+    Stem,
+    /// Path as given
+    Path,
+}
+
+impl From<FileKeyArg> for FileKey {
+    fn from(part: FileKeyArg) -> Self {
+        match part {
+            FileKeyArg::Name => Self::Name,
+            FileKeyArg::Stem => Self::Stem,
+            FileKeyArg::Path => Self::Path,
+        }
+    }
+}
+
 /// `--ignore`: fields of the input that are not written.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 enum IgnoredArg {
@@ -211,6 +236,11 @@ impl From<IgnoredArg> for Ignored {
 
 impl ProduceArgs {
     fn cut(&self) -> Result<Cut, CliError> {
+        let reads_stdin = self.files.is_empty() || self.files.iter().any(|file| file.as_os_str() == "-");
+        if self.file_key.is_some() && reads_stdin {
+            return Err(CliError::usage("--file-key needs files, because standard input has no name")
+                .hint("name the files after the topic, or set the key with -k"));
+        }
         if self.file_per_record {
             return Ok(Cut::File);
         }
@@ -257,6 +287,7 @@ impl ProduceArgs {
         Ok(Recipe {
             topic,
             key: self.key.clone().map(Bytes::from),
+            file_key: self.file_key.map(FileKey::from),
             key_delimiter: delimiter,
             headers: headers.collect::<Result<_, CliError>>()?,
             partition: self.partition.map(PartitionId),
