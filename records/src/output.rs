@@ -15,6 +15,7 @@ use crate::decode;
 use crate::filter::Filter;
 use crate::format::write::{RecordWriter, Subject};
 use crate::json::{self, JsonStyle};
+use crate::latest::LatestOffsets;
 use crate::rate::RateLimiter;
 
 /// Buffer size at which the caller must write the text.
@@ -103,6 +104,8 @@ pub enum BatchStop {
 pub struct RecordOutput {
     layout: RecordLayout,
     selection: RecordSelection,
+    /// Offsets to which the output is restricted.
+    pub latest: Option<LatestOffsets>,
     limiter: Option<RateLimiter>,
     count: u64,
     /// Number of records per partition. Empty without a limit per partition.
@@ -113,7 +116,15 @@ pub struct RecordOutput {
 impl RecordOutput {
     /// Creates an empty output.
     pub fn new(layout: RecordLayout, selection: RecordSelection, limiter: Option<RateLimiter>) -> Self {
-        Self { layout, selection, limiter, count: 0, partition_counts: BTreeMap::new(), text: Vec::new() }
+        Self {
+            layout,
+            selection,
+            latest: None,
+            limiter,
+            count: 0,
+            partition_counts: BTreeMap::new(),
+            text: Vec::new(),
+        }
     }
 
     /// Returns the options that select records.
@@ -152,7 +163,9 @@ impl RecordOutput {
             }
             let Some(record) = cursor.records.next() else { return Ok(BatchStop::End) };
             let record = record?;
-            if self.selection.matches(&record) {
+            let is_wanted =
+                self.latest.as_mut().is_none_or(|latest| latest.select(cursor.partition, record.offset));
+            if is_wanted && self.selection.matches(&record) {
                 if let Some(pause) = self.pause_before(&record) {
                     cursor.delayed = Some(record);
                     return Ok(BatchStop::Pause(pause));

@@ -3,8 +3,10 @@
 //!
 //! `-g` joins a group; offsets are committed only with `--commit`. [`window`] parses start and end positions,
 //! [`layout`] selects the text form, [`run`] contains the main loop, and [`newest`] finds the last records of all partitions.
-//! [`partitions`] selects partitions, and [`notices`] says what is left out. [`share`] supports share groups, whose records are acknowledged individually.
+//! [`latest`] finds the newest record of each key, [`partitions`] selects partitions, and [`notices`] says what is left out.
+//! [`share`] supports share groups, whose records are acknowledged individually.
 
+mod latest;
 mod layout;
 mod newest;
 mod notices;
@@ -65,6 +67,9 @@ pub struct ConsumeArgs {
     /// Only print the last N records of all partitions together, by timestamp
     #[arg(long, value_name = "N", conflicts_with_all = ["offset", "group"])]
     pub(super) tail: Option<usize>,
+    /// Only print the newest value of each key; deleted keys are left out, except with -Z
+    #[arg(long, conflicts_with_all = ["tail", "group", "share"])]
+    pub(super) latest_per_key: bool,
     /// Stop after N records
     #[arg(short = 'n', long = "max-messages", aliases = ["num", "count"], value_name = "N")]
     pub(super) count: Option<u64>,
@@ -157,6 +162,7 @@ Examples:
   kr consume orders -o -1h --where 'value.amount > 100 && header(\"region\") == \"eu\"'
   kr consume orders -J -o @2026-01-01:2026-01-02 > orders.jsonl
   kr consume orders --key order-17 -f '%p %o %d{rfc3339} %v\\n'
+  kr consume prices --latest-per-key -f '%k=%v\\n'
   kr consume jobs --share workers --ack release -n 10
   kr tail orders payments";
 
@@ -222,7 +228,7 @@ impl ConsumeArgs {
 /// Runs `kr tail`. With a count it starts with that many records, like `tail -n`.
 pub async fn tail(mut args: ConsumeArgs, context: &mut Context) -> Result<Exit, CliError> {
     args.follow = true;
-    if args.offset.is_none() && args.group.is_none() && args.share.is_none() {
+    if args.offset.is_none() && args.group.is_none() && args.share.is_none() && !args.latest_per_key {
         let count = args.count.and_then(|count| usize::try_from(count).ok()).unwrap_or(TAIL);
         args.tail.get_or_insert(count);
     }
@@ -351,12 +357,23 @@ async fn read_without_group(
                 found.ends.get(&plan.topic_partition).map_or(StartAt::Latest, |end| StartAt::Offset(*end));
         }
     }
+    if args.latest_per_key {
+        let consumer = Consumer::new(client, options.clone());
+        plans = tokio::select! {
+            plans = latest::narrow(consumer, plans, args.shows_null, run, context) => plans?,
+            () = crate::signals::interrupted() => return Ok(EndReason::Interrupted),
+        };
+    }
     let mut consumer = Consumer::new(client, options);
     consumer.add(plans);
     for (name, count) in topics.iter().filter(|_| selection.includes_added()) {
         consumer.watch_partitions(Arc::clone(name), *count);
     }
-    run.read(consumer, selection, context).await
+    let end = run.read(consumer, selection, context).await?;
+    if end == EndReason::Reached {
+        latest::warn_of_unseen(run, context);
+    }
+    Ok(end)
 }
 
 /// Rejects an offset that looks like a time in seconds, because it would read nothing.

@@ -96,7 +96,10 @@ impl Run {
     /// Reports records of a partition that are skipped, repeated or not visible.
     pub fn notice(&mut self, partition: TopicPartition, notice: ReadNotice, context: &mut Context) {
         match notice {
-            ReadNotice::BehindTransaction(offsets) if !self.follows => self.hidden.push((partition, offsets)),
+            ReadNotice::BehindTransaction(offsets) if !self.follows => {
+                self.hidden.retain(|(known, _)| *known != partition);
+                self.hidden.push((partition, offsets));
+            }
             notice => {
                 notices::warn(&partition, &notice, context);
                 if let ReadNotice::Truncated(Range { start: from, .. })
@@ -128,7 +131,7 @@ impl Run {
     }
 
     /// Returns the records of an event, or reports other events.
-    fn records_of(&mut self, event: ReadEvent, context: &mut Context) -> Option<Chunk> {
+    pub fn records_of(&mut self, event: ReadEvent, context: &mut Context) -> Option<Chunk> {
         match event {
             ReadEvent::Records(chunk) => return Some(chunk),
             ReadEvent::Delayed { topic_partition, reason } => {

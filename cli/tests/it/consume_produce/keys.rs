@@ -23,3 +23,24 @@ fn names_of_files_become_keys() {
     let ran = kr_with(&cluster(), stdin("x"), &["produce", "u", "--file-per-record", "--file-key"]);
     assert!(ran.code == 2 && ran.stderr.contains("standard input has no name"), "{}", ran.page());
 }
+
+#[test]
+fn latest_per_key_prints_the_newest_value_of_each_key() {
+    let cluster = cluster();
+    kr_with(
+        &cluster,
+        stdin("a:1\nb:1\nc:1\n:x\na:2\nb:\nc:2\n"),
+        &["produce", "u", "-K", ":", "-Z", "-p", "0"],
+    );
+    for (args, expected) in [
+        (&[][..], "a=2 c=2 "),
+        (&["-Z"], "a=2 b=NULL c=2 "),
+        (&["--until", "5"], "b=1 c=1 a=2 "),
+        (&["--where", "value == 1"], ""),
+        (&["-F", "-n", "2"], "a=2 c=2 "),
+    ] {
+        let ran = kr_on(&cluster, &[&["consume", "u", "--latest-per-key", "-f", "%k=%v "], args].concat());
+        assert_eq!((ran.code, ran.stdout.as_str()), (0, expected), "{args:?}");
+        assert_eq!(ran.stderr, "warning: skipped 1 record without a key\n");
+    }
+}
