@@ -1,16 +1,14 @@
-//! Evaluates an expression for records. Cheap conditions are tested first, and JSON is parsed at most once per record
-//! and only if necessary.
+//! Evaluates an expression for records. Cheap conditions are tested first, and JSON is searched only if necessary.
 
 use std::borrow::Cow;
-use std::cell::OnceCell;
 use std::cmp::Ordering;
 
 use jiff::Timestamp;
 use kr_client::RecordRef;
-use serde_json::Value as Json;
 
 use super::lex::SyntaxError;
-use super::parse::{Comparison, Constant, Expr, Operand, Step, exact, parse};
+use super::parse::{Comparison, Constant, Expr, Operand, Step, parse};
+use super::{number, path};
 
 /// Condition for records.
 #[derive(Clone, Debug)]
@@ -28,8 +26,7 @@ impl Filter {
 
     /// Returns true if a record meets the condition.
     pub fn holds(&self, record: &RecordRef<'_>) -> bool {
-        let subject = Subject { record, key: OnceCell::new(), value: OnceCell::new() };
-        subject.holds(&self.expr)
+        Subject { record }.holds(&self.expr)
     }
 }
 
@@ -64,11 +61,9 @@ fn cost(expr: &Expr) -> u8 {
     }
 }
 
-/// Record with its parsed JSON.
+/// Record to test.
 struct Subject<'a> {
     record: &'a RecordRef<'a>,
-    key: OnceCell<Json>,
-    value: OnceCell<Json>,
 }
 
 /// Value of an operand for a record.
@@ -76,7 +71,9 @@ struct Subject<'a> {
 enum Found<'a> {
     Null,
     Bool(bool),
-    Number(f64),
+    Integer(i64),
+    /// Number in decimal notation.
+    Number(&'a str),
     Bytes(Cow<'a, [u8]>),
 }
 
@@ -131,49 +128,23 @@ impl Subject<'_> {
         match operand {
             Operand::Constant(Constant::Null) => Found::Null,
             Operand::Constant(Constant::Bool(value)) => Found::Bool(*value),
-            Operand::Constant(Constant::Number(value)) => Found::Number(*value),
+            Operand::Constant(Constant::Number(value)) => Found::Number(value),
             Operand::Constant(Constant::Text(text)) => Found::Bytes(Cow::Borrowed(text.as_bytes())),
             Operand::Topic => Found::Bytes(Cow::Borrowed(record.topic.as_bytes())),
-            Operand::Partition => Found::Number(record.partition.0.into()),
-            Operand::Offset => Found::Number(exact(record.offset.0)),
-            Operand::Timestamp => record.timestamp_ms.map_or(Found::Null, |ms| Found::Number(exact(ms))),
+            Operand::Partition => Found::Integer(record.partition.0.into()),
+            Operand::Offset => Found::Integer(record.offset.0),
+            Operand::Timestamp => record.timestamp_ms.map_or(Found::Null, Found::Integer),
             Operand::Size => {
                 let bytes = record.key.map_or(0, <[u8]>::len) + record.value.map_or(0, <[u8]>::len);
-                Found::Number(exact(i64::try_from(bytes).unwrap_or(i64::MAX)))
+                Found::Integer(i64::try_from(bytes).unwrap_or(i64::MAX))
             }
             Operand::Key => Found::of(record.key),
             Operand::Value => Found::of(record.value),
             // `any_of` tests each header.
             Operand::Header(_) | Operand::Headers => Found::Null,
-            Operand::KeyPath(steps) => walk(self.key.get_or_init(|| json(record.key)), steps),
-            Operand::ValuePath(steps) => walk(self.value.get_or_init(|| json(record.value)), steps),
+            Operand::KeyPath(steps) => Found::at(record.key, steps),
+            Operand::ValuePath(steps) => Found::at(record.value, steps),
         }
-    }
-}
-
-/// Parses bytes as JSON; null if they are invalid.
-fn json(bytes: Option<&[u8]>) -> Json {
-    bytes.and_then(|bytes| serde_json::from_slice(bytes).ok()).unwrap_or(Json::Null)
-}
-
-fn walk<'a>(json: &'a Json, steps: &[Step]) -> Found<'a> {
-    let mut here = json;
-    for step in steps {
-        let next = match step {
-            Step::Field(name) => here.get(name.as_str()),
-            Step::Element(index) => here.get(index),
-        };
-        match next {
-            Some(next) => here = next,
-            None => return Found::Null,
-        }
-    }
-    match here {
-        Json::Null => Found::Null,
-        Json::Bool(value) => Found::Bool(*value),
-        Json::Number(number) => number.as_f64().map_or(Found::Null, Found::Number),
-        Json::String(text) => Found::Bytes(Cow::Borrowed(text.as_bytes())),
-        other => Found::Bytes(Cow::Owned(other.to_string().into_bytes())),
     }
 }
 
@@ -182,20 +153,43 @@ impl<'a> Found<'a> {
         bytes.map_or(Self::Null, |bytes| Self::Bytes(Cow::Borrowed(bytes)))
     }
 
+    /// Returns the value at a path in JSON; null if there is none.
+    fn at(json: Option<&'a [u8]>, steps: &[Step]) -> Self {
+        let text = json.and_then(|json| std::str::from_utf8(json).ok());
+        text.and_then(|json| path::find(json, steps)).and_then(Self::of_json).unwrap_or(Self::Null)
+    }
+
+    /// Converts a JSON value. Objects and arrays become their text without blanks.
+    fn of_json(json: &'a str) -> Option<Self> {
+        let owned = |text: String| Self::Bytes(Cow::Owned(text.into_bytes()));
+        Some(match json.as_bytes() {
+            b"null" => Self::Null,
+            b"true" => Self::Bool(true),
+            b"false" => Self::Bool(false),
+            [b'"', text @ .., b'"'] if !text.contains(&b'\\') => Self::Bytes(Cow::Borrowed(text)),
+            [b'"', ..] => owned(serde_json::from_str(json).ok()?),
+            [b'{' | b'[', ..] => owned(serde_json::from_str::<serde_json::Value>(json).ok()?.to_string()),
+            _ => Self::Number(json),
+        })
+    }
+
     fn text(&self) -> Cow<'_, [u8]> {
         match self {
             Self::Null => Cow::Borrowed(b"null"),
             Self::Bool(value) => Cow::Owned(value.to_string().into_bytes()),
-            Self::Number(number) => Cow::Owned(number.to_string().into_bytes()),
+            Self::Integer(number) => Cow::Owned(number.to_string().into_bytes()),
+            Self::Number(number) => Cow::Borrowed(number::shortest(number).as_bytes()),
             Self::Bytes(bytes) => Cow::Borrowed(bytes),
         }
     }
 
-    fn number(&self) -> Option<f64> {
+    /// Returns the text to compare with a number.
+    fn number<'b>(&'b self, digits: &'b mut itoa::Buffer) -> Option<&'b str> {
         match self {
-            Self::Number(number) => Some(*number),
-            Self::Bytes(bytes) => std::str::from_utf8(bytes).ok()?.trim().parse().ok(),
-            _ => None,
+            Self::Integer(number) => Some(digits.format(*number)),
+            Self::Number(number) => Some(number),
+            Self::Bytes(bytes) => std::str::from_utf8(bytes).ok().map(str::trim),
+            Self::Null | Self::Bool(_) => None,
         }
     }
 }
@@ -237,7 +231,10 @@ fn ordering(left: &Found<'_>, right: &Found<'_>) -> Option<Ordering> {
         (Found::Bool(value), Found::Bytes(bytes)) | (Found::Bytes(bytes), Found::Bool(value)) => {
             (bytes.as_ref() == value.to_string().as_bytes()).then_some(Ordering::Equal)
         }
-        (left, right) => left.number()?.partial_cmp(&right.number()?),
+        (left, right) => {
+            let (mut left_digits, mut right_digits) = (itoa::Buffer::new(), itoa::Buffer::new());
+            number::compare(left.number(&mut left_digits)?, right.number(&mut right_digits)?)
+        }
     }
 }
 
@@ -268,8 +265,8 @@ mod tests {
     }
 
     fn holds(expr: &str) -> bool {
-        let value =
-            r#"{"amount": 12.5, "user": {"name": "ada", "tags": ["a", "b c"]}, "paid": true, "b c": 1}"#;
+        let value = r#"{"amount": 12.5, "user": {"name": "ada", "tags": ["a", "b c"]}, "paid": true, "b c": 1,
+            "id": 9007199254740993, "price": 12345678901234567.10, "text": "\u00e4"}"#;
         let record = record("a17", value);
         let now = Timestamp::from_second(1_700_000_060).unwrap();
         Filter::parse(expr, now).unwrap().holds(&record.borrow())
@@ -289,6 +286,8 @@ mod tests {
             "value.nothing == null && value.user.tags == '[\"a\",\"b c\"]'",
             "(key == 'b' || key =~ '^a[0-9]+$') && not value.amount < 12",
             "value.amount == '12.5'",
+            "value.id == 9007199254740993 && value.id > 9007199254740992 && value.id ends_with 93",
+            "value.price == 12345678901234567.1 && value.price < 12345678901234567.11 && value.text == 'ä'",
             "headers == 'green' && headers == 'n' && headers != 'blue' && headers.x == 'red'",
             "value.paid == true && value.paid != false",
         ] {

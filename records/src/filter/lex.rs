@@ -31,8 +31,8 @@ pub enum Lexeme {
     Word(String),
     /// Quoted text.
     Text(String),
-    /// Number.
-    Number(f64),
+    /// Number as written.
+    Number(String),
     /// Operator or bracket.
     Sign(&'static str),
     /// End of the expression.
@@ -115,7 +115,7 @@ fn number(text: &str, column: usize) -> Result<(Lexeme, usize), SyntaxError> {
     let end = text.char_indices().find(|found| !is_part(*found)).map_or(text.len(), |(at, _)| at);
     let wrong =
         |_| SyntaxError::at(column, format!("`{}` is not a number; put text in quotes", &text[..end]));
-    text[..end].parse().map(|number| (Lexeme::Number(number), end)).map_err(wrong)
+    text[..end].parse::<f64>().map(|_| (Lexeme::Number(text[..end].to_owned()), end)).map_err(wrong)
 }
 
 #[cfg(test)]
@@ -131,7 +131,7 @@ mod tests {
                 (5, Lexeme::Sign(".")),
                 (6, Lexeme::Word("a".into())),
                 (8, Lexeme::Sign(">=")),
-                (11, Lexeme::Number(-1500.0)),
+                (11, Lexeme::Number("-1.5e3".into())),
                 (18, Lexeme::Sign("&&")),
                 (21, Lexeme::Text("x'".into())),
                 (27, Lexeme::End),

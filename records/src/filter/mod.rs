@@ -10,14 +10,16 @@
 //!         | "text" | 12.5 | true | false | null | ( expr )
 //! ```
 //! `and`, `or`, `not` and a single `=` are accepted as well. A missing value is null. Values that cannot be compared do
-//! not match. Text with a number is compared to numbers by its value.
+//! not match. Text with a number is compared to numbers by its exact value.
 //!
 //! [`parse`] creates a syntax tree, and [`eval`] evaluates it for records. Cheap conditions are tested first,
 //! regardless of their order, so that JSON is parsed only for records that meet the others.
 
 mod eval;
 mod lex;
+mod number;
 mod parse;
+mod path;
 mod query;
 
 pub use eval::Filter;

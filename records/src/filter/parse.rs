@@ -80,8 +80,8 @@ pub enum Operand {
 pub enum Constant {
     /// Text.
     Text(String),
-    /// Number.
-    Number(f64),
+    /// Number as written.
+    Number(String),
     /// True or false.
     Bool(bool),
     /// JSON null.
@@ -214,15 +214,16 @@ impl Parser {
     /// Converts text that is compared with the timestamp to a time. A number that looks like seconds is rejected,
     /// because the unit is milliseconds.
     fn read_time(&self, operand: Operand, column: usize) -> Result<Operand, SyntaxError> {
-        if let Operand::Constant(Constant::Number(number)) = operand
-            && EPOCH_SECONDS.contains(&number)
+        if let Operand::Constant(Constant::Number(number)) = &operand
+            && let Ok(seconds) = number.parse::<f64>()
+            && EPOCH_SECONDS.contains(&seconds)
         {
-            return Ok(Operand::Constant(Constant::Number(number * 1000.0)));
+            return Ok(Operand::Constant(Constant::Number((seconds * 1000.0).round().to_string())));
         }
         let Operand::Constant(Constant::Text(time)) = &operand else { return Ok(operand) };
         let ms = time::parse_time(time, self.now, &zone::current())
             .map_err(|error| SyntaxError::at(column, error.to_string()))?;
-        Ok(Operand::Constant(Constant::Number(exact(ms))))
+        Ok(Operand::Constant(Constant::Number(ms.to_string())))
     }
 
     fn operator(&mut self) -> Option<Operator> {
@@ -333,8 +334,8 @@ impl Parser {
             } else if self.take_if("[", "") {
                 let step = match self.peek().clone() {
                     Lexeme::Text(name) => Step::Field(name),
-                    Lexeme::Number(number) if number >= 0.0 && number.fract() == 0.0 && number < 1e9 => {
-                        Step::Element(number as usize)
+                    Lexeme::Number(number) if number.bytes().all(|byte| byte.is_ascii_digit()) => {
+                        Step::Element(number.parse().unwrap_or(usize::MAX))
                     }
                     other => {
                         return Err(self
@@ -357,11 +358,6 @@ const EPOCH_SECONDS: std::ops::Range<f64> = 978_307_200.0..4_102_444_800.0;
 enum Operator {
     Compare(Comparison),
     Match { is_negated: bool },
-}
-
-/// Converts an integer. Values below 2^53, such as times and offsets, remain exact.
-pub fn exact(number: i64) -> f64 {
-    number as f64
 }
 
 #[cfg(test)]

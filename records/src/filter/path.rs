@@ -1,0 +1,90 @@
+//! Finds a value in JSON text by its path. It builds no tree, so it allocates nothing and keeps every digit of a number.
+
+use std::fmt;
+
+use serde::Deserializer;
+use serde::de::{DeserializeSeed, Error, IgnoredAny, MapAccess, SeqAccess, Visitor};
+use serde_json::value::RawValue;
+
+use super::parse::Step;
+
+/// Returns the text of the value at a path. Returns `None` if there is none, or if the JSON is invalid.
+pub fn find<'a>(json: &'a str, steps: &[Step]) -> Option<&'a str> {
+    steps.iter().try_fold(json, |json, step| {
+        let mut parser = serde_json::Deserializer::from_str(json);
+        let child = parser.deserialize_any(Child(step)).ok()??;
+        parser.end().ok().map(|()| child.get())
+    })
+}
+
+/// Visitor that selects a field or an element.
+struct Child<'a>(&'a Step);
+
+impl<'de> Visitor<'de> for Child<'_> {
+    type Value = Option<&'de RawValue>;
+
+    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("an object or an array")
+    }
+
+    fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<Self::Value, A::Error> {
+        let mut found = None;
+        while let Some(is_wanted) = map.next_key_seed(IsNamed(self.0))? {
+            if is_wanted {
+                found = Some(map.next_value()?);
+            } else {
+                map.next_value::<IgnoredAny>()?;
+            }
+        }
+        Ok(found)
+    }
+
+    fn visit_seq<A: SeqAccess<'de>>(self, mut elements: A) -> Result<Self::Value, A::Error> {
+        let (mut found, mut index) = (None, 0);
+        while let Some(element) = elements.next_element()? {
+            if *self.0 == Step::Element(index) {
+                found = Some(element);
+            }
+            index += 1;
+        }
+        Ok(found)
+    }
+}
+
+/// Visitor that compares the name of a field.
+struct IsNamed<'a>(&'a Step);
+
+impl<'de> DeserializeSeed<'de> for IsNamed<'_> {
+    type Value = bool;
+
+    fn deserialize<D: Deserializer<'de>>(self, deserializer: D) -> Result<bool, D::Error> {
+        deserializer.deserialize_str(self)
+    }
+}
+
+impl Visitor<'_> for IsNamed<'_> {
+    type Value = bool;
+
+    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("the name of a field")
+    }
+
+    fn visit_str<E: Error>(self, name: &str) -> Result<bool, E> {
+        Ok(matches!(self.0, Step::Field(wanted) if wanted == name))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn value_is_found_as_written_and_only_in_valid_json() {
+        let steps = [Step::Field("ä".to_owned()), Step::Element(1)];
+        assert_eq!(find(r#" {"ä": 1, "b": {"ä": 2}, "\u00e4": [[0], 1.50 ]} "#, &steps), Some("1.50"));
+        for json in [r#"{"ä": [0]}"#, r#"{"ä": {"1": 0}}"#, r#"{"ä": [0, 1]"#, r#"{"ä": [0, 1]} x"#, "3"]
+        {
+            assert_eq!(find(json, &steps), None, "{json}");
+        }
+    }
+}
