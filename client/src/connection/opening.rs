@@ -26,7 +26,7 @@ use super::sasl::{Authentication, ClientMessage, Mechanism, plain, scram::Scram}
 use super::tls::Tls;
 use crate::calls::{Call, our_versions};
 use crate::error::Error;
-use crate::options::{Address, Options};
+use crate::options::{Address, NodeLogin, Options};
 use crate::versions::NodeVersions;
 
 /// Versions of ApiVersions in the order in which they are tried: 4 (KIP-1022), 3 (KIP-511), 0 for older brokers.
@@ -86,16 +86,14 @@ pub async fn secure(stream: Box<dyn Duplex>, address: &Address, options: &Option
     }
 }
 
-/// Authenticates if the options require SASL.
+/// Authenticates if the options require SASL or the login of a node.
 pub async fn authenticate(
     stream: &mut Stream,
     address: &Address,
     options: &Options,
 ) -> Result<Option<AuthenticationResult>, Error> {
     let prepared = prepared(&options.security).map_err(crate::options::OptionsError::from)?;
-    let Some(mechanism) = &prepared.mechanism else { return Ok(None) };
     let failed = |source| Error::Security { address: address.clone(), source };
-    let exchange = begin(mechanism, address, options).await.map_err(failed)?;
     let talk = Handshake {
         stream,
         frames: FrameReader::new(FRAME_MAX_BYTES.min(options.frame_max_bytes)),
@@ -104,9 +102,16 @@ pub async fn authenticate(
         protocol: options.security.protocol().name(),
         correlation_id: 0,
     };
-    let done = talk.authenticate(mechanism, exchange);
-    let wait = options.deadline.limit(options.request_timeout);
-    match timeout(wait, done).await {
+    let wait = || options.deadline.limit(options.request_timeout);
+    let (wait, outcome) = match (&options.node_login, &prepared.mechanism) {
+        (Some(login), _) => (wait(), timeout(wait(), talk.log_in_as_node(login)).await),
+        (None, Some(mechanism)) => {
+            let exchange = begin(mechanism, address, options).await.map_err(failed)?;
+            (wait(), timeout(wait(), talk.authenticate(mechanism, exchange)).await)
+        }
+        (None, None) => return Ok(None),
+    };
+    match outcome {
         Ok(outcome) => outcome.map(Some),
         Err(_) => Err(failed(SecurityError::TooSlow { step: "SASL", after: wait })),
     }
@@ -178,6 +183,13 @@ impl Handshake<'_> {
         }
         let reason = "the broker does not complete the exchange".to_owned();
         Err(self.failed(SecurityError::Broken { mechanism: mechanism.name(), reason }))
+    }
+
+    /// Sends the login. The broker accepts only small frames until it has answered the next request.
+    async fn log_in_as_node(mut self, login: &NodeLogin) -> Result<AuthenticationResult, Error> {
+        self.stream.bytes().write_all(&login.0).await.map_err(|error| self.lost(&error))?;
+        let versions = self.versions().await?;
+        Ok(AuthenticationResult { versions, expires: None, frames: self.frames })
     }
 
     async fn versions(&mut self) -> Result<NodeVersions, Error> {

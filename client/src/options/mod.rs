@@ -8,6 +8,7 @@ pub mod aws;
 mod deadline;
 pub mod jaas;
 mod login_module;
+mod node_login;
 pub mod properties;
 pub mod secret;
 pub mod security;
@@ -22,6 +23,7 @@ use crate::tap::Tap;
 
 pub use address::Address;
 pub use deadline::Deadline;
+pub use node_login::NodeLogin;
 pub use secret::Secret;
 pub use security::Security;
 pub use tunnel::Tunnel;
@@ -41,6 +43,8 @@ pub struct Options {
     pub rack: Option<String>,
     /// Security settings.
     pub security: Security,
+    /// Login as a node of a dev cluster, which replaces TLS and SASL.
+    pub node_login: Option<NodeLogin>,
     /// Address map and proxy.
     pub tunnel: Tunnel,
     /// `default.api.timeout.ms`: maximum time for a call with all its retries.
@@ -71,6 +75,7 @@ impl Default for Options {
             client_id: "kr".to_owned(),
             rack: None,
             security: Security::default(),
+            node_login: None,
             tunnel: Tunnel::default(),
             timeout: Duration::from_secs(30),
             deadline: Deadline::default(),

@@ -28,7 +28,7 @@ pub use crate::flush::FlushPool;
 pub use crate::handle::{Exit, NodeHandle};
 pub use crate::limits::Limits;
 pub use crate::locked_node::LockedNode;
-pub use crate::net::login::check_tls;
+pub use crate::net::login::{check_tls, tls_config};
 pub use crate::server::{LogSink, NodeServer, ServerConfig};
 
 /// State machine that the server runs: [`LockedNode`], or a small one in tests.

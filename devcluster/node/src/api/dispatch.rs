@@ -47,7 +47,7 @@ impl Node {
         let Some(state) = self.env.conns.get(conn) else { return };
         let (listener, client) = (state.listener, state.remote.ip());
         let needs_gate = !matches!(state.stage, Stage::LoggedIn)
-            || self.env.settings.listeners.is_secured && offered_secret(&frame).is_some();
+            || self.env.settings.listeners.accepts_node_logins() && offered_secret(&frame).is_some();
         if let Some(broker) = self.broker.as_mut().filter(|b| listener == Listener::Broker && !b.is_serving())
         {
             return broker.keep_early(conn, frame);

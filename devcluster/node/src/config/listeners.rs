@@ -168,6 +168,12 @@ impl Listeners {
         Ok(Self { brokers, controller, is_secured, is_custom, inter_broker })
     }
 
+    /// Returns true if a client in the process of the cluster must log in as a node: for its rights, or to receive
+    /// addresses that it can reach.
+    pub fn accepts_node_logins(&self) -> bool {
+        self.is_secured || self.is_custom
+    }
+
     /// Returns all listeners, with that of the controller last.
     pub fn all(&self) -> impl Iterator<Item = &ListenerConfig> {
         self.brokers.iter().chain([&self.controller])
@@ -199,6 +205,11 @@ impl ListenerConfig {
     pub fn requires_login(&self) -> bool {
         self.tls.as_ref().is_some_and(|tls| tls.get("ssl.client.auth") == Some("required"))
             || self.sasl.as_ref().is_some_and(|sasl| !sasl.accepts_unsecured_tokens())
+    }
+
+    /// Returns the names of the SASL mechanisms that clients can use.
+    pub fn sasl_mechanisms(&self) -> Vec<&'static str> {
+        self.sasl.iter().flat_map(|sasl| &sasl.enabled).map(|enabled| enabled.mechanism.name()).collect()
     }
 
     /// Sets the bound port. The advertised port keeps its distance to it.

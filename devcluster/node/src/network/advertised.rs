@@ -3,6 +3,7 @@
 //! A client receives the ports of the listener that it connected to, and the host that the properties give that listener.
 //! Without such a host, it receives the address that it connected to, because `localhost` would not work from a
 //! container. The address for other machines, if there is one, overrides both unless the client used 127.0.0.1 or ::1.
+//! A client that has logged in as a node receives the addresses at which the nodes reach each other.
 
 use std::net::IpAddr;
 
@@ -78,7 +79,8 @@ pub(crate) fn host(advertised: &str, local: IpAddr) -> StrBytes {
 /// Returns a broker with the address for a client that connected to `local`. Returns `None` if it does not have that
 /// listener.
 pub(crate) fn broker(broker: &Broker, local: &LocalEndpoint) -> Option<Advertised> {
-    let own = broker.endpoint(&local.listener)?;
+    let for_nodes = broker.endpoint(NODES_LISTENER).filter(|_| local.is_node);
+    let own = for_nodes.or_else(|| broker.endpoint(&local.listener))?;
     let endpoint = local.remote_listener.as_ref().and_then(|name| broker.endpoint(name)).unwrap_or(own);
     Some(Advertised {
         id: broker.id,

@@ -6,7 +6,7 @@ use crate::config::listeners::{Listeners, SecurityProtocol};
 use crate::event::Listener;
 
 /// Listener and address that a client connected to.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(crate) struct LocalEndpoint {
     pub(crate) ip: IpAddr,
     /// Name of the listener.
@@ -16,6 +16,8 @@ pub(crate) struct LocalEndpoint {
     pub(super) remote_listener: Option<String>,
     /// True if the properties define the advertised host.
     pub(super) has_fixed_host: bool,
+    /// True if the client has logged in as a node.
+    pub(super) is_node: bool,
 }
 
 impl LocalEndpoint {
@@ -31,6 +33,7 @@ impl LocalEndpoint {
             protocol: listener.protocol,
             remote_listener: (!is_localhost(address.ip())).then(|| listeners.remote_name(listener)),
             has_fixed_host: listener.advertised_host.is_some(),
+            is_node: false,
         }
     }
 }

@@ -59,6 +59,15 @@ pub fn check_tls(listeners: &Listeners) -> Result<(), String> {
     listeners.all().try_for_each(|listener| LoginRules::load(&SocketRules::of(listener)).map(drop))
 }
 
+/// Loads the stores of a listener, for another server that shares its certificate and its rules for clients.
+///
+/// # Errors
+/// A message that names the file and the problem.
+pub fn tls_config(settings: &TlsSettings) -> Result<rustls::ServerConfig, String> {
+    let loaded = server_config(&tls_options(settings), client_auth(settings));
+    loaded.map(|(config, _)| config).map_err(|error| error.to_string())
+}
+
 fn tls_options(settings: &TlsSettings) -> TlsOptions {
     let secret = |property: &str| settings.get(property).map(Secret::new);
     let text = |property: &'static str| {

@@ -253,6 +253,9 @@ impl<'a> Gate<'a> {
         if !self.env.config.node_secret.as_ref().is_some_and(|own| own.matches(secret)) {
             return self.fail("the client is not a node of this cluster", None);
         }
+        if let Some(state) = self.env.conns.get_mut(self.conn) {
+            Arc::make_mut(&mut state.local).is_node = true;
+        }
         self.log_in(Principal::node(), Stage::LoggedIn);
         self.send_raw(Vec::new());
     }
