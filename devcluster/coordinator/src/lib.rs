@@ -21,6 +21,7 @@ pub use group::config::{
     ConsumerConfig, GroupConfig, GroupTimeOverrides, GroupTimes, MigrationPolicy, ShareGroupConfig,
 };
 pub use group::consumer::Assignor;
+pub use group::forced_rebalance::ForcedRebalance;
 pub use group::offsets::{join_offset_fetch, split_offset_fetch};
 pub use group::request::{Caller, GroupRequest, GroupResponse, HiddenTopics};
 pub use group::shard::{GroupShard, Output, TopicPartitions};

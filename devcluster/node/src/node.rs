@@ -6,6 +6,7 @@
 
 use std::time::Duration;
 
+use kr_coordinator::ForcedRebalance;
 use kr_log::LogError;
 use kr_metadata::image::ResourceType;
 use kr_wire::time::{Mono, Now};
@@ -127,6 +128,18 @@ impl Node {
         }
         self.settle();
         self.env.report_access();
+    }
+
+    /// Starts a rebalance of one group, or of all groups that this node coordinates. Returns the groups that exist, or
+    /// `None` if this node is not the coordinator. The effects are returned by [`Node::poll_output`].
+    pub fn force_rebalance(&mut self, only: Option<&str>, now: Now) -> Option<Vec<ForcedRebalance>> {
+        self.env.now = now;
+        if self.env.has_stopped {
+            return None;
+        }
+        let forced = self.with_broker(|broker| broker.group_driver().force_rebalance(only))?;
+        self.settle();
+        forced
     }
 
     /// Returns the next effect to perform.

@@ -10,6 +10,7 @@ pub(crate) mod cluster_metadata;
 pub(crate) mod config;
 pub(crate) mod consumer;
 pub(crate) mod effects;
+pub(crate) mod forced_rebalance;
 pub(crate) mod inspect;
 pub(crate) mod load;
 pub(crate) mod modern;

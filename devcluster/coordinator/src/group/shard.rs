@@ -331,6 +331,7 @@ impl GroupShard {
                 self.remove_expired_member(&group, &member, now);
             }
             Timer::FirstAssignment(group) => self.assign_first_tasks(&group, now),
+            Timer::ForcedRebalance(group) => self.start_forced_rebalance(&group, now),
             Timer::Deferred { group, token } => self.refuse_deferred(&group, token),
             Timer::Expiry => {
                 self.expire(now);

@@ -43,6 +43,8 @@ pub(crate) enum Timer {
     },
     /// End of the initial rebalance delay of a streams group.
     FirstAssignment(Arc<str>),
+    /// Start of a rebalance that a test has forced.
+    ForcedRebalance(Arc<str>),
     /// Timeout of a request that waits for its locked group.
     Deferred {
         /// Group id.
@@ -62,6 +64,7 @@ impl Timer {
             | Self::Join(group)
             | Self::Sync(group)
             | Self::FirstAssignment(group)
+            | Self::ForcedRebalance(group)
             | Self::Revocation { group, .. }
             | Self::Rejoin { group, .. }
             | Self::MemberSync { group, .. } => Some(group),

@@ -23,6 +23,13 @@ impl ClassicGroup {
         }
     }
 
+    /// Starts a join phase, unless one is active.
+    pub(crate) fn force_rebalance(&mut self, fx: &mut Effects, now: Now) {
+        if !matches!(self.phase, Phase::PreparingRebalance { .. }) {
+            self.prepare_rebalance(fx, now);
+        }
+    }
+
     /// Starts a join phase, in which all members must rejoin. A group that was empty first waits
     /// `group.initial.rebalance.delay.ms` for more members.
     pub(crate) fn prepare_rebalance(&mut self, fx: &mut Effects, now: Now) {

@@ -75,6 +75,11 @@ impl Draft {
         Arc::make_mut(&mut self.group).protocol_state.compared_metadata = Some(context.cluster.version());
     }
 
+    /// Starts a new group epoch although nothing has changed.
+    pub(crate) fn force_epoch(&mut self) {
+        self.bump_epoch(self.group.protocol_state.metadata_hash);
+    }
+
     /// Increments the group epoch.
     pub(super) fn bump_epoch(&mut self, metadata_hash: i64) {
         let value = ConsumerGroupMetadataValue { epoch: self.group.epoch + 1, metadata_hash };

@@ -45,7 +45,9 @@ pub(super) fn heartbeat(
     update(&mut member, request, caller);
     let subscription_changed = draft.subscribe(&member, &before, caller, context)?;
     draft.update_target(context);
-    draft.reconcile(member_id, subscription_changed, owned.as_ref(), &context.cluster)?;
+    if !draft.revoke_if_forced(member_id, request.member_epoch) {
+        draft.reconcile(member_id, subscription_changed, owned.as_ref(), &context.cluster)?;
+    }
 
     let member = draft.group.member(member_id)?;
     let is_full_request = request.rebalance_timeout_ms != -1

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use kr_wire::error_code::ErrorCode;
 
-use super::{Draft, ModernGroup, ModernMember, ModernProtocol, Refusal, STATIC_MEMBER_LEFT};
+use super::{Draft, MemberState, ModernGroup, ModernMember, ModernProtocol, Refusal, STATIC_MEMBER_LEFT};
 
 /// Member epoch of a member that joins.
 pub(crate) const JOIN: i32 = 0;
@@ -42,6 +42,29 @@ impl<P: ModernProtocol> ModernGroup<P> {
 }
 
 impl<P: ModernProtocol> Draft<P> {
+    /// Takes the whole assignment from a member if a forced rebalance is waiting for it. Returns true if it did; the
+    /// member then makes no other step in this heartbeat. `epoch` is the member epoch of the request.
+    pub(crate) fn revoke_if_forced(&mut self, member_id: &str, epoch: i32) -> bool {
+        if !self.group.forced_to_revoke.contains(member_id) {
+            return false;
+        }
+        Arc::make_mut(&mut self.group).forced_to_revoke.remove(member_id);
+        let Ok(member) = self.group.member(member_id) else { return false };
+        // A member that joins or has missed a response would not confirm the revocation of what it never had.
+        let knows_assignment = epoch == member.epoch && member.state != MemberState::Unrevoked;
+        if !knows_assignment || member.assigned == P::Assigned::default() {
+            return false;
+        }
+        let mut next = ModernMember::clone(member);
+        let revoked = std::mem::take(&mut next.assigned);
+        if P::AWAITS_REVOCATION {
+            next.state = MemberState::Unrevoked;
+            next.pending_revocation = revoked;
+        }
+        self.write_assignment(&next);
+        true
+    }
+
     /// Returns the member that sent a heartbeat with this member epoch, or creates it if it joins.
     ///
     /// A member that missed the last response still sends its previous epoch. `may_have_missed_response` returns false

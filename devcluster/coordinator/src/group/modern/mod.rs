@@ -11,7 +11,7 @@ mod member;
 mod refusal;
 mod requests;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Debug;
 use std::sync::Arc;
 use std::time::Duration;
@@ -40,6 +40,8 @@ pub(crate) trait ModernProtocol: Clone + Debug + Default + PartialEq {
     const ASSIGNED: &'static str;
     /// `true` if members can join with the id of an empty classic group, which is then deleted.
     const REPLACES_CLASSIC: bool;
+    /// `true` if members confirm that they have given up partitions or tasks.
+    const AWAITS_REVOCATION: bool = true;
 
     /// Client and subscription of a member, as recorded.
     type Metadata: Clone + Debug + Default + PartialEq;
@@ -130,6 +132,9 @@ pub(crate) struct ModernGroup<P: ModernProtocol> {
     pub(crate) assignment_timestamp: i64,
     pub(crate) members: BTreeMap<Arc<str>, Arc<ModernMember<P>>>,
     pub(crate) target: BTreeMap<Arc<str>, Arc<P::Target>>,
+    /// Members that must give up their assignment with their next heartbeat, because a rebalance was forced. They are
+    /// not recorded.
+    pub(crate) forced_to_revoke: BTreeSet<Arc<str>>,
     /// State that only groups of this protocol have.
     pub(crate) protocol_state: P,
 }
@@ -142,6 +147,7 @@ impl<P: ModernProtocol> Default for ModernGroup<P> {
             assignment_timestamp: 0,
             members: BTreeMap::new(),
             target: BTreeMap::new(),
+            forced_to_revoke: BTreeSet::new(),
             protocol_state: P::default(),
         }
     }
@@ -230,6 +236,7 @@ impl<P: ModernProtocol> ModernGroup<P> {
             }
             ModernRecord::Metadata(key, None) => {
                 self.members.remove(key.member_id.as_str());
+                self.forced_to_revoke.remove(key.member_id.as_str());
                 P::member_deleted(self, &key.member_id);
             }
             ModernRecord::TargetEpoch(_, value) => {

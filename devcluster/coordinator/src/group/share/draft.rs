@@ -43,6 +43,11 @@ impl ShareDraft {
         bumps
     }
 
+    /// Starts a new group epoch although nothing has changed.
+    pub(crate) fn force_epoch(&mut self) {
+        self.bump_epoch(self.group.protocol_state.metadata_hash);
+    }
+
     fn bump_epoch(&mut self, metadata_hash: i64) {
         let value = ShareGroupMetadataValue { epoch: self.group.epoch + 1, metadata_hash };
         self.write(GroupRecord::ShareGroupMetadata(group_key(&self.id), Some(value)));

@@ -72,7 +72,9 @@ pub(super) fn heartbeat(
     let must_bump = subscription_changed || (is_settled && draft.group.has_outdated_partitions());
     let has_changed = draft.update_subscriptions(must_bump, &context.cluster);
     draft.update_target(context);
-    draft.reconcile(&member, has_changed, &context.cluster);
+    if !draft.revoke_if_forced(&member_id, request.member_epoch) {
+        draft.reconcile(&member, has_changed, &context.cluster);
+    }
     draft.request_state(context);
 
     let member = draft.group.member(&request.member_id)?;

@@ -14,6 +14,7 @@ impl ModernProtocol for Share {
     const NAME: &'static str = "share";
     const ASSIGNED: &'static str = "partitions";
     const REPLACES_CLASSIC: bool = false;
+    const AWAITS_REVOCATION: bool = false;
 
     type Metadata = ShareGroupMemberMetadataValue;
     type Target = Partitions;

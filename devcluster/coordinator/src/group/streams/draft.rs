@@ -35,6 +35,11 @@ impl Draft {
         }
     }
 
+    /// Starts a new group epoch although nothing has changed.
+    pub(crate) fn force_epoch(&mut self) {
+        self.bump_epoch(|_| {});
+    }
+
     /// Increments the group epoch and records what it is based on.
     pub(super) fn bump_epoch(&mut self, change: impl FnOnce(&mut StreamsGroupMetadataValue)) {
         let mut value = self.group.protocol_state.metadata.clone();

@@ -66,7 +66,9 @@ pub(super) fn heartbeat(
     let must_bump = member_changed && (request.instance_id.is_none() || is_relevant(&before, &member));
     update_epoch(draft, must_bump, hash, &configured, context);
     let is_current = !is_delayed && draft.update_target(context);
-    draft.reconcile(&member_id, owned.as_ref(), is_delayed)?;
+    if !draft.revoke_if_forced(&member_id, request.member_epoch) {
+        draft.reconcile(&member_id, owned.as_ref(), is_delayed)?;
+    }
     if request.shutdown_application {
         request_shutdown(draft, &member_id);
     }

@@ -115,6 +115,14 @@ impl Rig {
         }
     }
 
+    /// Forces a rebalance of a group, and returns its protocol and its number of members.
+    fn force_rebalance(&mut self, group: &str) -> Option<(String, usize)> {
+        let forced = self.shard.force_rebalance(Some(group), self.now).expect("the shard is active");
+        self.drain();
+        self.replicate();
+        forced.into_iter().next().map(|forced| (forced.protocol, forced.members))
+    }
+
     /// Replicates all pending appends.
     fn replicate(&mut self) {
         while let Some((id, records)) = self.appends.pop_front() {

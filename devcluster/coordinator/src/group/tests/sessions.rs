@@ -213,3 +213,17 @@ fn unload_rejects_pending_requests() {
     assert_eq!(rig.shard.next_deadline(), None);
     rig.replicate();
 }
+
+#[test]
+fn forced_rebalance_makes_all_members_rejoin() {
+    let mut rig = Rig::new();
+    assert_eq!(rig.force_rebalance("g"), None);
+    let (leader, follower) = rig.stable_pair();
+    assert_eq!(rig.force_rebalance("g"), Some(("classic".to_owned(), 2)));
+    assert_eq!(rig.heartbeat(&leader, 1), ErrorCode::REBALANCE_IN_PROGRESS);
+    let first = rig.join(Join::new().member(&leader));
+    rig.force_rebalance("g");
+    assert!(rig.is_parked(first), "the join phase goes on");
+    rig.join(Join::new().member(&follower));
+    assert_eq!(rig.joined(first).generation_id, 2);
+}

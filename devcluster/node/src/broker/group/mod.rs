@@ -4,7 +4,8 @@
 use std::sync::Arc;
 
 use kr_coordinator::{
-    AppendId, Caller, ClusterMetadata, GroupRequest, GroupShard, Output, Replayed, ShareStateResult,
+    AppendId, Caller, ClusterMetadata, ForcedRebalance, GroupRequest, GroupShard, Output, Replayed,
+    ShareStateResult,
 };
 use kr_metadata::{Delta, topic_name};
 use kr_wire::error_code::ErrorCode;
@@ -140,6 +141,24 @@ impl GroupDriver<'_> {
         }
         shard.handle(request, caller, token, now);
         self.drain_shard(partition);
+    }
+
+    /// Starts a rebalance of one group, or of all groups of this broker. Returns the groups that exist, or `None` if
+    /// this broker is not the active coordinator of the one group.
+    pub(crate) fn force_rebalance(&mut self, only: Option<&str>) -> Option<Vec<ForcedRebalance>> {
+        let now = self.env.now;
+        let force = |driver: &mut Self, partition| {
+            let mut forced = None;
+            driver.change_shard(partition, |shard| forced = shard.force_rebalance(only, now));
+            forced
+        };
+        match only.map(|group| self.view().offsets_partition(group)) {
+            Some(partition) => force(self, partition),
+            None => {
+                let partitions = self.groups.coordinators.coordinated().into_iter();
+                Some(partitions.filter_map(|partition| force(self, partition)).flatten().collect())
+            }
+        }
     }
 
     /// Returns the current topics and group configs for the shards.

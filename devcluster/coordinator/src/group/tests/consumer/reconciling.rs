@@ -111,3 +111,38 @@ fn member_that_missed_two_responses_may_send_its_previous_epoch() {
     assert_eq!(rig.heartbeat_ok(changed.clone()).0, 3);
     assert_eq!(rig.heartbeat_ok(changed).0, 3);
 }
+
+#[test]
+fn forced_rebalance_revokes_all_partitions_and_assigns_them_again() {
+    let mut rig = Rig::with_topics();
+    let all = ["t-0", "t-1", "t-2", "t-3"];
+    assert_eq!(rig.heartbeat_ok(Heartbeat::join("a")), (2, Some(owned(&all))));
+    rig.advance(1000);
+    assert_eq!(rig.force_rebalance("g"), Some(("consumer".to_owned(), 1)));
+    assert_eq!(rig.heartbeat_ok(Heartbeat::quiet("a", 2).owning(&all)), (2, Some(owned(&[]))));
+    assert_eq!(rig.heartbeat_ok(Heartbeat::quiet("a", 2)), (2, None), "it has not confirmed the revocation");
+    assert_eq!(rig.heartbeat_ok(Heartbeat::quiet("a", 2).owning(&[])), (3, Some(owned(&all))));
+    assert_eq!(rig.heartbeat_ok(Heartbeat::quiet("a", 3).owning(&all)), (3, None));
+    assert_eq!(rig.consumer_state(), ("Stable".to_owned(), 3, 3));
+}
+
+#[test]
+fn forced_rebalance_waits_for_a_pending_change() {
+    let mut rig = Rig::with_topics();
+    rig.call_heartbeat(Heartbeat::join("a"));
+    rig.advance(1000);
+    rig.send_heartbeat(Heartbeat::join("b"));
+    rig.force_rebalance("g");
+    assert_eq!(rig.consumer_state().1, 4, "one epoch for the new member, and one that was forced");
+    assert_eq!(rig.heartbeat_ok(Heartbeat::quiet("a", 2)), (2, Some(owned(&[]))));
+}
+
+#[test]
+fn forced_rebalance_takes_nothing_from_a_member_that_rejoins() {
+    let mut rig = Rig::with_topics();
+    let (_, all) = rig.heartbeat_ok(Heartbeat::join("a"));
+    rig.advance(1000);
+    rig.force_rebalance("g");
+    assert_eq!(rig.heartbeat_ok(Heartbeat::join("a")), (3, all));
+    assert_eq!(rig.heartbeat_ok(Heartbeat::quiet("a", 3)), (3, None));
+}

@@ -141,3 +141,14 @@ fn members_survive_a_coordinator_failover() {
     rig.replicate();
     assert_eq!(rig.describe_share().group_state.as_str(), "Empty");
 }
+
+#[test]
+fn forced_rebalance_takes_the_partitions_away_for_one_heartbeat() {
+    let mut rig = Rig::with_topics();
+    let epoch = rig.share_member("a");
+    rig.advance(1000);
+    assert_eq!(rig.force_rebalance("g"), Some(("share".to_owned(), 1)));
+    assert_eq!(rig.share_heartbeat_ok(Heartbeat::quiet("a", epoch)), (epoch, Some(Owned::new())));
+    let all = owned(&["t-0", "t-1", "t-2", "t-3"]);
+    assert_eq!(rig.share_heartbeat_ok(Heartbeat::quiet("a", epoch)), (epoch + 1, Some(all)));
+}

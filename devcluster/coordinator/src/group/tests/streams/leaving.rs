@@ -101,3 +101,14 @@ fn new_coordinator_knows_the_group_and_deletion_leaves_nothing() {
         left.iter().map(|(key, _)| GroupRecord::decode(key, None)).collect::<Vec<_>>()
     );
 }
+
+#[test]
+fn forced_rebalance_revokes_all_tasks_and_assigns_them_again() {
+    let mut rig = Rig::with_word_count();
+    let (all, _) = rig.streams_heartbeat_ok(Heartbeat::join("a")).tasks.unwrap();
+    assert_eq!(rig.force_rebalance("wc"), Some(("streams".to_owned(), 1)));
+    let revoking = rig.streams_heartbeat_ok(Heartbeat::quiet("a", 2).owning(&all, &[]));
+    assert_eq!((revoking.epoch, revoking.tasks), (2, Some((vec![], vec![]))));
+    let assigned = rig.streams_heartbeat_ok(Heartbeat::quiet("a", 2).owning(&[], &[]));
+    assert_eq!((assigned.epoch, assigned.tasks), (3, Some((all, vec![]))));
+}
