@@ -1,11 +1,11 @@
 //! Handle with which a supervisor controls a running node.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 
-use kr_node::{CleaningToken, FlushToken};
+use kr_node::{CleaningToken, FlushToken, ForcedRebalance};
 use tokio::sync::{mpsc, oneshot, watch};
 
 use crate::cleaner::CleaningResult;
@@ -49,6 +49,10 @@ pub(crate) enum NodeMessage<S> {
     Status(oneshot::Sender<S>),
     /// Cut the links to these ports and restore all others.
     CutOff(BTreeSet<u16>),
+    /// Delay the links to these ports, and no others.
+    SlowDown(BTreeMap<u16, Duration>),
+    /// Start a rebalance of one group, or of all groups.
+    Rebalance(Option<String>, oneshot::Sender<Option<Vec<ForcedRebalance>>>),
     /// A flush is complete or has failed.
     Flushed(FlushToken, Result<(), String>),
     /// A cleaning needs its log or has failed.
@@ -95,6 +99,27 @@ impl<S> NodeHandle<S> {
     /// closed. Connections that other nodes opened to this node are cut on their side.
     pub fn cut_off(&self, ports: BTreeSet<u16>) {
         let _ = self.sender.send(NodeMessage::CutOff(ports));
+    }
+
+    /// Delays the frames on the links from this node to exactly these ports, once in each direction. Connections that
+    /// other nodes opened to this node are delayed on their side.
+    pub fn slow_down(&self, delays: BTreeMap<u16, Duration>) {
+        let _ = self.sender.send(NodeMessage::SlowDown(delays));
+    }
+
+    /// Starts a rebalance of one group, or of all groups that the node coordinates. Returns the groups that exist, or
+    /// `None` if the node is not the coordinator, is frozen, or does not answer within `patience`.
+    pub async fn force_rebalance(
+        &self,
+        only: Option<&str>,
+        patience: Duration,
+    ) -> Option<Vec<ForcedRebalance>> {
+        if self.is_paused() {
+            return None;
+        }
+        let (answer, forced) = oneshot::channel();
+        self.sender.send(NodeMessage::Rebalance(only.map(str::to_owned), answer)).ok()?;
+        tokio::time::timeout(patience, forced).await.ok()?.ok()?
     }
 
     /// Returns the status of the node, or `None` if it has ended, is frozen, or does not answer within `patience`.

@@ -13,6 +13,7 @@
 mod cleaner;
 mod clock;
 mod control;
+mod faulty_disk;
 mod flush;
 mod handle;
 mod limits;
@@ -24,6 +25,7 @@ mod server;
 use kr_wire::time::{Mono, Now};
 
 pub use crate::clock::Clock;
+pub use crate::faulty_disk::{DiskDefect, FaultyDisk};
 pub use crate::flush::FlushPool;
 pub use crate::handle::{Exit, NodeHandle};
 pub use crate::limits::Limits;
@@ -48,6 +50,11 @@ pub trait Core: 'static {
     /// Returns the rules for the ports that require TLS or a login.
     fn socket_rules(&self) -> Vec<kr_node::SocketRules> {
         Vec::new()
+    }
+
+    /// Starts a rebalance of one group or of all, like [`kr_node::Node::force_rebalance`].
+    fn force_rebalance(&mut self, _only: Option<&str>, _now: Now) -> Option<Vec<kr_node::ForcedRebalance>> {
+        None
     }
 
     /// Returns the state of the machine.

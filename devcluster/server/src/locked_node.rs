@@ -3,7 +3,7 @@
 use std::io;
 
 use kr_log::DirLock;
-use kr_node::{Event, Node, NodeStatus, Output, SocketRules};
+use kr_node::{Event, ForcedRebalance, Node, NodeStatus, Output, SocketRules};
 use kr_wire::time::{Mono, Now};
 
 use crate::Core;
@@ -51,6 +51,10 @@ impl Core for LockedNode {
 
     fn socket_rules(&self) -> Vec<SocketRules> {
         self.node.socket_rules()
+    }
+
+    fn force_rebalance(&mut self, only: Option<&str>, now: Now) -> Option<Vec<ForcedRebalance>> {
+        self.node.force_rebalance(only, now)
     }
 
     fn status(&self) -> NodeStatus {

@@ -24,6 +24,7 @@ use crate::limits::Limits;
 use crate::net::channel::Channel;
 use crate::net::hub::Hub;
 use crate::net::login::LoginRules;
+use crate::net::slow_links::SlowLinks;
 use crate::net::{listener, peers, sweep};
 use crate::panics;
 
@@ -124,6 +125,7 @@ fn run<C: Core>(
         flush: config.flush,
         log: config.log,
         dirty: Vec::new(),
+        slow_links: SlowLinks::default(),
         ended: None,
     };
     let listeners = config.listeners;
@@ -156,6 +158,7 @@ struct NodeLoop<C: Core> {
     log: LogSink,
     /// Channels that have data to write at the end of this turn.
     dirty: Vec<Rc<Channel>>,
+    slow_links: SlowLinks,
     ended: Option<Exit>,
 }
 
@@ -172,6 +175,7 @@ impl<C: Core> NodeLoop<C> {
             }
             let now = Instant::now();
             let deadline = deadline.map_or(now + LONGEST_SLEEP, |deadline| self.clock.instant(deadline));
+            let deadline = self.slow_links.next_due(&self.hub).map_or(deadline, |due| due.min(deadline));
             if !self.hub.events.borrow().is_empty() || deadline <= now {
                 // Let the connections run in between. Waiting for the alarm would not do that, because it is already
                 // due.
@@ -197,17 +201,27 @@ impl<C: Core> NodeLoop<C> {
             self.handle_message(message);
         }
         let now = self.clock.now();
+        while let Some(event) = self.slow_links.next_event(&self.hub) {
+            self.core.handle(event, now);
+        }
         for _ in 0..TURN_EVENTS {
             let Some(event) = self.hub.events.borrow_mut().pop_front() else { break };
-            self.core.handle(event, now);
+            if let Some(event) = self.slow_links.pass_event(event, &self.hub) {
+                self.core.handle(event, now);
+            }
         }
         let mut deadline = self.core.next_deadline();
         if deadline.is_some_and(|deadline| deadline <= now.mono) {
             self.core.handle(Event::Tick, self.clock.now());
             deadline = self.core.next_deadline();
         }
-        while let Some(output) = self.core.poll_output() {
+        while let Some(output) = self.slow_links.next_output(&self.hub) {
             self.perform(output);
+        }
+        while let Some(output) = self.core.poll_output() {
+            if let Some(output) = self.slow_links.pass_output(output, &self.hub) {
+                self.perform(output);
+            }
         }
         for channel in self.dirty.drain(..) {
             channel.write_turn(&self.hub);
@@ -222,6 +236,10 @@ impl<C: Core> NodeLoop<C> {
             // Sending fails if the caller has stopped waiting.
             NodeMessage::Status(answer) => drop(answer.send(self.core.status())),
             NodeMessage::CutOff(ports) => self.hub.cut_off(ports),
+            NodeMessage::SlowDown(delays) => self.slow_links.set_delays(delays),
+            NodeMessage::Rebalance(only, answer) => {
+                drop(answer.send(self.core.force_rebalance(only.as_deref(), self.clock.now())));
+            }
             NodeMessage::Flushed(token, result) => {
                 self.core.handle(Event::Flushed { token, result }, self.clock.now());
             }

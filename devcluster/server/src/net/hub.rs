@@ -89,6 +89,11 @@ impl Hub {
         self.cut_changed.notify_waiters();
     }
 
+    /// Returns the remote port of a link that is open or being established.
+    pub(crate) fn port_of(&self, link: LinkId) -> Option<u16> {
+        self.links.borrow().get(&link).map(|link| link.port)
+    }
+
     /// Returns true if the links to a port are cut.
     pub(crate) fn is_cut_off(&self, port: u16) -> bool {
         self.cut_off.borrow().contains(&port)

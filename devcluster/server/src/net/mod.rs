@@ -6,5 +6,6 @@ pub(crate) mod hub;
 pub(crate) mod listener;
 pub(crate) mod login;
 pub(crate) mod peers;
+pub(crate) mod slow_links;
 pub(crate) mod sweep;
 pub(crate) mod tls;
