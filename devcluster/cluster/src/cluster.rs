@@ -1,6 +1,6 @@
-//! Handle of a running cluster: its status, its faults and its end.
+//! Handle of a running cluster: its status and its end. Its faults are in [`crate::faults`].
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::fmt;
 use std::fs;
 use std::sync::{Arc, Mutex, PoisonError, Weak};
@@ -10,16 +10,14 @@ use kr_node::{Level, NodeSecret};
 use tokio::sync::{broadcast, mpsc, oneshot, watch};
 
 use crate::cluster_dir::{ClusterDir, ClusterLock};
-use crate::dispatcher::{Command, NodeSnapshot, Notice};
+use crate::dispatcher::{Command, FaultCommand, NodeSnapshot, Notice};
 use crate::error::UpError;
-use crate::links::Cuts;
 use crate::logs;
 use crate::lookup::Brokers;
 use crate::readiness::{self, Seen};
 use crate::spec::TopicSpec;
 use crate::state_file::State;
 use crate::status::{Action, ClusterStatus, NodeReport, NodeView, profile_name};
-use crate::targets::{self, Partition, Target, TargetError, View};
 
 /// Maximum time for a node to return its status. A slower node counts as not responding.
 const STATUS_TIMEOUT: Duration = Duration::from_millis(500);
@@ -32,9 +30,6 @@ const READY_POLL_MAX: Duration = Duration::from_millis(100);
 /// The pause between readiness checks is the elapsed time divided by this. Each check keeps every node busy, which
 /// slows the start of a cluster with many partitions.
 const READY_POLL_DIVISOR: u32 = 50;
-/// Maximum time that a role may be vacant before a target with that role fails, and the pause between two checks.
-const ROLE_TIMEOUT: Duration = Duration::from_secs(5);
-const ROLE_POLL: Duration = Duration::from_millis(20);
 /// Maximum time for a controlled shutdown of all nodes. The remaining nodes are then killed and recover at the next
 /// start.
 const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(10);
@@ -104,7 +99,7 @@ impl Cluster {
     /// Nodes that are cut off from the active controller are not waited for.
     ///
     /// # Errors
-    /// Fails if a node failed, the faults leave the quorum without a majority, or the timeout has passed.
+    /// Fails if a node failed without an injected cause, the faults leave the quorum without a majority, or the timeout has passed.
     pub async fn ready(&self, timeout: Duration) -> Result<(), UpError> {
         let began = Instant::now();
         let state = self.state();
@@ -114,7 +109,9 @@ impl Cluster {
             nodes.iter().filter(|node| node.roles.is_controller()).map(|node| node.id).collect();
         loop {
             let snapshots = self.snapshots().await;
-            if let Some(failed) = snapshots.iter().find(|snapshot| snapshot.state == "failed") {
+            if let Some(failed) =
+                snapshots.iter().find(|snapshot| snapshot.state == "failed" && !snapshot.has_disk_fault)
+            {
                 let reason = failed.reason.clone().unwrap_or_else(|| "failed".to_owned());
                 return Err(UpError::NodeEnded { node: failed.node.id, reason });
             }
@@ -169,6 +166,7 @@ impl Cluster {
             pid: Some(std::process::id()),
             uptime_ms: Some(self.inner.started.elapsed().as_millis() as u64),
             controller: readiness::controller(&seen),
+            faults: self.ask(|reply| Command::Fault(FaultCommand::List(reply))).await.unwrap_or_default(),
             ..ClusterStatus::down(state, self.inner.cluster_dir.dir().display().to_string())
         };
         if let Some(cluster) = readiness::controller_status(&seen) {
@@ -181,112 +179,7 @@ impl Cluster {
         status
     }
 
-    /// Applies a fault, or ends one, on the nodes that the targets select now. Returns one report per node. An error of
-    /// a single node is part of its report.
-    ///
-    /// # Errors
-    /// Fails if a target selects no node. Nothing is done in this case.
-    pub async fn act(&self, action: Action, targets: &[Target]) -> Result<Vec<NodeReport>, TargetError> {
-        let nodes = self.resolve(targets).await?;
-        Ok(self.act_on(action, nodes).await)
-    }
-
-    /// Cuts the links between groups of nodes: connections stay open, but no data arrives. A single group is separated
-    /// from all other nodes. Clients can still reach every node. All other links are restored.
-    ///
-    /// # Errors
-    /// Fails if a target selects no node, a node is in two groups, or no node is left for the other side. No link is
-    /// cut in this case.
-    pub async fn partition(&self, groups: &[Vec<Target>]) -> Result<(), TargetError> {
-        let mut sides = Vec::new();
-        for group in groups {
-            sides.push(self.resolve(group).await?);
-        }
-        let cuts = Cuts::between(&sides, &self.state().nodes)?;
-        let _ = self.ask(|reply| Command::Cut(cuts, reply)).await;
-        Ok(())
-    }
-
-    /// Ends all faults: restores links, resumes frozen nodes and starts stopped ones. Returns one report per node.
-    pub async fn heal(&self) -> Vec<NodeReport> {
-        let snapshots = self.snapshots().await;
-        let _ = self.ask(|reply| Command::Cut(Cuts::default(), reply)).await;
-        let in_state = |states: &[&str]| -> BTreeSet<i32> {
-            let found = snapshots.iter().filter(|snapshot| states.contains(&snapshot.state));
-            found.map(|snapshot| snapshot.node.id).collect()
-        };
-        let (paused, down) = (in_state(&["paused"]), in_state(&["stopped", "killed", "failed"]));
-        let was_cut: BTreeSet<i32> = snapshots
-            .iter()
-            .filter(|snapshot| !snapshot.cut_off.is_empty())
-            .map(|snapshot| snapshot.node.id)
-            .collect();
-        let mut reports = self.act_on(Action::Resume, paused.clone()).await;
-        reports.extend(self.act_on(Action::Start, down.clone()).await);
-        let others = snapshots.iter().filter(|snapshot| {
-            let id = snapshot.node.id;
-            !paused.contains(&id) && !down.contains(&id)
-        });
-        reports.extend(others.map(|snapshot| NodeReport {
-            node: snapshot.node.id,
-            state: snapshot.state.to_owned(),
-            changed: was_cut.contains(&snapshot.node.id),
-            error: None,
-        }));
-        reports.sort_by_key(|report| report.node);
-        reports
-    }
-
-    /// Returns the nodes that the targets select now. If a role is vacant, for example during an election, waits for up
-    /// to five seconds.
-    ///
-    /// # Errors
-    /// Fails with the first target that selects no node.
-    pub async fn resolve(&self, targets: &[Target]) -> Result<BTreeSet<i32>, TargetError> {
-        let began = Instant::now();
-        loop {
-            match self.resolve_now(targets).await {
-                Err(TargetError::NoController | TargetError::NoLeader { .. })
-                    if began.elapsed() < ROLE_TIMEOUT =>
-                {
-                    tokio::time::sleep(ROLE_POLL).await;
-                }
-                resolved => return resolved,
-            }
-        }
-    }
-
-    async fn resolve_now(&self, targets: &[Target]) -> Result<BTreeSet<i32>, TargetError> {
-        let snapshots = self.snapshots().await;
-        let controller = if targets.contains(&Target::Controller) {
-            readiness::controller(&ask_all(&snapshots).await)
-        } else {
-            None
-        };
-        let partitions: Vec<Partition> = targets
-            .iter()
-            .filter_map(|target| match target {
-                Target::Leader(partition) => Some(partition.clone()),
-                _ => None,
-            })
-            .collect();
-        let mut leaders = BTreeMap::new();
-        if !partitions.is_empty() {
-            leaders = self.brokers(&snapshots).await.leaders(&partitions).await;
-        }
-        for leader in leaders.values_mut() {
-            // A broker that has not received the latest metadata may still report a stopped leader.
-            let gone = |id: &i32| {
-                snapshots.iter().any(|snapshot| snapshot.node.id == *id && snapshot.handle.is_none())
-            };
-            if let Some(id) = leader.as_ref().ok().copied().filter(gone) {
-                *leader = Err(format!("its last leader, node {id}, is down"));
-            }
-        }
-        targets::resolve(targets, &View { nodes: &self.state().nodes, controller, leaders: &leaders })
-    }
-
-    async fn brokers(&self, snapshots: &[NodeSnapshot]) -> Brokers<'_> {
+    pub(crate) async fn brokers(&self, snapshots: &[NodeSnapshot]) -> Brokers<'_> {
         let controller = readiness::controller(&ask_all(snapshots).await);
         Brokers::new(snapshots, controller, self.inner.node_secret.as_ref())
     }
@@ -294,9 +187,8 @@ impl Cluster {
     /// Shuts all nodes down and ends the cluster. Nodes that do not stop in time are killed. The data of an ephemeral
     /// cluster is deleted. Clones of this value can no longer be used.
     pub async fn down(&self) {
-        // A node behind a cut link could not transfer its leaderships.
-        let _ = self.ask(|reply| Command::Cut(Cuts::default(), reply)).await;
-        self.act_on_all(Action::Resume).await;
+        // A node that is frozen or behind a cut link could not transfer its leaderships.
+        let _ = self.ask(|reply| Command::Fault(FaultCommand::Clear(reply))).await;
         let stopped = tokio::time::timeout(SHUTDOWN_TIMEOUT, self.stop_all()).await;
         if stopped.is_err() {
             self.log(Level::Warn, "some nodes did not stop in time and are killed");
@@ -359,17 +251,17 @@ impl Cluster {
         self.act_on(action, self.state().nodes.iter().map(|node| node.id).collect()).await
     }
 
-    async fn act_on(&self, action: Action, nodes: BTreeSet<i32>) -> Vec<NodeReport> {
-        self.ask(|reply| Command::Act { action, nodes, reply }).await.unwrap_or_default()
+    pub(crate) async fn act_on(&self, action: Action, nodes: BTreeSet<i32>) -> Vec<NodeReport> {
+        self.ask(|reply| Command::Act { action, nodes, duration: None, reply }).await.unwrap_or_default()
     }
 
-    async fn snapshots(&self) -> Vec<NodeSnapshot> {
+    pub(crate) async fn snapshots(&self) -> Vec<NodeSnapshot> {
         self.ask(Command::Snapshots).await.unwrap_or_default()
     }
 
     /// Sends a command to the dispatcher. Returns `None` if it has ended, which happens only while the runtime shuts
     /// down.
-    async fn ask<T>(&self, command: impl FnOnce(oneshot::Sender<T>) -> Command) -> Option<T> {
+    pub(crate) async fn ask<T>(&self, command: impl FnOnce(oneshot::Sender<T>) -> Command) -> Option<T> {
         let (reply, answer) = oneshot::channel();
         self.inner.commands.send(command(reply)).await.ok()?;
         answer.await.ok()
@@ -409,7 +301,7 @@ impl Drop for Inner {
 }
 
 /// Requests the status of every node. A node that is down, frozen or blocked has none.
-async fn ask_all(snapshots: &[NodeSnapshot]) -> Vec<Seen> {
+pub(crate) async fn ask_all(snapshots: &[NodeSnapshot]) -> Vec<Seen> {
     let mut seen = Vec::new();
     for snapshot in snapshots {
         let status = match &snapshot.handle {

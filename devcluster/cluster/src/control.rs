@@ -16,6 +16,7 @@ use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
 use tokio::net::{UnixListener, UnixStream};
 
 use crate::cluster::{Cluster, Inner};
+use crate::faults::fault::{Fault, FaultError, RebalancedGroup};
 use crate::spec::TopicSpec;
 use crate::status::{Action, ClusterStatus, NodeReport};
 use crate::targets::Target;
@@ -25,7 +26,7 @@ const LINE_MAX_BYTES: u64 = 1 << 20;
 
 /// Default time limits of a request for the status, and of one that changes the cluster.
 const STATUS_TIMEOUT: Duration = Duration::from_secs(10);
-const ACTION_TIMEOUT: Duration = Duration::from_secs(60);
+pub(crate) const ACTION_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Request to a running cluster.
 #[derive(Clone, Debug, PartialEq, Eq, JsonSchema, Serialize, Deserialize)]
@@ -44,6 +45,18 @@ pub enum Request {
     Partition {
         /// Targets of each group, as the user wrote them.
         groups: Vec<Vec<String>>,
+    },
+    /// Inject a fault.
+    Inject {
+        /// Fault with its targets.
+        fault: Fault,
+        /// Time after which the cluster ends it.
+        duration_ms: Option<u64>,
+    },
+    /// Force a rebalance.
+    Rebalance {
+        /// Id of the group; null for all groups.
+        group: Option<String>,
     },
     /// End all faults.
     Heal,
@@ -69,8 +82,10 @@ pub enum Request {
 pub enum Reply {
     /// Reply to `Status`.
     Status(Box<ClusterStatus>),
-    /// Reply to `Act` and `Heal`.
+    /// Reply to `Act`, `Inject` and `Heal`.
     Reports(Vec<NodeReport>),
+    /// Reply to `Rebalance`.
+    Rebalanced(Vec<RebalancedGroup>),
     /// Reply to `Partition`.
     Partition,
     /// Reply to `Ready`.
@@ -114,7 +129,7 @@ pub enum RemoteError {
 #[derive(Clone, Debug)]
 pub struct Remote {
     socket: PathBuf,
-    timeout: Option<Duration>,
+    pub(crate) timeout: Option<Duration>,
 }
 
 impl Remote {
@@ -141,14 +156,6 @@ impl Remote {
     pub async fn act(&self, action: Action, targets: Vec<String>) -> Result<Vec<NodeReport>, RemoteError> {
         match self.call(&Request::Act { action, targets }, self.timeout.unwrap_or(ACTION_TIMEOUT)).await? {
             Reply::Reports(reports) => Ok(reports),
-            other => Err(invalid_response(&other)),
-        }
-    }
-
-    /// Cuts the links between groups of nodes, given as the user wrote them.
-    pub async fn partition(&self, groups: Vec<Vec<String>>) -> Result<(), RemoteError> {
-        match self.call(&Request::Partition { groups }, self.timeout.unwrap_or(ACTION_TIMEOUT)).await? {
-            Reply::Partition => Ok(()),
             other => Err(invalid_response(&other)),
         }
     }
@@ -187,7 +194,7 @@ impl Remote {
         }
     }
 
-    async fn call(&self, request: &Request, timeout: Duration) -> Result<Reply, RemoteError> {
+    pub(crate) async fn call(&self, request: &Request, timeout: Duration) -> Result<Reply, RemoteError> {
         let asked = tokio::time::timeout(timeout, self.exchange(request)).await;
         match asked.map_err(|_| RemoteError::TimedOut(timeout))?? {
             Reply::Error { message, hint } => Err(RemoteError::Refused { message, hint }),
@@ -207,7 +214,7 @@ impl Remote {
     }
 }
 
-fn invalid_response(reply: &Reply) -> RemoteError {
+pub(crate) fn invalid_response(reply: &Reply) -> RemoteError {
     RemoteError::InvalidResponse(String::from_utf8_lossy(&line(reply)).trim_end().to_owned())
 }
 
@@ -273,11 +280,19 @@ async fn answer(cluster: &Cluster, request: Request) -> Reply {
             let read = |group: &Vec<String>| group.iter().map(|text| text.parse()).collect();
             let groups: Result<Vec<Vec<Target>>, _> = groups.iter().map(read).collect();
             let cut = match groups {
-                Ok(groups) => cluster.partition(&groups).await,
-                Err(error) => Err(error),
+                Ok(groups) => cluster.inject(&Fault::Partition { groups }, None).await,
+                Err(error) => Err(FaultError::Target(error)),
             };
-            cut.map_or_else(|error| failure(error.to_string(), None), |()| Reply::Partition)
+            cut.map_or_else(|error| fault_failure(&error), |_| Reply::Partition)
         }
+        Request::Inject { fault, duration_ms } => {
+            let reports = cluster.inject(&fault, duration_ms.map(Duration::from_millis)).await;
+            reports.map_or_else(|error| fault_failure(&error), Reply::Reports)
+        }
+        Request::Rebalance { group } => cluster
+            .rebalance(group.as_deref())
+            .await
+            .map_or_else(|error| fault_failure(&error), Reply::Rebalanced),
         Request::Heal => Reply::Reports(cluster.heal().await),
         Request::Ready { timeout_ms } => match cluster.ready(Duration::from_millis(timeout_ms)).await {
             Ok(()) => Reply::Ready,
@@ -298,6 +313,10 @@ async fn answer(cluster: &Cluster, request: Request) -> Reply {
             Reply::Down
         }
     }
+}
+
+fn fault_failure(error: &FaultError) -> Reply {
+    failure(error.to_string(), error.hint())
 }
 
 fn failure(message: String, hint: Option<String>) -> Reply {

@@ -2,15 +2,19 @@
 //!
 //! It never blocks on a node: a command is answered immediately, or when the node has ended.
 
+mod faults;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
+use std::time::Duration;
 
 use kr_node::Level;
 use kr_server::{Exit, LogSink};
 use tokio::sync::{broadcast, mpsc, oneshot};
 
+pub(crate) use self::faults::FaultCommand;
+use self::faults::Faults;
 use crate::host::{Handle, Host, HostState, Site};
-use crate::links::{Cuts, ports_cut_off};
 use crate::logs;
 use crate::state_file::NodeState;
 use crate::status::{Action, NodeReport};
@@ -22,10 +26,16 @@ pub(crate) const COMMANDS: usize = 64;
 pub(crate) enum Command {
     /// Return the state of every node.
     Snapshots(oneshot::Sender<Vec<NodeSnapshot>>),
-    /// Apply a fault to these existing nodes, or end one. The reply comes when this is complete.
-    Act { action: Action, nodes: BTreeSet<i32>, reply: oneshot::Sender<Vec<NodeReport>> },
-    /// Cut the links between exactly these pairs of nodes.
-    Cut(Cuts, oneshot::Sender<()>),
+    /// Apply a fault to these existing nodes, or end one. The reply comes when this is complete. The fault ends
+    /// after `duration`.
+    Act {
+        action: Action,
+        nodes: BTreeSet<i32>,
+        duration: Option<Duration>,
+        reply: oneshot::Sender<Vec<NodeReport>>,
+    },
+    /// Change or return the other faults.
+    Fault(FaultCommand),
     /// Kill the remaining nodes, release the ports and end the dispatcher.
     End(oneshot::Sender<()>),
     /// The thread of a node has ended.
@@ -41,6 +51,8 @@ pub(crate) struct NodeSnapshot {
     pub(crate) handle: Option<Handle>,
     /// Ids of the nodes that it cannot reach because their links are cut.
     pub(crate) cut_off: Vec<i32>,
+    /// True if its disk has an injected defect, which explains a failure.
+    pub(crate) has_disk_fault: bool,
 }
 
 /// Notice that a node ended unexpectedly.
@@ -62,7 +74,7 @@ struct Waiting {
 pub(crate) struct Dispatcher {
     site: Site,
     hosts: BTreeMap<i32, Host>,
-    cuts: Cuts,
+    faults: Faults,
     /// Weak reference, so that the dispatcher ends when no other sender is left.
     commands: mpsc::WeakSender<Command>,
     waiting: Vec<Waiting>,
@@ -79,7 +91,7 @@ impl Dispatcher {
     ) -> Self {
         let hosts = hosts.into_iter().map(|host| (host.node.id, host)).collect();
         let log = logs::sink(&site.cluster_dir.logs(), logs::SUPERVISOR);
-        Self { site, hosts, cuts: Cuts::default(), commands, waiting: Vec::new(), notices, log }
+        Self { site, hosts, faults: Faults::default(), commands, waiting: Vec::new(), notices, log }
     }
 
     /// Starts every node.
@@ -95,12 +107,9 @@ impl Dispatcher {
         while let Some(command) = inbox.recv().await {
             match command {
                 Command::Snapshots(reply) => drop(reply.send(self.snapshots())),
-                Command::Act { action, nodes, reply } => self.act(action, nodes, reply),
+                Command::Act { action, nodes, duration, reply } => self.act(action, nodes, duration, reply),
                 Command::Ended { node, run, exit } => self.ended(node, run, exit),
-                Command::Cut(cuts, reply) => {
-                    self.cut(cuts);
-                    let _ = reply.send(());
-                }
+                Command::Fault(command) => self.handle_fault(command),
                 Command::End(reply) => {
                     drop(self);
                     let _ = reply.send(());
@@ -116,12 +125,20 @@ impl Dispatcher {
             state: host.state.as_str(),
             reason: host.state.reason(),
             handle: host.state.handle().cloned(),
-            cut_off: self.cuts.of(host.node.id).collect(),
+            cut_off: self.faults.ledger.cut_off(host.node.id).into_iter().collect(),
+            has_disk_fault: self.faults.ledger.disk_faults(host.node.id).next().is_some(),
         };
         self.hosts.values().map(snapshot).collect()
     }
 
-    fn act(&mut self, action: Action, nodes: BTreeSet<i32>, reply: oneshot::Sender<Vec<NodeReport>>) {
+    fn act(
+        &mut self,
+        action: Action,
+        nodes: BTreeSet<i32>,
+        duration: Option<Duration>,
+        reply: oneshot::Sender<Vec<NodeReport>>,
+    ) {
+        let until = self.schedule_end(duration);
         let mut reports = Vec::new();
         let mut ending = BTreeSet::new();
         for node in nodes {
@@ -133,13 +150,19 @@ impl Dispatcher {
                 let failed = outcome.as_ref().err().map(|error| format!(": {error}")).unwrap_or_default();
                 (self.log)(Level::Info, &format!("{} node {node}{failed}", action.as_str()));
             }
-            reports.push(NodeReport {
-                node,
-                state: self.state_of(node),
-                changed: matches!(outcome, Ok(Outcome::Changed | Outcome::Ending)),
-                error: outcome.err(),
-            });
+            if outcome.is_ok() {
+                self.faults.ledger.record(action, node, until);
+                self.faults.losing_power.extend((action == Action::PowerOff).then_some(node));
+            }
+            let changed = matches!(outcome, Ok(Outcome::Changed | Outcome::Ending));
+            let report =
+                NodeReport { error: outcome.err(), ..NodeReport::new(node, self.state_of(node), changed) };
+            let mut report = report.ending_at(self.faults.ledger.held_until(node));
+            report.add_power_loss(self.finish_power_loss(node));
+            reports.push(report);
         }
+        // A node that was resumed may have to restart.
+        self.restart_nodes();
         if ending.is_empty() {
             // Sending fails if the caller has stopped waiting.
             let _ = reply.send(reports);
@@ -152,7 +175,7 @@ impl Dispatcher {
         let host = self.hosts.get_mut(&node).ok_or_else(|| format!("there is no node {node}"))?;
         match (action, &host.state) {
             (
-                Action::Kill,
+                Action::Kill | Action::PowerOff,
                 HostState::Running(handle) | HostState::Paused(handle) | HostState::Stopping(handle),
             ) => {
                 let handle = handle.clone();
@@ -186,7 +209,10 @@ impl Dispatcher {
                     _ => Ok(Outcome::Changed),
                 }
             }
-            (Action::Kill | Action::Stop, HostState::Stopped | HostState::Killed | HostState::Failed(_))
+            (
+                Action::Kill | Action::PowerOff | Action::Stop,
+                HostState::Stopped | HostState::Killed | HostState::Failed(_),
+            )
             | (Action::Pause, HostState::Paused(_))
             | (Action::Start | Action::Resume, HostState::Running(_)) => Ok(Outcome::Unchanged),
             (Action::Stop | Action::Start, HostState::Paused(_)) => {
@@ -198,25 +224,15 @@ impl Dispatcher {
         }
     }
 
-    /// Cuts these links and restores all others.
-    fn cut(&mut self, cuts: Cuts) {
-        (self.log)(Level::Info, &format!("links cut: {cuts}"));
-        self.cuts = cuts;
-        for host in self.hosts.values() {
-            if let Some(handle) = host.state.handle() {
-                handle.cut_off(ports_cut_off(&self.cuts, host.node.id, &self.site.state.nodes));
-            }
-        }
-    }
-
     fn start(&mut self, node: i32) {
+        self.faults.restarts.remove(&node);
         let Some(host) = self.hosts.get_mut(&node) else { return };
         match host.start(&self.site) {
             Ok(handle) => {
-                // Applied before the node's first event, because a restart must not restore links.
-                handle.cut_off(ports_cut_off(&self.cuts, node, &self.site.state.nodes));
                 let mut exit = handle.watch_exit();
                 let (commands, run) = (self.commands.clone(), host.run);
+                // Applied before the node's first event, because a restart must not restore links.
+                self.apply_to_links(node);
                 tokio::spawn(async move {
                     let exit = exit.wait_for(Option::is_some).await;
                     let exit = exit.ok().and_then(|exit| exit.clone()).unwrap_or(Exit::Killed);
@@ -242,12 +258,15 @@ impl Dispatcher {
             let _ = self.notices.send(Notice { node, text: exit.to_string() });
         }
         host.ended(exit);
+        let lost = self.finish_power_loss(node);
+        self.restart_nodes();
         self.force_stop_without_quorum();
         let state = self.state_of(node);
         for mut waiting in std::mem::take(&mut self.waiting) {
             if waiting.nodes.remove(&node) {
                 for report in waiting.reports.iter_mut().filter(|report| report.node == node) {
                     report.state.clone_from(&state);
+                    report.add_power_loss(lost.clone());
                 }
             }
             if waiting.nodes.is_empty() {

@@ -2,12 +2,12 @@
 
 use std::fmt;
 use std::io;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use kr_log::{DirLock, RealDisk};
 use kr_node::{Listener, Node, NodeConfig, NodeSecret, NodeStatus, Seed, Voter};
-use kr_server::{Exit, FlushPool, Limits, LockedNode, NodeHandle, ServerConfig};
+use kr_server::{DiskDefect, Exit, FaultyDisk, FlushPool, Limits, LockedNode, NodeHandle, ServerConfig};
 use kr_wire::ids::{DirectoryId, NodeId, Uuid};
 use kr_wire::time::Now;
 
@@ -119,12 +119,14 @@ pub(crate) struct Host {
     /// Number of starts. Distinguishes the end of an earlier run from the end of the current one.
     pub(crate) run: u64,
     ports: Vec<(Listener, Port)>,
+    /// Created at the first start.
+    disk: Option<FaultyDisk>,
 }
 
 impl Host {
     /// Creates a node that is not running yet. The ports stay reserved for it.
     pub(crate) fn new(node: NodeState, ports: Vec<(Listener, Port)>) -> Self {
-        Self { node, state: HostState::Stopped, run: 0, ports }
+        Self { node, state: HostState::Stopped, run: 0, ports, disk: None }
     }
 
     /// Starts the node with the data on its disk, which may be an empty directory.
@@ -145,12 +147,32 @@ impl Host {
             flush: site.flush.clone(),
             log: logs::sink(&site.cluster_dir.logs(), &logs::node_log(self.node.id)),
         };
-        let disk = site.disk.clone();
-        let handle = LockedNode::spawn(server, Box::new(move |now| start_node(config, disk, now)))?;
+        let real = site.disk.clone();
+        let disk = self.disk.get_or_insert_with(|| FaultyDisk::new(real.clone())).clone();
+        // The errors of an earlier run need no further restart.
+        disk.take_failure();
+        let handle = LockedNode::spawn(server, Box::new(move |now| start_node(config, &real, disk, now)))?;
         let handle = Arc::new(handle);
         self.run += 1;
         self.state = HostState::Running(handle.clone());
         Ok(handle)
+    }
+
+    /// Gives exactly these directories a defect.
+    pub(crate) fn set_disk_defects(&self, defects: Vec<(PathBuf, DiskDefect)>) {
+        if let Some(disk) = &self.disk {
+            disk.set_defects(defects);
+        }
+    }
+
+    /// Returns true if a defect has made an operation fail since the last call or start.
+    pub(crate) fn take_disk_failure(&self) -> bool {
+        self.disk.as_ref().is_some_and(FaultyDisk::take_failure)
+    }
+
+    /// Drops the data that the node has not flushed, and returns its size in bytes. The node must have ended.
+    pub(crate) fn lose_power(&self) -> io::Result<u64> {
+        self.disk.as_ref().map_or(Ok(0), FaultyDisk::lose_power)
     }
 
     /// Refuses new connections. The ports stay reserved for the node.
@@ -178,11 +200,11 @@ impl fmt::Debug for Host {
 }
 
 /// Locks and formats the directories of a node, and starts it.
-fn start_node(config: NodeConfig, disk: RealDisk, now: Now) -> Result<LockedNode, String> {
-    let mut locks = vec![lock(&disk, &config.log_dir)?];
+fn start_node(config: NodeConfig, real: &RealDisk, disk: FaultyDisk, now: Now) -> Result<LockedNode, String> {
+    let mut locks = vec![lock(real, &config.log_dir)?];
     // If an additional log directory is unusable, the node starts without it.
     for dir in config.more_log_dirs.iter().filter(|dir| std::fs::create_dir_all(dir).is_ok()) {
-        locks.push(lock(&disk, dir)?);
+        locks.push(lock(real, dir)?);
     }
     let text = |error: kr_node::StartError| error.to_string();
     kr_node::format(&config, &disk, DirectoryId(random_id())).map_err(text)?;

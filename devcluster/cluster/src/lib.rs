@@ -12,6 +12,7 @@ mod control;
 mod detach;
 mod dispatcher;
 mod error;
+mod faults;
 mod handover;
 #[cfg(all(target_os = "linux", target_env = "gnu"))]
 mod heap;
@@ -48,6 +49,7 @@ pub use crate::control::{Remote, RemoteError, Reply, Request};
 pub use crate::detach::{leave_session, release_stdout};
 pub use crate::dispatcher::Notice;
 pub use crate::error::UpError;
+pub use crate::faults::fault::{DiskFault, Fault, FaultError, RebalancedGroup};
 pub use crate::handover::hand_over;
 pub use crate::leftovers::{RUN_PREFIX, RUN_VARIABLE, remove_leftovers};
 pub use crate::listen::{AdvertisedAddress, BadAddress, is_localhost};
@@ -66,6 +68,6 @@ pub use crate::secure::{
 pub use crate::secure_mode::{ADMIN, CertificateDefect, SecureMode};
 pub use crate::spec::{BadTopic, Layout, MAX_NODES, Spec, TopicSpec, is_valid_name};
 pub use crate::state_file::{NodeState, State, StateError};
-pub use crate::status::{Action, ClusterStatus, NodeReport, NodeView, profile_name};
+pub use crate::status::{Action, ActiveFault, ClusterStatus, NodeReport, NodeView, profile_name};
 pub use crate::targets::{Partition, Target, TargetError};
 pub use crate::up::{Up, up};

@@ -1,4 +1,4 @@
-//! Cut links between nodes: derives them from groups of nodes, and returns the ports behind them. Pure functions.
+//! Sets of links between nodes, which a fault cuts or delays. Pure functions.
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -6,12 +6,12 @@ use std::fmt;
 use crate::state_file::NodeState;
 use crate::targets::TargetError;
 
-/// Pairs of nodes whose link is cut, each with the smaller id first.
+/// Pairs of nodes, each with the smaller id first.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Cuts(BTreeSet<(i32, i32)>);
+pub(crate) struct Links(BTreeSet<(i32, i32)>);
 
-impl Cuts {
-    /// Cuts the links between groups of nodes. A single group is separated from all other nodes. With several groups,
+impl Links {
+    /// Returns the links between groups of nodes. A single group is separated from all other nodes. With several groups,
     /// nodes outside all groups can still reach every node.
     ///
     /// # Errors
@@ -30,13 +30,33 @@ impl Cuts {
                 if let Some(both) = side.intersection(other).next() {
                     return Err(TargetError::BothSides(*both));
                 }
-                cuts.extend(side.iter().flat_map(|a| other.iter().map(|b| (*a.min(b), *a.max(b)))));
+                cuts.extend(Self::connecting(side, other).0);
             }
         }
         Ok(Self(cuts))
     }
 
-    /// Returns the nodes that a node cannot reach.
+    /// Returns the links from some nodes to others. A node may be in both sets.
+    pub(crate) fn connecting(nodes: &BTreeSet<i32>, peers: &BTreeSet<i32>) -> Self {
+        let pairs = nodes.iter().flat_map(|a| peers.iter().map(move |b| (*a.min(b), *a.max(b))));
+        Self(pairs.filter(|(a, b)| a != b).collect())
+    }
+
+    pub(crate) fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    /// Returns the nodes at both ends of all links.
+    pub(crate) fn nodes(&self) -> BTreeSet<i32> {
+        self.0.iter().flat_map(|(a, b)| [*a, *b]).collect()
+    }
+
+    /// Removes the links of a node.
+    pub(crate) fn forget(&mut self, node: i32) {
+        self.0.retain(|(a, b)| *a != node && *b != node);
+    }
+
+    /// Returns the nodes at the other ends of a node's links.
     pub(crate) fn of(&self, node: i32) -> impl Iterator<Item = i32> + '_ {
         self.0.iter().filter_map(move |(a, b)| match node {
             _ if node == *a => Some(*b),
@@ -46,21 +66,11 @@ impl Cuts {
     }
 }
 
-impl fmt::Display for Cuts {
+impl fmt::Display for Links {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        if self.0.is_empty() {
-            return f.write_str("none");
-        }
         let pairs: Vec<String> = self.0.iter().map(|(a, b)| format!("{a}|{b}")).collect();
         f.write_str(&pairs.join(" "))
     }
-}
-
-/// Returns the ports of all nodes that a node cannot reach.
-pub(crate) fn ports_cut_off(cuts: &Cuts, node: i32, nodes: &[NodeState]) -> BTreeSet<u16> {
-    let cut_off: BTreeSet<i32> = cuts.of(node).collect();
-    let others = nodes.iter().filter(|other| cut_off.contains(&other.id));
-    others.flat_map(NodeState::ports).collect()
 }
 
 #[cfg(test)]
@@ -83,7 +93,7 @@ mod tests {
 
     fn cuts(groups: &[&[i32]]) -> Result<String, TargetError> {
         let groups: Vec<BTreeSet<i32>> = groups.iter().map(|group| group.iter().copied().collect()).collect();
-        Cuts::between(&groups, &nodes()).map(|cuts| cuts.to_string())
+        Links::between(&groups, &nodes()).map(|cuts| cuts.to_string())
     }
 
     #[test]
@@ -101,9 +111,9 @@ mod tests {
     }
 
     #[test]
-    fn ports_include_all_listeners_of_unreachable_nodes() {
-        let cuts = Cuts::between(&[BTreeSet::from([3])], &nodes()).expect("there is another side");
-        assert_eq!(ports_cut_off(&cuts, 1, &nodes()), BTreeSet::from([103, 203, 303]));
-        assert_eq!(ports_cut_off(&cuts, 3, &nodes()), BTreeSet::from([101, 102, 201, 202, 301, 302]));
+    fn overlapping_sets_are_connected_without_links_of_a_node_to_itself() {
+        let all = BTreeSet::from([1, 2, 3]);
+        assert_eq!(Links::connecting(&all, &all).to_string(), "1|2 1|3 2|3");
+        assert!(Links::connecting(&[2].into(), &[2].into()).is_empty());
     }
 }

@@ -1,8 +1,7 @@
-//! Requests of the supervisor to its own brokers: it looks up partition leaders and creates topics.
+//! Requests of the supervisor to its own brokers: it looks up replicas and coordinators, and creates topics.
 //!
 //! The supervisor logs in as a node. It therefore needs no user, certificate or ACL, whatever the listeners are.
 
-use std::collections::BTreeMap;
 use std::io;
 use std::net::Ipv4Addr;
 use std::time::Duration;
@@ -15,7 +14,8 @@ use kr_wire::message::{self, RequestKind, ResponseKind, StrBytes};
 use kr_wire::messages::create_topics_request::CreatableTopic;
 use kr_wire::messages::metadata_request::MetadataRequestTopic;
 use kr_wire::messages::{
-    ApiVersionsRequest, CreateTopicsRequest, MetadataRequest, MetadataResponse, TopicName,
+    ApiVersionsRequest, CreateTopicsRequest, FindCoordinatorRequest, MetadataRequest, MetadataResponse,
+    TopicName,
 };
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
@@ -30,6 +30,16 @@ const LOOKUP_TIMEOUT: Duration = Duration::from_secs(2);
 const RESPONSE_MAX_BYTES: usize = 100 << 20;
 const METADATA_VERSION: i16 = 12;
 const CREATE_TOPICS_VERSION: i16 = 7;
+/// Last version that asks for a single key.
+const FIND_COORDINATOR_VERSION: i16 = 3;
+
+/// Replicas of a partition that has a leader.
+pub(crate) struct Replicas {
+    pub(crate) leader: i32,
+    /// The other replicas, in the order of the assignment.
+    pub(crate) followers: Vec<i32>,
+    pub(crate) isr: Vec<i32>,
+}
 
 /// Running brokers of a cluster, in the order in which they are asked.
 pub(crate) struct Brokers<'a> {
@@ -53,21 +63,27 @@ impl<'a> Brokers<'a> {
         Self { ports: brokers.iter().map(|broker| broker.node.broker_port).collect(), secret }
     }
 
-    /// Returns the leader of each partition, or the reason why there is none.
-    pub(crate) async fn leaders(&self, partitions: &[Partition]) -> BTreeMap<Partition, Result<i32, String>> {
-        let named = |partition: &Partition| {
-            MetadataRequestTopic::default().with_name(Some(topic_name(&partition.topic)))
-        };
-        let request = MetadataRequest::default()
-            .with_topics(Some(partitions.iter().map(named).collect()))
-            .with_allow_auto_topic_creation(false);
-        let response = self.ask(&request.into(), METADATA_VERSION, LOOKUP_TIMEOUT).await;
-        let leader = |partition: &Partition| match &response {
-            Ok(ResponseKind::Metadata(metadata)) => leader(metadata, partition),
-            Ok(_) => unreachable!("the response is decoded with the key of the request"),
-            Err(reason) => Err(reason.clone()),
-        };
-        partitions.iter().map(|partition| (partition.clone(), leader(partition))).collect()
+    /// Returns the replicas of a partition, or the reason why it has no leader.
+    pub(crate) async fn replicas(&self, partition: &Partition) -> Result<Replicas, String> {
+        let topic = MetadataRequestTopic::default().with_name(Some(topic_name(&partition.topic)));
+        let request =
+            MetadataRequest::default().with_topics(Some(vec![topic])).with_allow_auto_topic_creation(false);
+        match self.ask(&request.into(), METADATA_VERSION, LOOKUP_TIMEOUT).await? {
+            ResponseKind::Metadata(metadata) => replicas(&metadata, partition),
+            _ => unreachable!("the response is decoded with the key of the request"),
+        }
+    }
+
+    /// Returns the coordinator of a group, which need not exist, or the reason why there is none.
+    pub(crate) async fn coordinator(&self, group: &str) -> Result<i32, String> {
+        let request = FindCoordinatorRequest::default().with_key(StrBytes::from_string(group.to_owned()));
+        match self.ask(&request.into(), FIND_COORDINATOR_VERSION, LOOKUP_TIMEOUT).await? {
+            ResponseKind::FindCoordinator(found) => match ErrorCode(found.error_code).ok() {
+                Ok(()) => Ok(found.node_id.0),
+                Err(_) => Err("its partition of __consumer_offsets has no leader".to_owned()),
+            },
+            _ => unreachable!("the response is decoded with the key of the request"),
+        }
     }
 
     /// Creates topics. Existing topics are left unchanged.
@@ -150,15 +166,17 @@ fn topic_name(name: &str) -> TopicName {
     TopicName(StrBytes::from_string(name.to_owned()))
 }
 
-fn leader(metadata: &MetadataResponse, partition: &Partition) -> Result<i32, String> {
+fn replicas(metadata: &MetadataResponse, partition: &Partition) -> Result<Replicas, String> {
     let name = topic_name(&partition.topic);
     let topic = metadata.topics.iter().find(|topic| topic.name.as_ref() == Some(&name));
     let topic = topic.ok_or_else(|| "the topic does not exist".to_owned())?;
     ErrorCode(topic.error_code).ok().map_err(|code| code.message().to_owned())?;
     let found = topic.partitions.iter().find(|found| found.partition_index == partition.index);
     let found = found.ok_or_else(|| format!("the topic has {} partitions", topic.partitions.len()))?;
-    match found.leader_id.0 {
-        leader if leader >= 0 => Ok(leader),
-        _ => Err("no replica can become leader".to_owned()),
+    let leader = found.leader_id.0;
+    if leader < 0 {
+        return Err("no replica can become leader".to_owned());
     }
+    let followers = found.replica_nodes.iter().map(|id| id.0).filter(|id| *id != leader).collect();
+    Ok(Replicas { leader, followers, isr: found.isr_nodes.iter().map(|id| id.0).collect() })
 }

@@ -2,7 +2,11 @@
 //!
 //! The doc comments of the serialized types are published in `docs/schemas`.
 
+use std::fmt;
+use std::time::{Duration, Instant};
+
 use kr_node::{NodeStatus, Profile};
+use kr_text::duration::show_duration;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -48,6 +52,33 @@ pub struct ClusterStatus {
     pub offline_examples: Vec<String>,
     /// Its nodes, by id.
     pub nodes: Vec<NodeView>,
+    /// Faults that were injected and have not ended, oldest first.
+    #[serde(default)]
+    pub faults: Vec<ActiveFault>,
+}
+
+/// A fault that has not ended.
+#[derive(Clone, Debug, PartialEq, Eq, JsonSchema, Serialize, Deserialize)]
+pub struct ActiveFault {
+    /// Verb of `kr dev` that injected it, such as `kill`, `slow` or `fill-disk`; `fault` for a fault rule.
+    pub fault: String,
+    /// Ids of the nodes that it is aimed at; empty for a rule on all nodes.
+    pub nodes: Vec<i32>,
+    /// Its links, delay, log directory or rule, as text.
+    pub details: Option<String>,
+    /// Milliseconds until it ends; null if it lasts until it is undone.
+    pub ends_in_ms: Option<u64>,
+}
+
+impl fmt::Display for ActiveFault {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let nodes: Vec<String> = self.nodes.iter().map(i32::to_string).collect();
+        write!(f, "{} {}", self.fault, nodes.join(","))?;
+        self.details.iter().try_for_each(|details| write!(f, " ({details})"))?;
+        self.ends_in_ms
+            .iter()
+            .try_for_each(|ms| write!(f, " for {}", show_duration(Duration::from_millis(*ms))))
+    }
 }
 
 /// A node at one moment.
@@ -149,6 +180,7 @@ impl ClusterStatus {
             offline_partitions: None,
             offline_examples: Vec::new(),
             nodes: state.nodes.iter().map(|node| NodeView::of(node, "stopped", None)).collect(),
+            faults: Vec::new(),
         }
     }
 }
@@ -172,6 +204,33 @@ pub struct NodeReport {
     pub changed: bool,
     /// Why it could not be done.
     pub error: Option<String>,
+    /// Milliseconds until the fault ends; null if it lasts until it is undone.
+    #[serde(default)]
+    pub ends_in_ms: Option<u64>,
+    /// Size of the unflushed data that a power loss has dropped.
+    #[serde(default)]
+    pub lost_bytes: Option<u64>,
+}
+
+impl NodeReport {
+    pub(crate) fn new(node: i32, state: String, changed: bool) -> Self {
+        Self { node, state, changed, error: None, ends_in_ms: None, lost_bytes: None }
+    }
+
+    /// Adds the time at which the fault ends.
+    pub(crate) fn ending_at(self, end: Option<Instant>) -> Self {
+        let left = end.map(|end| end.saturating_duration_since(Instant::now()).as_micros().div_ceil(1000));
+        Self { ends_in_ms: left.map(|ms| u64::try_from(ms).unwrap_or(u64::MAX)), ..self }
+    }
+
+    /// Adds the result of a power loss, if there was one.
+    pub(crate) fn add_power_loss(&mut self, lost: Option<Result<u64, String>>) {
+        match lost {
+            Some(Ok(bytes)) => (self.lost_bytes, self.changed) = (Some(bytes), self.changed || bytes > 0),
+            Some(Err(error)) => self.error = Some(error),
+            None => {}
+        }
+    }
 }
 
 /// Action that injects a fault into a node, or undoes one.
@@ -188,6 +247,9 @@ pub enum Action {
     Pause,
     /// Resumes a paused node.
     Resume,
+    /// Kills the node and drops the data that it has not flushed. Undone by `start`.
+    #[serde(rename = "power-off")]
+    PowerOff,
 }
 
 impl Action {
@@ -199,6 +261,7 @@ impl Action {
             Self::Start => "start",
             Self::Pause => "pause",
             Self::Resume => "resume",
+            Self::PowerOff => "power-off",
         }
     }
 }

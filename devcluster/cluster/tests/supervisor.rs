@@ -6,7 +6,7 @@ use std::net::{TcpListener, TcpStream};
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-use kr_devcluster::{Action, Cluster, ClusterDir, Remote, Spec, State, Target, Up, UpError, up};
+use kr_devcluster::{Action, Cluster, ClusterDir, Fault, Remote, Spec, State, Target, Up, UpError, up};
 
 const TIMEOUT: Duration = Duration::from_secs(30);
 
@@ -285,7 +285,10 @@ async fn isolated_controller_is_replaced_and_rejoins_when_links_are_restored() {
     let root = tempfile::tempdir().expect("a directory");
     let cluster = start(root.path(), &spec()).await;
     let old = cluster.status().await.controller.expect("one is active");
-    cluster.partition(&[targets(&["@controller"])]).await.expect("there are others");
+    cluster
+        .inject(&Fault::Partition { groups: vec![targets(&["@controller"])] }, None)
+        .await
+        .expect("there are others");
     let began = Instant::now();
     // The old controller considers itself active for a while, so wait for a new one with a higher epoch.
     let new = loop {
@@ -317,9 +320,9 @@ async fn heal_undoes_all_faults() {
     act(&cluster, Action::Kill, "1").await;
     act(&cluster, Action::Pause, "2").await;
     let remote = Remote::new(cluster.cluster_dir().control_socket());
-    remote.partition(vec![vec!["3".to_owned()], vec!["1".to_owned()]]).await.expect("both are there");
-    let error =
-        remote.partition(vec![vec!["all".to_owned()]]).await.expect_err("the other side has no nodes");
+    let partition = |groups| remote.inject(Fault::Partition { groups }, None);
+    partition(vec![targets(&["3"]), targets(&["1"])]).await.expect("both are there");
+    let error = partition(vec![targets(&["all"])]).await.expect_err("the other side has no nodes");
     assert_eq!(error.to_string(), "no node is left for the other side");
     let reports = remote.heal().await.expect("it answers");
     assert!(reports.iter().all(|report| report.error.is_none()), "{reports:?}");

@@ -27,8 +27,8 @@ mod start;
 mod status;
 mod view;
 
-pub use kr_metadata::bootstrap::{check_feature_levels, parse_feature_level};
 pub use kr_coordinator::ForcedRebalance;
+pub use kr_metadata::bootstrap::{check_feature_levels, parse_feature_level};
 pub use kr_metadata::snapshot::SnapshotError;
 
 pub use api::table::{served, versions};

@@ -222,6 +222,7 @@ mod tests {
             controller,
             offline_partitions: None,
             offline_examples: Vec::new(),
+            faults: Vec::new(),
             nodes,
         };
         StatusSummary::of(&status)

@@ -7,6 +7,7 @@ mod acls;
 mod add_user;
 mod cluster_file;
 mod clusters;
+mod degrade;
 mod detach;
 mod down;
 mod env;
@@ -21,6 +22,7 @@ mod other_target;
 mod partition;
 mod process;
 mod ready;
+mod rebalance;
 mod renew;
 mod run;
 mod security_args;
@@ -34,13 +36,13 @@ mod up;
 
 use std::path::PathBuf;
 
-use kr_devcluster::Action;
+use kr_devcluster::{Action, DiskFault};
 
 use crate::commands::prelude::*;
 
 use clusters::NameArgs;
 pub use clusters::{supervisor, up_error};
-use process::FaultArgs;
+use process::{FaultArgs, NodesArgs};
 pub use run::start_temporary;
 pub use shape_args::{RolesArg, ShapeArgs};
 
@@ -75,15 +77,25 @@ pub enum DevCommand {
     Kill(FaultArgs),
     /// Shut nodes down cleanly
     Stop(FaultArgs),
-    /// Start stopped or killed nodes
-    Start(FaultArgs),
+    /// Kill nodes and drop the data that they have not flushed to disk
+    PowerOff(FaultArgs),
+    /// Start nodes that are down
+    Start(NodesArgs),
     /// Freeze nodes while their connections stay open
     Pause(FaultArgs),
     /// Resume paused nodes
-    Resume(FaultArgs),
+    Resume(NodesArgs),
     /// Cut the network between nodes; clients still reach all of them
     Partition(partition::PartitionArgs),
-    /// Undo all faults: restore links, resume and start nodes
+    /// Delay the network between nodes
+    Slow(degrade::SlowArgs),
+    /// Make writes to the disks of nodes fail for lack of space
+    FillDisk(degrade::DiskArgs),
+    /// Make reads and writes on the disks of nodes fail
+    FailDisk(degrade::DiskArgs),
+    /// Force groups to rebalance
+    Rebalance(rebalance::RebalanceArgs),
+    /// Undo all faults: restore links and disks, resume and start nodes, remove fault rules
     Heal(partition::HealArgs),
     /// Runs the cluster that `up -d` starts
     #[command(hide = true)]
@@ -141,12 +153,17 @@ pub async fn run(command: DevCommand, context: &mut Context) -> Result<Exit, Cli
         DevCommand::Export(args) => export::run(args, context).await,
         DevCommand::Import(args) => import::run(args, context).await,
         DevCommand::List => list::run(context),
-        DevCommand::Kill(args) => process::run(Action::Kill, args, context).await,
-        DevCommand::Stop(args) => process::run(Action::Stop, args, context).await,
-        DevCommand::Start(args) => process::run(Action::Start, args, context).await,
-        DevCommand::Pause(args) => process::run(Action::Pause, args, context).await,
-        DevCommand::Resume(args) => process::run(Action::Resume, args, context).await,
+        DevCommand::Kill(args) => process::inject(Action::Kill, args, context).await,
+        DevCommand::Stop(args) => process::inject(Action::Stop, args, context).await,
+        DevCommand::PowerOff(args) => process::inject(Action::PowerOff, args, context).await,
+        DevCommand::Start(args) => process::undo(Action::Start, args, context).await,
+        DevCommand::Pause(args) => process::inject(Action::Pause, args, context).await,
+        DevCommand::Resume(args) => process::undo(Action::Resume, args, context).await,
         DevCommand::Partition(args) => partition::run(args, context).await,
+        DevCommand::Slow(args) => degrade::slow(args, context).await,
+        DevCommand::FillDisk(args) => degrade::disk(DiskFault::Full, args, context).await,
+        DevCommand::FailDisk(args) => degrade::disk(DiskFault::Failed, args, context).await,
+        DevCommand::Rebalance(args) => rebalance::run(args, context).await,
         DevCommand::Heal(args) => partition::heal(args, context).await,
         DevCommand::Supervise(_) => detach::supervise(context).await,
     }

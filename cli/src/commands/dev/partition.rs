@@ -1,15 +1,15 @@
 //! `kr dev partition` and `kr dev heal`: cut the network between nodes, and undo all faults.
 
-use kr_devcluster::NodeView;
+use kr_devcluster::{Fault, NodeReport, NodeView};
 
 use super::clusters::{WhichArgs, remote_error, running};
-use super::process::{self, WaitArgs};
+use super::process::{self, ForArgs, WaitArgs};
 use crate::commands::prelude::*;
 
 const EXAMPLES: &str = "Examples:
   kr dev partition 3
   kr dev partition 1,2 3
-  kr dev partition @controller
+  kr dev partition @controller --for 5s
   kr dev heal --wait";
 
 /// Arguments of `kr dev partition`.
@@ -20,6 +20,9 @@ pub struct PartitionArgs {
     /// cut off from all other nodes
     #[arg(required = true, value_name = "GROUP")]
     groups: Vec<String>,
+
+    #[command(flatten)]
+    duration: ForArgs,
 
     #[command(flatten)]
     name: WhichArgs,
@@ -67,7 +70,7 @@ published!(IsolatedNodeRow, "dev partition");
 struct HealedNodeRow {
     node: i32,
     state: String,
-    /// True if it was down, frozen or cut off.
+    /// True if it was down or had another fault.
     changed: bool,
 }
 
@@ -85,10 +88,9 @@ published!(HealedNodeRow, "dev heal");
 /// Cuts links and prints which nodes cannot reach each other.
 pub async fn run(args: PartitionArgs, context: &mut Context) -> Result<Exit, CliError> {
     let groups = args.groups.iter().flat_map(|text| text.split('/')).filter(|group| !group.is_empty());
-    let groups: Vec<Vec<String>> =
-        groups.map(|group| process::read_targets(group.split(','))).collect::<Result<_, _>>()?;
+    let groups = groups.map(|group| process::parse_targets(group.split(','))).collect::<Result<_, _>>()?;
     let remote = running(context, &args.name.name(context)?)?;
-    remote.partition(groups).await.map_err(remote_error)?;
+    remote.inject(Fault::Partition { groups }, args.duration.duration).await.map_err(remote_error)?;
     let status = remote.status().await.map_err(remote_error)?;
     context.show(&Report::of(status.nodes.into_iter().map(IsolatedNodeRow::from).collect()))
 }
@@ -97,7 +99,11 @@ pub async fn run(args: PartitionArgs, context: &mut Context) -> Result<Exit, Cli
 pub async fn heal(args: HealArgs, context: &mut Context) -> Result<Exit, CliError> {
     let remote = running(context, &args.name.name(context)?)?;
     let reports = remote.heal().await.map_err(remote_error)?;
-    let report = process::outcomes(reports, |node, state, changed| HealedNodeRow { node, state, changed });
+    let report = process::outcomes(reports, |NodeReport { node, state, changed, .. }| HealedNodeRow {
+        node,
+        state,
+        changed,
+    });
     args.wait.wait_if_requested(&remote, context).await?;
     context.show(&report)
 }

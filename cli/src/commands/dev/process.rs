@@ -1,20 +1,35 @@
-//! `kr dev kill|stop|start|pause|resume`: injects and undoes faults of nodes. All commands accept the same targets.
+//! `kr dev kill|stop|power-off|pause|start|resume`: ends, freezes and brings back nodes. Also has the options that all
+//! commands for faults share.
 
 use std::time::Duration;
 
-use kr_devcluster::{Action, NodeReport, Remote, Target};
+use kr_devcluster::{Action, Fault, NodeReport, Remote, Target};
+use kr_text::size::human_bytes;
 
 use super::clusters::{WhichArgs, ready_timeout, remote_error, running};
-use super::status::{offline_partitions, warn_of_offline_partitions};
+use super::status::{offline_partitions, show_end, warn_of_offline_partitions};
 use crate::commands::broker::set::BrokerSet;
 use crate::commands::prelude::*;
 use crate::spans::parse_duration;
 
-/// Arguments of commands that inject a fault or undo one.
+/// Help of an argument that takes targets.
+pub(super) const TARGET_HELP: &str = "Nodes: 2, 1-3, all, @controller, @leader:TOPIC-PARTITION, \
+    @follower:TOPIC-PARTITION, @coordinator:GROUP, @rack:RACK";
+
+/// Arguments of commands that end or freeze nodes.
 #[derive(Debug, Args)]
 pub struct FaultArgs {
-    /// Nodes: 2, 1-3, all, @controller, @leader:TOPIC-PARTITION, @rack:RACK
-    #[arg(required = true, value_name = "TARGET")]
+    #[command(flatten)]
+    nodes: NodesArgs,
+
+    #[command(flatten)]
+    duration: ForArgs,
+}
+
+/// Arguments of commands that bring nodes back.
+#[derive(Debug, Args)]
+pub struct NodesArgs {
+    #[arg(required = true, value_name = "TARGET", help = TARGET_HELP)]
     targets: Vec<String>,
 
     #[command(flatten)]
@@ -22,6 +37,20 @@ pub struct FaultArgs {
 
     #[command(flatten)]
     wait: WaitArgs,
+}
+
+/// Option that limits the time of a fault.
+#[derive(Debug, Args)]
+pub(super) struct ForArgs {
+    /// Let the cluster undo the fault after this time; the command returns at once
+    #[arg(long = "for", value_name = "DURATION", value_parser = parse_fault_duration)]
+    pub(super) duration: Option<Duration>,
+}
+
+fn parse_fault_duration(text: &str) -> Result<Duration, String> {
+    Some(parse_duration(text)?)
+        .filter(|duration| duration.as_millis() > 0)
+        .ok_or_else(|| "a fault must last at least 1ms".to_owned())
 }
 
 /// Option to wait until the cluster is ready again.
@@ -43,7 +72,8 @@ impl WaitArgs {
         let ready = remote.ready(ready_timeout(wait, context)).await;
         ready.map_err(|error| CliError { kind: Kind::Condition, ..remote_error(error) })?;
         let status = remote.status().await.map_err(remote_error)?;
-        let has_faults = status.nodes.iter().any(|node| node.state != "running" || !node.cut_off.is_empty());
+        let has_faults = !status.faults.is_empty()
+            || status.nodes.iter().any(|node| node.state != "running" || !node.cut_off.is_empty());
         if let Some(partitions) = offline_partitions(&status).filter(|_| !has_faults) {
             let error =
                 CliError::new(Kind::Condition, format!("all nodes run, but none can lead {partitions}"));
@@ -61,6 +91,19 @@ struct Outcome {
     node: i32,
     state: String,
     changed: bool,
+    /// Milliseconds until the node runs again; null if no time limit brings it back.
+    ends_in_ms: Option<u64>,
+    /// Size of the unflushed data that `power-off` has dropped.
+    lost_bytes: Option<u64>,
+}
+
+impl Outcome {
+    fn note(&self) -> Cell {
+        let lost = self.lost_bytes.map(|bytes| format!("lost {} of unflushed data", human_bytes(bytes)));
+        let end = self.ends_in_ms.map(|_| format!("back {}", show_end(self.ends_in_ms)));
+        let notes: Vec<String> = lost.into_iter().chain(end).collect();
+        if notes.is_empty() { unchanged_note(self.changed) } else { Cell::text(notes.join("; ")) }
+    }
 }
 
 impl Item for Outcome {
@@ -68,44 +111,59 @@ impl Item for Outcome {
     const COLUMNS: Columns<Self> = &[
         ("NODE", |row| Cell::number(row.node)),
         ("STATE", |row| Cell::text(&row.state)),
-        ("NOTE", |row| unchanged_note(row.changed)),
+        ("NOTE", Self::note),
     ];
 }
 
-published!(Outcome, "dev kill", "dev stop", "dev start", "dev pause", "dev resume");
+published!(Outcome, "dev kill", "dev stop", "dev power-off", "dev start", "dev pause", "dev resume");
 
-/// Runs the action and prints the result of each node.
-pub async fn run(action: Action, args: FaultArgs, context: &mut Context) -> Result<Exit, CliError> {
-    let targets = read_targets(args.targets.iter().map(String::as_str))?;
+/// Ends or freezes nodes, and prints the result of each.
+pub async fn inject(action: Action, args: FaultArgs, context: &mut Context) -> Result<Exit, CliError> {
+    run(action, args.nodes, args.duration.duration, context).await
+}
+
+/// Brings nodes back, and prints the result of each.
+pub async fn undo(action: Action, args: NodesArgs, context: &mut Context) -> Result<Exit, CliError> {
+    run(action, args, None, context).await
+}
+
+async fn run(
+    action: Action,
+    args: NodesArgs,
+    duration: Option<Duration>,
+    context: &mut Context,
+) -> Result<Exit, CliError> {
+    let targets = parse_targets(args.targets.iter().map(String::as_str))?;
     let remote = running(context, &args.name.name(context)?)?;
-    let reports = remote.act(action, targets).await.map_err(remote_error)?;
-    let report = outcomes(reports, |node, state, changed| Outcome { action, node, state, changed });
+    let reports = remote.inject(Fault::Process { action, targets }, duration).await.map_err(remote_error)?;
+    let report = outcomes(reports, |NodeReport { node, state, changed, ends_in_ms, lost_bytes, .. }| {
+        Outcome { action, node, state, changed, ends_in_ms, lost_bytes }
+    });
     args.wait.wait_if_requested(&remote, context).await?;
     context.show(&report)
 }
 
 /// Parses targets. A list of node ids such as `1-3` becomes one target per node.
-pub(super) fn read_targets<'a>(texts: impl IntoIterator<Item = &'a str>) -> Result<Vec<String>, CliError> {
+pub(super) fn parse_targets<'a>(texts: impl IntoIterator<Item = &'a str>) -> Result<Vec<Target>, CliError> {
     let mut targets = Vec::new();
     for text in texts {
         let is_list = text.contains(['-', ',']) && !text.contains(|c: char| c.is_alphabetic() || c == '@');
         if is_list {
             let nodes = text.parse::<BrokerSet>().map_err(CliError::usage)?;
-            targets.extend(BrokerSet::ids(&[nodes]).iter().map(ToString::to_string));
+            targets.extend(BrokerSet::ids(&[nodes]).iter().map(|id| Target::Node(id.0)));
         } else {
-            text.parse::<Target>().map_err(|error| CliError::usage(error.to_string()))?;
-            targets.push(text.to_owned());
+            targets.push(text.parse::<Target>().map_err(|error| CliError::usage(error.to_string()))?);
         }
     }
     Ok(targets)
 }
 
 /// Returns the rows of successful nodes, and the failures of the others.
-pub(super) fn outcomes<T>(reports: Vec<NodeReport>, row: impl Fn(i32, String, bool) -> T) -> Report<T> {
+pub(super) fn outcomes<T>(reports: Vec<NodeReport>, row: impl Fn(NodeReport) -> T) -> Report<T> {
     let mut report = Report::default();
-    for node in reports {
-        match node.error {
-            None => report.items.push(row(node.node, node.state, node.changed)),
+    for mut node in reports {
+        match node.error.take() {
+            None => report.items.push(row(node)),
             Some(message) => {
                 report.failures.push(Failure::new("NOT_POSSIBLE", node.node.to_string(), message));
             }
@@ -125,8 +183,8 @@ mod tests {
 
     #[test]
     fn range_of_nodes_becomes_one_target_per_node() {
-        let read = |texts: &[&str]| read_targets(texts.iter().copied()).ok();
-        let wanted = ["1", "2", "3", "@leader:my-topic-0"].map(str::to_owned).to_vec();
+        let read = |texts: &[&str]| parse_targets(texts.iter().copied()).ok();
+        let wanted = ["1", "2", "3", "@leader:my-topic-0"].map(|text| text.parse().unwrap()).to_vec();
         assert_eq!(read(&["1-2,3", "@leader:my-topic-0"]), Some(wanted));
         assert_eq!(read(&["3-1"]), None);
         assert_eq!(read(&["node-1"]), None);

@@ -1,6 +1,9 @@
 //! `kr dev status`: prints the state of a cluster and its nodes, as reported by the supervisor.
 
-use kr_devcluster::{ClusterStatus, NodeView};
+use std::time::Duration;
+
+use kr_devcluster::{ActiveFault, ClusterStatus, NodeView};
+use kr_text::duration::show_duration;
 
 use super::clusters::{WhichArgs, existing, remote, remote_error};
 use crate::commands::prelude::*;
@@ -57,6 +60,10 @@ impl Item for ClusterStatus {
                     page.line(&format!("node {} cannot reach {}", node.id, others.join(",")));
                 }
             }
+            if !status.faults.is_empty() {
+                page.gap();
+                page.table(&faults(&status.faults));
+            }
         }
     }
 
@@ -79,6 +86,26 @@ pub(super) fn warn_of_offline_partitions(status: &ClusterStatus, context: &mut C
     if let Some(partitions) = offline_partitions(status) {
         context.note(&format!("warning: no running broker can lead {partitions}"));
     }
+}
+
+/// Formats the end of a fault: `in 4.5s`, or `when undone`.
+pub(super) fn show_end(ends_in_ms: Option<u64>) -> String {
+    ends_in_ms.map_or_else(
+        || "when undone".to_owned(),
+        |ms| format!("in {}", show_duration(Duration::from_millis(ms))),
+    )
+}
+
+fn faults(faults: &[ActiveFault]) -> Table {
+    Table::of_items(
+        faults,
+        &[
+            ("FAULT", |row| Cell::text(&row.fault)),
+            ("NODES", |row| Cell::list(&row.nodes)),
+            ("ENDS", |row| Cell::text(show_end(row.ends_in_ms))),
+            ("DETAILS", |row| Cell::text_or_dash(row.details.as_deref())),
+        ],
+    )
 }
 
 fn nodes(nodes: &[NodeView]) -> Table {

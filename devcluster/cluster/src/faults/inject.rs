@@ -1,0 +1,114 @@
+//! Injects faults into a cluster and ends them, in its own process or from another one.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use super::fault::{Fault, FaultError};
+use super::ledger::Effect;
+use crate::cluster::Cluster;
+use crate::control::{ACTION_TIMEOUT, Remote, RemoteError, Reply, Request, invalid_response};
+use crate::dispatcher::{Command, FaultCommand};
+use crate::links::Links;
+use crate::status::{Action, NodeReport};
+use crate::targets::{Target, TargetError};
+
+impl Cluster {
+    /// Applies a fault, or ends one, on the nodes that the targets select now. Returns one report per node. An error of
+    /// a single node is part of its report.
+    ///
+    /// # Errors
+    /// Fails if a target selects no node. Nothing is done in this case.
+    pub async fn act(&self, action: Action, targets: &[Target]) -> Result<Vec<NodeReport>, TargetError> {
+        let nodes = self.resolve(targets).await?;
+        Ok(self.act_on(action, nodes).await)
+    }
+
+    /// Injects a fault into the nodes that its targets select now. The cluster ends it after `duration`. Returns one
+    /// report per node.
+    ///
+    /// # Errors
+    /// Fails if a target selects no node, or the fault does not fit these nodes. Nothing is done in this case.
+    pub async fn inject(
+        &self,
+        fault: &Fault,
+        duration: Option<Duration>,
+    ) -> Result<Vec<NodeReport>, FaultError> {
+        let effects = match fault {
+            Fault::Process { action, targets } => {
+                let (action, nodes) = (*action, self.resolve(targets).await?);
+                let reports = self.ask(|reply| Command::Act { action, nodes, duration, reply }).await;
+                return Ok(reports.unwrap_or_default());
+            }
+            Fault::Partition { groups } => {
+                let mut sides = Vec::new();
+                for group in groups {
+                    sides.push(self.resolve(group).await?);
+                }
+                vec![Effect::Cut(Links::between(&sides, &self.state().nodes)?)]
+            }
+            Fault::Slow { targets, peers, delay_ms } => {
+                let nodes = self.resolve(targets).await?;
+                let peers = self.resolve(if peers.is_empty() { &[Target::All][..] } else { peers }).await?;
+                let links = Links::connecting(&nodes, &peers);
+                if links.is_empty() {
+                    return Err(TargetError::NoOtherSide.into());
+                }
+                vec![Effect::Slow { nodes, links, delay: Duration::from_millis(*delay_ms) }]
+            }
+            Fault::Disk { defect, targets, log_dir } => {
+                let nodes = self.resolve(targets).await?;
+                log_dir.map_or(Ok(()), |number| self.check_log_dir(&nodes, number))?;
+                nodes
+                    .into_iter()
+                    .map(|node| Effect::Disk { node, defect: *defect, log_dir: *log_dir })
+                    .collect()
+            }
+        };
+        let reports = self.ask(|reply| Command::Fault(FaultCommand::Add { effects, duration, reply })).await;
+        Ok(reports.unwrap_or_default())
+    }
+
+    /// Ends all faults: restores links and disks, resumes frozen nodes and starts stopped ones. Returns one report per
+    /// node.
+    pub async fn heal(&self) -> Vec<NodeReport> {
+        self.ask(|reply| Command::Fault(FaultCommand::Heal(reply))).await.unwrap_or_default()
+    }
+
+    fn check_log_dir(&self, nodes: &BTreeSet<i32>, number: u32) -> Result<(), FaultError> {
+        let state = self.state();
+        for node in state.nodes.iter().filter(|node| nodes.contains(&node.id)) {
+            let count = node.log_dir_names(state.log_dirs).len();
+            if !(1..=count).contains(&(number as usize)) {
+                return Err(FaultError::NoLogDir { node: node.id, number, count });
+            }
+        }
+        Ok(())
+    }
+}
+
+impl Remote {
+    /// Injects a fault, like [`Cluster::inject`]. A partition without a duration returns no reports.
+    pub async fn inject(
+        &self,
+        fault: Fault,
+        duration: Option<Duration>,
+    ) -> Result<Vec<NodeReport>, RemoteError> {
+        let texts = |targets: &Vec<Target>| targets.iter().map(Target::to_string).collect();
+        // A cluster that an earlier release has started knows only the first two requests.
+        let request = match (fault, duration) {
+            (Fault::Process { action, targets }, None) => Request::Act { action, targets: texts(&targets) },
+            (Fault::Partition { groups }, None) => {
+                Request::Partition { groups: groups.iter().map(texts).collect() }
+            }
+            (fault, duration) => {
+                let duration_ms = duration.map(|time| u64::try_from(time.as_millis()).unwrap_or(u64::MAX));
+                Request::Inject { fault, duration_ms }
+            }
+        };
+        match self.call(&request, self.timeout.unwrap_or(ACTION_TIMEOUT)).await? {
+            Reply::Reports(reports) => Ok(reports),
+            Reply::Partition => Ok(Vec::new()),
+            other => Err(invalid_response(&other)),
+        }
+    }
+}
