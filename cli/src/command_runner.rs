@@ -8,9 +8,9 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use clap::FromArgMatches;
 use kr_client::Options;
-use kr_devcluster::{NodeView, Remote};
+use kr_devcluster::{ActiveFault, NodeView, Remote};
 use kr_text::zone;
-use kr_tui::act::{Command, CommandInput, CommandResult};
+use kr_tui::act::{Command, CommandInput, CommandResult, Fault};
 use kr_tui::model::lab::Node;
 use kr_wire::ids::NodeId;
 
@@ -61,7 +61,7 @@ impl kr_tui::command_runner::CommandRunner for CommandRunner {
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
         let runtime = runtime.map_err(|error| format!("cannot start the runtime: {error}"))?;
         let status = runtime.block_on(remote.status()).map_err(|error| error.to_string())?;
-        Ok(status.nodes.iter().map(node).collect())
+        Ok(status.nodes.iter().map(|view| node(view, &status.faults)).collect())
     }
 }
 
@@ -107,7 +107,10 @@ impl CommandRunner {
     }
 }
 
-fn node(view: &NodeView) -> Node {
+fn node(view: &NodeView, faults: &[ActiveFault]) -> Node {
+    let has = |fault: &Fault| {
+        faults.iter().any(|active| active.fault == fault.verb() && active.nodes.contains(&view.id))
+    };
     Node {
         id: NodeId(view.id),
         roles: view.roles.as_str().into(),
@@ -116,6 +119,7 @@ fn node(view: &NodeView) -> Node {
         is_fenced: view.fenced,
         leads: view.leading.and_then(|count| i64::try_from(count).ok()),
         cut_off: view.cut_off.iter().copied().map(NodeId).collect(),
+        defect: [Fault::FailDisk, Fault::FillDisk, Fault::Slow].into_iter().find(has),
     }
 }
 

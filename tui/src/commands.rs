@@ -521,7 +521,7 @@ pub static COMMANDS: &[Command] = &[
         "heal",
         &["H"],
         "heal",
-        "undo all faults: restore links, resume and start nodes",
+        "undo all faults: restore links and disks, resume and start nodes",
     ),
     of_lab(
         CommandAction::Probe,
@@ -530,6 +530,17 @@ pub static COMMANDS: &[Command] = &[
         "probe",
         "start or stop the probe, which writes records and reads them back",
     ),
+    inject_fault(
+        Fault::PowerOff,
+        "power-off",
+        &["X"],
+        "power off",
+        "kill the node and drop its unflushed data",
+    ),
+    inject_fault(Fault::Slow, "slow", &["W"], "slow", "delay the links of the node"),
+    inject_fault(Fault::FillDisk, "fill-disk", &["F"], "fill disk", "fill the disk of the node"),
+    inject_fault(Fault::FailDisk, "fail-disk", &["D"], "break disk", "make the disk of the node fail"),
+    inject_fault(Fault::Rebalance, "rebalance", &["R"], "rebalance", "force all groups to rebalance"),
     command(
         CommandAction::CopyCliEquivalent,
         "copy-command",

@@ -343,8 +343,8 @@ fn run_change_command(model: &mut Model, what: CommandAction) -> Vec<Cmd> {
         CommandAction::AddPartitions => change_dialog::open_topic_form(model, FormKind::AddPartitions),
         CommandAction::EditConfig => change_dialog::open_topic_form(model, FormKind::EditConfig),
         CommandAction::Actions => change_dialog::open_menu(model),
-        CommandAction::InjectFault(Fault::Heal) => {
-            change_dialog::begin(model, ChangeRequest::Lab(Fault::Heal, None))
+        CommandAction::InjectFault(fault @ (Fault::Heal | Fault::Rebalance)) => {
+            change_dialog::begin(model, ChangeRequest::Lab(fault, None))
         }
         CommandAction::InjectFault(fault) => inject_fault(model, fault),
         CommandAction::BringBack => {

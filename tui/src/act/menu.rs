@@ -25,7 +25,7 @@ pub fn offers(model: &Model) -> Vec<ActionEntry> {
     match model.subject() {
         Some(Entity::Topic(topic)) => of_topic(topic, &mut offers),
         Some(Entity::Transaction(key)) => offers.extend(terminate(model, key)),
-        Some(Entity::Group(group)) => of_group(group, &mut offers),
+        Some(Entity::Group(group)) => of_group(model, group, &mut offers),
         Some(Entity::Broker(id) | Entity::Voter(id)) => of_node(model, *id, &mut offers),
         _ => {}
     }
@@ -126,7 +126,10 @@ fn delete_topic(topic: &Arc<str>) -> ActionEntry {
     offer(format!("delete topic {topic}"), ChangeRequest::DeleteTopic(topic.clone()))
 }
 
-fn of_group(group: &Arc<str>, offers: &mut Vec<ActionEntry>) {
+fn of_group(model: &Model, group: &Arc<str>, offers: &mut Vec<ActionEntry>) {
+    if model.settings.has_lab {
+        offers.push(offer(format!("rebalance group {group}"), ChangeRequest::Rebalance(group.clone())));
+    }
     offers.push(draft(format!("reset the offsets of {group}"), FormKind::Reset(group.clone())));
     offers.push(offer(format!("delete group {group}"), ChangeRequest::DeleteGroup(group.clone())));
 }
@@ -143,7 +146,11 @@ fn of_node(model: &Model, id: NodeId, offers: &mut Vec<ActionEntry>) {
         (Fault::Kill, "kill", !is("killed")),
         (Fault::Pause, "pause", is("running")),
         (Fault::Stop, "shut down", is("running")),
+        (Fault::PowerOff, "power off", true),
         (Fault::Partition, "isolate", true),
+        (Fault::Slow, "delay the links of", true),
+        (Fault::FillDisk, "fill the disk of", true),
+        (Fault::FailDisk, "break the disk of", true),
         (Fault::Start, "start", is("killed") || is("stopped") || is("failed")),
         (Fault::Resume, "resume", is("paused")),
     ] {

@@ -58,6 +58,16 @@ kr_text::named_enum! {
         Partition = "partition",
         /// Undoes all faults of all nodes.
         Heal = "heal",
+        /// Kills the node and drops its unflushed data.
+        PowerOff = "power-off",
+        /// Delays the links to all other nodes.
+        Slow = "slow",
+        /// Makes writes to the node's disk fail.
+        FillDisk = "fill-disk",
+        /// Makes reads and writes on the node's disk fail.
+        FailDisk = "fail-disk",
+        /// Forces all groups to rebalance.
+        Rebalance = "rebalance",
     }
 
     /// Returns the subcommand of `kr dev` for the fault.
@@ -65,6 +75,11 @@ kr_text::named_enum! {
 }
 
 impl Fault {
+    /// Returns the argument of the subcommand, which selects a node or all groups.
+    fn argument(self, node: Option<NodeId>) -> Option<String> {
+        if self == Self::Rebalance { Some("--all".to_owned()) } else { node.map(|node| node.to_string()) }
+    }
+
     /// Returns true if it undoes a fault.
     pub fn is_heal(self) -> bool {
         matches!(self, Self::Start | Self::Resume | Self::Heal)
@@ -130,6 +145,8 @@ pub enum ChangeRequest {
     DeleteGroup(Arc<str>),
     /// Injects or undoes a fault; `None` stands for all nodes.
     Lab(Fault, Option<NodeId>),
+    /// Forces a group of the development cluster to rebalance.
+    Rebalance(Arc<str>),
 }
 
 /// Standard input of a command.
@@ -170,7 +187,7 @@ impl ChangeRequest {
     /// Risk of the change.
     pub fn level(&self) -> RiskLevel {
         match self {
-            Self::Lab(..) => RiskLevel::Lab,
+            Self::Lab(..) | Self::Rebalance(_) => RiskLevel::Lab,
             Self::ElectPreferred(_) | Self::CreateTopic(_) => RiskLevel::Reversible,
             Self::ElectUnclean(_)
             | Self::Reassign(..)
@@ -186,7 +203,7 @@ impl ChangeRequest {
 
     /// Returns true if the confirmation shows a dry run of the command.
     pub fn has_dry_run(&self) -> bool {
-        !matches!(self, Self::ElectPreferred(_) | Self::Lab(..))
+        !matches!(self, Self::ElectPreferred(_) | Self::Lab(..) | Self::Rebalance(_))
     }
 
     /// Returns the question of the confirmation.
@@ -211,6 +228,7 @@ impl ChangeRequest {
             Self::DeleteTopic(topic) => format!("Delete topic {topic} with its records?"),
             Self::DeleteGroup(group) => format!("Delete group {group} with its offsets?"),
             Self::Lab(fault, _) => format!("{}?", fault.verb()),
+            Self::Rebalance(group) => format!("Rebalance group {group}?"),
         }
     }
 
@@ -234,14 +252,18 @@ impl ChangeRequest {
             Self::TerminateTransaction(id) => format!("InitProducerId {id}"),
             Self::DeleteTopic(topic) => format!("DeleteTopics {topic}"),
             Self::DeleteGroup(group) => format!("DeleteGroups {group}"),
-            Self::Lab(..) => "none: the process of the development cluster does it".to_owned(),
+            Self::Lab(..) | Self::Rebalance(_) => {
+                "none: the process of the development cluster does it".to_owned()
+            }
         }
     }
 
     /// Text to type as confirmation.
     pub fn word(&self) -> Option<String> {
         Some(match self {
-            Self::ElectPreferred(_) | Self::CreateTopic(_) | Self::Lab(..) => return None,
+            Self::ElectPreferred(_) | Self::CreateTopic(_) | Self::Lab(..) | Self::Rebalance(_) => {
+                return None;
+            }
             // Commands ask for the same names in protected contexts.
             Self::ElectUnclean(partition) => partition.topic.to_string(),
             Self::Reassign(partition, _) | Self::AbortTransaction(partition, _) => partition.to_string(),
@@ -307,15 +329,22 @@ impl ChangeRequest {
             Self::DeleteTopic(topic) => words("topic delete", &name(topic)),
             Self::DeleteGroup(group) => words("group delete", &name(group)),
             Self::Lab(fault, node) => {
-                let mut command = vec!["dev".to_owned(), fault.verb().to_owned()];
-                command.extend(node.map(|node| node.to_string()));
-                if dev != "dev" {
-                    command.extend(["--name".to_owned(), dev.to_owned()]);
-                }
-                Command { words: command, input: CommandInput::Nothing }
+                let mut command = words(&format!("dev {}", fault.verb()), &[]);
+                command.words.extend(fault.argument(*node).into_iter().chain(name_option(dev)));
+                command
+            }
+            Self::Rebalance(group) => {
+                let mut command = words("dev rebalance", &name(group));
+                command.words.splice(2..2, name_option(dev));
+                command
             }
         }
     }
+}
+
+/// Returns the option that selects a development cluster.
+fn name_option(dev: &str) -> Vec<String> {
+    if dev == "dev" { Vec::new() } else { vec!["--name".to_owned(), dev.to_owned()] }
 }
 
 impl Command {
@@ -391,6 +420,10 @@ mod tests {
         );
         let kill = ChangeRequest::Lab(Fault::Kill, Some(NodeId(2)));
         assert_eq!(kill.command(false, "mine").line(""), "kr dev kill 2 --name mine");
+        let all = ChangeRequest::Lab(Fault::Rebalance, None);
+        assert_eq!(all.command(false, "dev").line(""), "kr dev rebalance --all");
+        let one = ChangeRequest::Rebalance("-x".into());
+        assert_eq!(one.command(false, "mine").line(""), "kr dev rebalance --name mine -- -x");
     }
 
     #[test]

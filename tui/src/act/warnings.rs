@@ -37,7 +37,7 @@ impl ChangeRequest {
             }
             // The dry runs of these commands print their own warnings.
             Self::CreateTopic(_) | Self::EditConfig { .. } => Vec::new(),
-            Self::ElectPreferred(_) | Self::Drain(_) | Self::Lab(..) => Vec::new(),
+            Self::ElectPreferred(_) | Self::Drain(_) | Self::Lab(..) | Self::Rebalance(_) => Vec::new(),
         }
     }
 

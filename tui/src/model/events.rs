@@ -233,6 +233,7 @@ pub fn describe_event(change: &Change) -> String {
             format!("{} -> {}", from.as_deref().unwrap_or("new"), to.as_deref().unwrap_or("gone"))
         }
         Change::Blind { reason } => format!("no data: {reason}"),
+        Change::Fault { verb, .. } if &**verb == "rebalance" => format!("kr dev {verb} --all"),
         Change::Fault { verb, node } => {
             format!("kr dev {verb}{}", node.map_or(String::new(), |node| format!(" {node}")))
         }

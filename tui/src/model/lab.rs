@@ -30,6 +30,9 @@ pub struct Node {
     pub leads: Option<i64>,
     /// Nodes that it cannot reach because of a fault.
     pub cut_off: Vec<NodeId>,
+    /// Fault of its disk or, without one, of its links. Recordings have only the moment at which it was injected.
+    #[serde(skip)]
+    pub defect: Option<Fault>,
 }
 
 /// Fault that was injected or undone by the user.
@@ -46,7 +49,15 @@ pub struct InjectedFault {
 impl InjectedFault {
     /// Describes the fault, as in `kill node 2`.
     pub fn words(&self) -> String {
-        let verb = if self.fault == Fault::Partition { "isolate" } else { self.fault.verb() };
+        let verb = match self.fault {
+            Fault::Rebalance => return "rebalance all groups".to_owned(),
+            Fault::Partition => "isolate",
+            Fault::PowerOff => "power off",
+            Fault::Slow => "delay the links of",
+            Fault::FillDisk => "fill the disk of",
+            Fault::FailDisk => "break the disk of",
+            fault => fault.verb(),
+        };
         self.node.map_or(format!("{verb} all nodes"), |node| format!("{verb} node {node}"))
     }
 }

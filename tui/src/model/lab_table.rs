@@ -3,6 +3,7 @@
 use std::borrow::Cow;
 use std::time::Duration;
 
+use crate::act::Fault;
 use crate::event::Change;
 use crate::snapshot::Time;
 use crate::theme::Tone;
@@ -37,7 +38,7 @@ const COLUMNS: &[Column] = &[
     .about("node.id"),
     Column::text("state", "STATE", 9, |cluster_state, row| Field::Text(state_of(cluster_state, row).0))
         .toned(|cluster_state, row| state_of(cluster_state, row).1)
-        .about("running, PAUSED, KILLED, FENCED or isolated"),
+        .about("running, PAUSED, KILLED, FENCED, isolated, slow, disk full or bad disk"),
     Column::text("quorum", "QUORUM", 8, |cluster_state, row| {
         Field::maybe_text(node_of(cluster_state, row).and_then(|node| node.quorum.as_deref()), "?")
     })
@@ -80,6 +81,9 @@ fn state_of(cluster_state: &ClusterState, row: RowId) -> (Cow<'_, str>, Tone) {
             ("FENCED !".into(), Tone::Warn)
         }
         Some(node) if !node.cut_off.is_empty() => ("isolated".into(), Tone::Warn),
+        Some(Node { defect: Some(Fault::FillDisk), .. }) => ("disk full".into(), Tone::Warn),
+        Some(Node { defect: Some(Fault::FailDisk), .. }) => ("bad disk".into(), Tone::Warn),
+        Some(Node { defect: Some(_), .. }) => ("slow".into(), Tone::Warn),
         Some(_) => ("running".into(), Tone::Good),
         None => ("-".into(), Tone::Dim),
     }

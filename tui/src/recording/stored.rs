@@ -135,7 +135,7 @@ mod tests {
         while !input.is_empty() {
             let entry: RecordedEntry = read(&mut input).unwrap();
             write(&entry, &mut written);
-            lines.push(format!("{entry:?}").replace(&unrecorded, ""));
+            lines.push(format!("{entry:?}").replace(&unrecorded, "").replace(", defect: None", ""));
         }
         assert!(written == ENTRIES, "the entries are written differently");
         insta::assert_snapshot!(lines.join("\n"));

@@ -213,6 +213,7 @@ fn lab_nodes() -> Vec<Node> {
         is_fenced: (id != 2).then_some(false),
         leads: (id != 2).then_some(7),
         cut_off: Vec::new(),
+        defect: None,
     };
     vec![node(1), node(2), node(3)]
 }
