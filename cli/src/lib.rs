@@ -27,10 +27,11 @@ pub mod schemas;
 mod signals;
 pub mod sizes;
 pub mod spans;
-mod spelling;
 mod suggest;
 pub mod tree;
 mod watch;
+
+use kr_text::spelling;
 
 use std::ffi::OsString;
 use std::num::ParseIntError;

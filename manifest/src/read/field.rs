@@ -15,9 +15,6 @@ use crate::origin::{FileError, Origin, Step};
 /// Result of reading a value.
 pub(super) type Parsed<T> = Result<T, FileError>;
 
-/// Minimum similarity of a known key that is suggested for an unknown one.
-const SIMILARITY_MIN: f64 = 0.85;
-
 /// Advice for text that was copied from a web page or a chat.
 pub(super) const NO_BREAK_HINT: &str = "replace the non-breaking spaces (U+00A0) with plain ones";
 
@@ -72,11 +69,10 @@ impl<'a> Field<'a> {
             if known.contains(&plain.as_str()) || is_allowed(key) {
                 continue;
             }
-            let rated = known.iter().map(|name| (strsim::jaro_winkler(&plain.to_lowercase(), name), name));
-            let hint = match rated.max_by(|a, b| a.0.total_cmp(&b.0)) {
+            let hint = match kr_text::spelling::nearest(&plain, known.iter().copied()) {
                 _ if key.contains('\u{a0}') => NO_BREAK_HINT.to_owned(),
-                Some((similarity, name)) if similarity >= SIMILARITY_MIN => format!("did you mean {name}?"),
-                _ => format!("the fields here are {}", known.join(", ")),
+                Some(name) => format!("did you mean {name}?"),
+                None => format!("the fields here are {}", known.join(", ")),
             };
             return Err(self.origin.key(key).error("unknown field").hint(hint));
         }

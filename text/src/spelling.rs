@@ -4,7 +4,7 @@
 const MIN_SIMILARITY: f64 = 0.6;
 
 /// Returns the known name that is most similar to this one, or `None` if no name is similar enough.
-pub(crate) fn nearest<'a>(name: &str, known: impl Iterator<Item = &'a str>) -> Option<&'a str> {
+pub fn nearest<'a>(name: &str, known: impl Iterator<Item = &'a str>) -> Option<&'a str> {
     let likeness = |known: &str| {
         let (own, other) = (name.to_lowercase(), known.to_lowercase());
         strsim::normalized_damerau_levenshtein(&own, &other)
