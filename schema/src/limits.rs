@@ -1,0 +1,27 @@
+//! Limits for schemas and data, which come from other people's registries and topics.
+//!
+//! `docs/limits.md` states them for users.
+
+/// Size of the text of one schema.
+pub const MAX_SCHEMA_BYTES: usize = 4 << 20;
+
+/// Number of schemas that one schema refers to, directly or not.
+pub const MAX_IMPORTS: usize = 256;
+
+/// Size of the texts of all schemas that one schema refers to.
+pub const MAX_IMPORT_BYTES: usize = 32 << 20;
+
+/// Levels of nesting in a schema and in a value. Protobuf's libraries have the same limit.
+pub const MAX_DEPTH: usize = 100;
+
+/// Size of one key or value as JSON. A few bytes of Avro can describe an array of any length.
+pub const MAX_JSON_BYTES: usize = 256 << 20;
+
+/// Digits of a decimal. Converting it takes quadratic time.
+pub const MAX_DECIMAL_DIGITS: usize = 4096;
+
+/// Number of incompatibilities that one comparison reports.
+pub const MAX_INCOMPATIBILITIES: usize = 100;
+
+/// Pairs of subschemas that one comparison examines. Unions of unions multiply them.
+pub const MAX_COMPARISONS: usize = 1_000_000;

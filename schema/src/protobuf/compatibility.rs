@@ -1,0 +1,178 @@
+//! Compatibility of Protobuf schemas, by the rules of Confluent's registry.
+//!
+//! Messages match by their names within the package, and fields by their numbers. Imported messages are compared
+//! where a field uses them.
+
+use std::collections::{BTreeSet, VecDeque};
+
+use prost_reflect::{FieldDescriptor, FileDescriptor, Kind, MessageDescriptor, OneofDescriptor};
+
+use super::spelling::{label, type_name};
+use crate::compatibility::Incompatibility;
+
+/// Returns the reasons why `reader` cannot read all data of `writer`.
+pub(super) fn compare(reader: &FileDescriptor, writer: &FileDescriptor) -> Vec<Incompatibility> {
+    let mut comparison = Comparison { reader, writer, pairs: VecDeque::new(), found: Vec::new() };
+    comparison.pair_by_name(&reader.messages().collect::<Vec<_>>(), writer.messages());
+    let mut compared = BTreeSet::new();
+    while let Some((reader, writer)) = comparison.pairs.pop_front() {
+        if compared.insert((reader.full_name().to_owned(), writer.full_name().to_owned())) {
+            comparison.fields(&reader, &writer);
+            comparison.oneofs(&reader, &writer);
+        }
+    }
+    comparison.found
+}
+
+struct Comparison<'a> {
+    reader: &'a FileDescriptor,
+    writer: &'a FileDescriptor,
+    /// Messages of reader and writer that remain to be compared.
+    pairs: VecDeque<(MessageDescriptor, MessageDescriptor)>,
+    found: Vec<Incompatibility>,
+}
+
+impl Comparison<'_> {
+    fn report(&mut self, path: &str, reason: String) {
+        self.found.push(Incompatibility { path: path.to_owned(), reason });
+    }
+
+    fn pair_by_name(
+        &mut self,
+        readers: &[MessageDescriptor],
+        writers: impl Iterator<Item = MessageDescriptor>,
+    ) {
+        for writer in writers.filter(|writer| !writer.is_map_entry()) {
+            match readers.iter().find(|reader| reader.name() == writer.name()) {
+                Some(reader) => {
+                    self.pairs.push_back((reader.clone(), writer.clone()));
+                    self.pair_by_name(&reader.child_messages().collect::<Vec<_>>(), writer.child_messages());
+                }
+                None => self.report(
+                    writer.full_name(),
+                    "the writer has this message, but the reader does not".to_owned(),
+                ),
+            }
+        }
+    }
+
+    fn fields(&mut self, reader: &MessageDescriptor, writer: &MessageDescriptor) {
+        for written in writer.fields() {
+            match reader.get_field(written.number()) {
+                Some(read) => self.field(&read, &written),
+                None if written.is_required() => {
+                    self.report(
+                        written.full_name(),
+                        "the writer requires this field, but the reader lacks it".to_owned(),
+                    );
+                }
+                None => {}
+            }
+        }
+        for read in
+            reader.fields().filter(|read| read.is_required() && writer.get_field(read.number()).is_none())
+        {
+            self.report(
+                read.full_name(),
+                "the reader requires this field, but the writer lacks it".to_owned(),
+            );
+        }
+    }
+
+    fn field(&mut self, read: &FieldDescriptor, written: &FieldDescriptor) {
+        let number = read.number();
+        let is_number = !matches!(read.kind(), Kind::String | Kind::Bytes | Kind::Message(_));
+        if !self.can_read(&read.kind(), &written.kind()) {
+            let (ours, theirs) = (describe(&read.kind()), describe(&written.kind()));
+            self.report(
+                read.full_name(),
+                format!("field {number} is {theirs} for the writer, but {ours} for the reader"),
+            );
+        } else if let (Some(ours), Some(theirs)) = (label(read), label(written))
+            && is_number
+            && ours != theirs
+        {
+            self.report(
+                read.full_name(),
+                format!("field {number} is {theirs} for the writer, but {ours} for the reader"),
+            );
+        }
+    }
+
+    /// Compares two types. The fields of two messages with the same name are compared later.
+    fn can_read(&mut self, read: &Kind, written: &Kind) -> bool {
+        let (Kind::Message(reader), Kind::Message(writer)) = (read, written) else {
+            return encoding(read) == encoding(written);
+        };
+        if reader.is_map_entry() && writer.is_map_entry() {
+            return self.can_read(&reader.map_entry_key_field().kind(), &writer.map_entry_key_field().kind())
+                && self.can_read(
+                    &reader.map_entry_value_field().kind(),
+                    &writer.map_entry_value_field().kind(),
+                );
+        }
+        let is_same = reader.full_name() == writer.full_name()
+            || local_name(reader, self.reader)
+                .is_some_and(|name| Some(name) == local_name(writer, self.writer));
+        if is_same {
+            self.pairs.push_back((reader.clone(), writer.clone()));
+        }
+        is_same
+    }
+
+    fn oneofs(&mut self, reader: &MessageDescriptor, writer: &MessageDescriptor) {
+        for oneof in reader.oneofs().filter(|oneof| !oneof.is_synthetic()) {
+            let name = oneof.name();
+            let written = writer.oneofs().find(|written| written.name() == name);
+            for field in written.iter().flat_map(OneofDescriptor::fields) {
+                if reader.get_field(field.number()).is_none() {
+                    self.report(
+                        field.full_name(),
+                        format!("the writer has this field in oneof {name}, but the reader lacks it"),
+                    );
+                }
+            }
+            let members: Vec<_> =
+                oneof.fields().filter_map(|field| writer.get_field(field.number())).collect();
+            let Some((first, others)) = members.split_first() else { continue };
+            let former = first.containing_oneof();
+            if let Some(other) =
+                others.iter().find(|other| former.is_none() || other.containing_oneof() != former)
+            {
+                let (first, other) = (first.name(), other.name());
+                self.report(
+                    oneof.full_name(),
+                    format!("the writer can set both {first} and {other}, but the reader keeps only one"),
+                );
+            }
+        }
+    }
+}
+
+/// Returns the name without the package, if the message is in the package of the file.
+fn local_name<'a>(message: &'a MessageDescriptor, file: &FileDescriptor) -> Option<&'a str> {
+    let package = Some(file.package_name()).filter(|package| *package == message.package_name())?;
+    Some(message.full_name().strip_prefix(package)?.trim_start_matches('.'))
+}
+
+/// Returns one representative of all types that have the same bytes.
+fn encoding(kind: &Kind) -> Kind {
+    match kind {
+        Kind::Int32 | Kind::Uint32 | Kind::Uint64 | Kind::Bool | Kind::Enum(_) => Kind::Int64,
+        Kind::Sint32 => Kind::Sint64,
+        Kind::Sfixed32 => Kind::Fixed32,
+        Kind::Sfixed64 => Kind::Fixed64,
+        Kind::String => Kind::Bytes,
+        other => other.clone(),
+    }
+}
+
+fn describe(kind: &Kind) -> String {
+    match kind {
+        Kind::Message(entry) if entry.is_map_entry() => {
+            let (key, value) = (entry.map_entry_key_field().kind(), entry.map_entry_value_field().kind());
+            format!("map<{}, {}>", type_name(&key), type_name(&value))
+        }
+        _ => type_name(kind).to_owned(),
+    }
+}

@@ -1,0 +1,222 @@
+//! A parsed schema of any format. It checks the common limits, and passes each call to the module of the format.
+
+use prost_reflect::MessageDescriptor;
+
+use crate::avro::AvroSchema;
+use crate::compatibility::Incompatibility;
+use crate::error::{DataError, SchemaError};
+use crate::format::{Format, JsonStyle};
+use crate::frame::{Frame, SchemaId};
+use crate::json::JsonSchema;
+use crate::limits::{MAX_IMPORT_BYTES, MAX_IMPORTS, MAX_INCOMPATIBILITIES, MAX_SCHEMA_BYTES};
+use crate::protobuf::ProtobufSchema;
+use crate::reference::Import;
+
+/// Schema with everything that it refers to. Threads share it in an `Arc`.
+#[derive(Debug)]
+pub struct Schema(Parsed);
+
+#[derive(Debug)]
+enum Parsed {
+    Avro(Box<AvroSchema>),
+    Protobuf(ProtobufSchema),
+    Json(Box<JsonSchema>),
+}
+
+/// One of the messages of a Protobuf schema. The default is the first one, and the only value for the other formats.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Message(Option<MessageDescriptor>);
+
+impl Message {
+    /// Returns the full name of a Protobuf message, or `None` for the default.
+    pub fn name(&self) -> Option<&str> {
+        self.0.as_ref().map(MessageDescriptor::full_name)
+    }
+}
+
+impl Schema {
+    /// Parses a schema. `imports` are all schemas that it refers to, directly or not, in any order.
+    ///
+    /// Protobuf is accepted as the text of a `.proto` file, or as a `FileDescriptorProto` in base64.
+    pub fn parse(format: Format, text: &str, imports: &[Import]) -> Result<Schema, SchemaError> {
+        let too_large =
+            |what: &str, bytes: usize| SchemaError::Invalid(format!("{what} than {} MiB", bytes >> 20));
+        if text.len() > MAX_SCHEMA_BYTES {
+            return Err(too_large("the schema is larger", MAX_SCHEMA_BYTES));
+        }
+        if imports.len() > MAX_IMPORTS {
+            return Err(SchemaError::Invalid(format!("the schema refers to more than {MAX_IMPORTS} others")));
+        }
+        if imports.iter().map(|import| import.text.len()).sum::<usize>() > MAX_IMPORT_BYTES {
+            return Err(too_large("the referenced schemas are larger", MAX_IMPORT_BYTES));
+        }
+        Ok(Schema(match format {
+            Format::Avro => Parsed::Avro(Box::new(AvroSchema::parse(text, imports)?)),
+            Format::Protobuf => Parsed::Protobuf(ProtobufSchema::parse(text, imports)?),
+            Format::Json => Parsed::Json(Box::new(JsonSchema::parse(text, imports)?)),
+        }))
+    }
+
+    /// Parses a `FileDescriptorSet`, as `protoc --descriptor_set_out` and `buf build` write it. Its last file is the
+    /// schema, and [`Schema::message`] finds the messages of all files.
+    pub fn from_descriptor_set(bytes: &[u8]) -> Result<Schema, SchemaError> {
+        ProtobufSchema::from_descriptor_set(bytes).map(|schema| Schema(Parsed::Protobuf(schema)))
+    }
+
+    /// Checks the rules that a new schema must follow to be registered. Data can be read without them.
+    pub fn verify(&self) -> Result<(), SchemaError> {
+        match &self.0 {
+            Parsed::Json(schema) => schema.verify(),
+            Parsed::Avro(schema) => schema.check_names(),
+            Parsed::Protobuf(_) => Ok(()),
+        }
+    }
+
+    /// Returns the format.
+    pub fn format(&self) -> Format {
+        match self.0 {
+            Parsed::Avro(_) => Format::Avro,
+            Parsed::Protobuf(_) => Format::Protobuf,
+            Parsed::Json(_) => Format::Json,
+        }
+    }
+
+    /// Returns the text that a registry stores. Schemas that differ only in layout have the same text.
+    pub fn text(&self) -> String {
+        match &self.0 {
+            Parsed::Avro(schema) => schema.text(),
+            Parsed::Protobuf(schema) => schema.text(),
+            Parsed::Json(schema) => schema.text(),
+        }
+    }
+
+    /// Returns the text that a registry stores with `normalize=true`, in which order matters only where it has a meaning.
+    pub fn normalized_text(&self) -> String {
+        match &self.0 {
+            Parsed::Avro(schema) => schema.normalized_text(),
+            Parsed::Protobuf(schema) => schema.normalized_text(),
+            Parsed::Json(schema) => schema.normalized_text(),
+        }
+    }
+
+    /// Returns the answer to `format=serialized`: a `FileDescriptorProto` in base64. `None` for the other formats.
+    pub fn serialized(&self) -> Option<String> {
+        match &self.0 {
+            Parsed::Protobuf(schema) => Some(schema.serialized()),
+            Parsed::Avro(_) | Parsed::Json(_) => None,
+        }
+    }
+
+    /// Returns the names of the imports that the schema refers to directly. Built-in `.proto` files are left out.
+    pub fn direct_imports(&self) -> Vec<String> {
+        match &self.0 {
+            Parsed::Avro(schema) => schema.direct_imports(),
+            Parsed::Protobuf(schema) => schema.direct_imports(),
+            Parsed::Json(schema) => schema.direct_imports(),
+        }
+    }
+
+    /// Returns the name in record subjects: the full name of the Avro type or Protobuf message, or the `title`.
+    pub fn record_name(&self, message: &Message) -> Option<String> {
+        match &self.0 {
+            Parsed::Avro(schema) => schema.record_name(),
+            Parsed::Protobuf(schema) => {
+                schema.or_first(message.0.as_ref()).ok().map(|found| found.full_name().to_owned())
+            }
+            Parsed::Json(schema) => schema.title(),
+        }
+    }
+
+    /// Finds a Protobuf message by its full name, or by the end of it. The error lists the messages.
+    pub fn message(&self, name: &str) -> Result<Message, SchemaError> {
+        match &self.0 {
+            Parsed::Protobuf(schema) => schema.message(name).map(|found| Message(Some(found))),
+            Parsed::Avro(_) | Parsed::Json(_) => Err(SchemaError::Invalid(format!(
+                "only Protobuf has messages, and this schema is {}",
+                self.format()
+            ))),
+        }
+    }
+
+    /// Appends framed data to `out` as one line of JSON, and returns its message.
+    ///
+    /// A `message` other than the default wins over the indexes of the frame, which may count in another file.
+    pub fn decode_frame(
+        &self,
+        frame: &Frame<'_>,
+        message: &Message,
+        style: JsonStyle,
+        out: &mut Vec<u8>,
+    ) -> Result<Message, DataError> {
+        let (message, data) = match &self.0 {
+            Parsed::Protobuf(schema) => {
+                let (message, data) = schema.read_indexes(frame, message.0.as_ref())?;
+                (Message(Some(message)), data)
+            }
+            Parsed::Avro(_) | Parsed::Json(_) => (Message::default(), frame.data),
+        };
+        self.decode(data, &message, style, out).map(|()| message)
+    }
+
+    /// Appends data without a frame to `out` as one line of JSON. After an error, `out` is as it was.
+    pub fn decode(
+        &self,
+        data: &[u8],
+        message: &Message,
+        style: JsonStyle,
+        out: &mut Vec<u8>,
+    ) -> Result<(), DataError> {
+        let start = out.len();
+        match &self.0 {
+            Parsed::Avro(schema) => schema.decode(data, style, out),
+            Parsed::Protobuf(schema) => schema.decode(data, message.0.as_ref(), style, out),
+            Parsed::Json(_) => JsonSchema::decode(data, out),
+        }
+        .inspect_err(|_| out.truncate(start))
+    }
+
+    /// Appends the id and Protobuf's message indexes to `out`: the prefix of the data, or the value of the header.
+    pub fn write_frame(&self, id: SchemaId, message: &Message, out: &mut Vec<u8>) -> Result<(), DataError> {
+        id.write(out);
+        match &self.0 {
+            Parsed::Protobuf(schema) => schema.write_indexes(message.0.as_ref(), out),
+            Parsed::Avro(_) | Parsed::Json(_) => Ok(()),
+        }
+    }
+
+    /// Encodes one JSON value, and appends the data to `out` without a frame. After an error, `out` is as it was.
+    ///
+    /// `style` decides only where a value has a different meaning in each style, such as Avro's bytes.
+    pub fn encode(
+        &self,
+        json: &[u8],
+        message: &Message,
+        style: JsonStyle,
+        out: &mut Vec<u8>,
+    ) -> Result<(), DataError> {
+        let start = out.len();
+        match &self.0 {
+            Parsed::Avro(schema) => schema.encode(json, style, out),
+            Parsed::Protobuf(schema) => schema.encode(json, message.0.as_ref(), out),
+            Parsed::Json(schema) => schema.encode(json, out),
+        }
+        .inspect_err(|_| out.truncate(start))
+    }
+
+    /// Returns the reasons why a reader with this schema cannot read all data of `writer`.
+    pub fn incompatibilities_with_writer(&self, writer: &Schema) -> Vec<Incompatibility> {
+        let mut found = match (&self.0, &writer.0) {
+            (Parsed::Avro(reader), Parsed::Avro(writer)) => reader.incompatibilities_with_writer(writer),
+            (Parsed::Protobuf(reader), Parsed::Protobuf(writer)) => {
+                reader.incompatibilities_with_writer(writer)
+            }
+            (Parsed::Json(reader), Parsed::Json(writer)) => reader.incompatibilities_with_writer(writer),
+            _ => {
+                let reason = format!("the reader uses {}, and the writer {}", self.format(), writer.format());
+                vec![Incompatibility { path: String::new(), reason }]
+            }
+        };
+        found.truncate(MAX_INCOMPATIBILITIES);
+        found
+    }
+}
