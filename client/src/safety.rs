@@ -3,6 +3,7 @@
 //! [`operations_of`] returns the operations of a request, and [`Guard`] decides if they are allowed. The connection
 //! performs this check for every call, so that no command and no view can bypass it. This module does not ask the user:
 //! the caller does, and then records the confirmation with [`Guard::consent`].
+//! The client of the schema registry checks its requests with the same guard.
 //!
 //! By default, everything is allowed. Requests that only read or validate (`validate_only`) are always allowed.
 
@@ -90,12 +91,23 @@ operations! {
     TOKEN = "token.change";
     /// Abort a transaction with markers, without its producer.
     TXN_ABORT = "txn.abort";
+    /// Register a schema.
+    SCHEMA_REGISTER = "schema.register";
+    /// Delete versions of a subject.
+    SCHEMA_DELETE = "schema.delete";
+    /// Change a compatibility level.
+    SCHEMA_COMPATIBILITY = "schema.compatibility";
 }
 
 impl Operation {
     /// Returns the name, such as `topic.delete`.
     pub fn name(self) -> &'static str {
         self.0
+    }
+
+    /// Returns true if the operation changes the schema registry, and not the brokers.
+    pub fn is_of_registry(self) -> bool {
+        self.is_named_by("schema")
     }
 
     /// Returns true if a rule matches the operation: `topic.delete`, all operations of a noun (`topic.*`, `topic`), or

@@ -60,10 +60,50 @@ pub enum UndoData {
         /// Users, each with the number of a `ScramMechanism`.
         credentials: Vec<(String, i8)>,
     },
+    /// Restore subjects of a schema registry.
+    Registry {
+        /// URLs of the registry, without logins.
+        urls: Vec<String>,
+        /// Changes in the order in which they were made.
+        changes: Vec<RegistryChange>,
+    },
     /// Undo the parts of a change, from last to first. A part may not have been made.
     Parts {
         /// Parts in the order in which they were sent. They have no parts themselves.
         parts: Vec<UndoData>,
+    },
+}
+
+/// Change of a schema registry.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(tag = "change", rename_all = "kebab-case")]
+pub enum RegistryChange {
+    /// A version was added.
+    Registered {
+        /// Name of the subject.
+        subject: String,
+        /// Number of the version.
+        version: i32,
+        /// Id of its schema.
+        id: i32,
+    },
+    /// A version was soft-deleted, so the registry still has its schema.
+    Deleted {
+        /// Name of the subject.
+        subject: String,
+        /// Number of the version.
+        version: i32,
+        /// Id of its schema.
+        id: i32,
+    },
+    /// A compatibility level was set or removed.
+    Level {
+        /// Name of the subject; null for the default of the registry.
+        subject: Option<String>,
+        /// Level before the change; null if the subject had none of its own.
+        before: Option<String>,
+        /// Level after the change.
+        after: Option<String>,
     },
 }
 
@@ -195,6 +235,7 @@ impl UndoData {
             Self::Acls { .. } => "restore the ACLs",
             Self::Quotas { .. } => "restore the quotas",
             Self::DeleteCredentials { .. } => "delete the credentials",
+            Self::Registry { .. } => "revert this change of the schema registry",
             Self::Parts { .. } => "revert these changes",
         }
     }
@@ -219,6 +260,7 @@ impl UndoData {
             Self::Acls { added, removed } => added.is_empty() && removed.is_empty(),
             Self::Quotas { quotas } => quotas.is_empty(),
             Self::DeleteCredentials { credentials } => credentials.is_empty(),
+            Self::Registry { changes, .. } => changes.is_empty(),
             Self::Parts { parts } => parts.iter().all(Self::is_empty),
         }
     }

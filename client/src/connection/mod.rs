@@ -13,6 +13,7 @@
 
 mod dial;
 mod failure;
+pub mod http;
 mod opening;
 mod prepared;
 pub mod probe;
@@ -53,16 +54,15 @@ use crate::versions::NodeVersions;
 use dial::NotConnected;
 use opening::{API_VERSIONS, AuthenticationResult, Stream, decode_versions, versions_request};
 use throttle::Throttle;
-use tls::Tls;
 
 pub use failure::{PrepareError, SecurityError};
 pub(crate) use opening::decode;
 pub use prepared::{PreparedSecurity, prepared};
 pub use sasl::assertion::Algorithm;
-pub use sasl::oauth::Token;
+pub use sasl::oauth::{Token, TokenSource};
 pub use tls::certificate::{CertificateView, is_name_of};
 pub use tls::server::{ClientAuth, distinguished_name, server_config};
-pub use tls::{TlsView, authorities, identity};
+pub use tls::{Tls, TlsView, authorities, identity};
 
 /// Maximum number of requests that wait to be sent on a connection.
 const QUEUE: usize = 64;

@@ -5,23 +5,20 @@ use std::time::Duration;
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
-use http_body_util::{BodyExt, Full, Limited};
 use hyper::body::Bytes;
-use hyper::header::{ACCEPT, AUTHORIZATION, CONTENT_TYPE, HOST, HeaderValue};
+use hyper::header::{ACCEPT, AUTHORIZATION, CONTENT_TYPE, HeaderValue};
 use hyper::{Request, StatusCode, Uri};
-use hyper_util::rt::TokioIo;
 use serde::Deserialize;
 use serde_json::Value;
-use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::time::timeout;
 
-use super::dial::dial;
-use super::failure::{SecurityError, TokenFailure};
+use super::failure::TokenFailure;
+use super::http::{self, HttpError};
 use super::sasl::assertion::Assertion;
 use super::sasl::oauth::Token;
 use super::tls::Tls;
+use crate::options::Tunnel;
 use crate::options::secret::{HIDDEN, Secret};
-use crate::options::{Address, Tunnel};
 
 /// Pauses before the retries of a request, in milliseconds.
 const PAUSES_MS: [u64; 4] = [100, 200, 400, 800];
@@ -117,22 +114,15 @@ pub async fn request_token(endpoint: &Endpoint, tunnel: &Tunnel) -> Result<Token
 }
 
 async fn send_request(endpoint: &Endpoint, tunnel: &Tunnel) -> Result<Token, TokenError> {
-    let host = endpoint.url.host().unwrap_or_default().trim_start_matches('[').trim_end_matches(']');
-    let port = endpoint.url.port_u16().unwrap_or(if endpoint.tls.is_some() { 443 } else { 80 });
-    let request = request(endpoint).await?;
-    let stream = dial(&Address { host: host.to_owned(), port }, tunnel).await;
-    let stream = stream.map_err(|error| unavailable(format!("cannot connect: {error}")))?.stream;
-    let (status, body) = match &endpoint.tls {
-        Some(tls) => {
-            let failed = |error: SecurityError| TokenError {
-                kind: if error.is_temporary() { TokenFailure::Unavailable } else { TokenFailure::Tls },
-                reason: error.describe_for("the token endpoint"),
-            };
-            let stream = tls.connect(stream, host).map_err(failed)?.await;
-            exchange(request, stream.map_err(|error| failed(tls.explain(&error, true)))?).await?
-        }
-        None => exchange(request, stream).await?,
-    };
+    let sent = http::send(request(endpoint).await?, endpoint.tls.as_ref(), tunnel, MAX_ANSWER_BYTES).await;
+    let response = sent.map_err(|error| match error {
+        HttpError::Tls(error) => TokenError {
+            kind: if error.is_temporary() { TokenFailure::Unavailable } else { TokenFailure::Tls },
+            reason: error.describe_for("the token endpoint"),
+        },
+        other => unavailable(other),
+    })?;
+    let (status, body) = (response.status(), response.into_body());
     if status.is_success() {
         return Ok(token_of_json(&body)?);
     }
@@ -141,33 +131,13 @@ async fn send_request(endpoint: &Endpoint, tunnel: &Tunnel) -> Result<Token, Tok
     if let OauthClient::Secret { secret, .. } = &endpoint.client {
         reason = reason.replace(secret.expose(), HIDDEN);
     }
-    let is_temporary = matches!(status.as_u16(), 408 | 429 | 500 | 502..=504 | 506..);
     Err(TokenError {
-        kind: if is_temporary { TokenFailure::Unavailable } else { TokenFailure::Rejected },
+        kind: if http::is_temporary(status) { TokenFailure::Unavailable } else { TokenFailure::Rejected },
         reason,
     })
 }
 
-async fn exchange<S>(request: Request<Full<Bytes>>, stream: S) -> Result<(StatusCode, Bytes), TokenError>
-where
-    S: AsyncRead + AsyncWrite + Send + Unpin + 'static,
-{
-    let (mut sender, connection) =
-        hyper::client::conn::http1::handshake(TokioIo::new(stream)).await.map_err(unavailable)?;
-    let driver = tokio::spawn(connection);
-    let outcome = match sender.send_request(request).await {
-        Ok(answer) => {
-            let status = answer.status();
-            let body = Limited::new(answer.into_body(), MAX_ANSWER_BYTES).collect().await;
-            body.map(|body| (status, body.to_bytes())).map_err(unavailable)
-        }
-        Err(error) => Err(unavailable(error)),
-    };
-    driver.abort();
-    outcome
-}
-
-async fn request(endpoint: &Endpoint) -> Result<Request<Full<Bytes>>, String> {
+async fn request(endpoint: &Endpoint) -> Result<Request<Bytes>, String> {
     const JWT_BEARER: &str = "urn:ietf:params:oauth:grant-type:jwt-bearer";
     const ASSERTED_BY_JWT: &str = "urn:ietf:params:oauth:client-assertion-type:jwt-bearer";
     let mut fields = vec![("grant_type", "client_credentials".to_owned())];
@@ -192,15 +162,12 @@ async fn request(endpoint: &Endpoint) -> Result<Request<Full<Bytes>>, String> {
     }
     fields.extend(endpoint.scope.clone().map(|scope| ("scope", scope)));
     let fields: Vec<String> = fields.iter().map(|(name, value)| format!("{name}={}", form(value))).collect();
-    let path = endpoint.url.path_and_query().map_or("/", |path| path.as_str());
-    let host = endpoint.url.authority().map_or("", |authority| authority.as_str());
-    let request = Request::post(path)
-        .header(HOST, host)
+    let request = Request::post(endpoint.url.clone())
         .header(ACCEPT, "application/json")
         .header(CONTENT_TYPE, "application/x-www-form-urlencoded");
     let request =
         credentials.into_iter().fold(request, |request, value| request.header(AUTHORIZATION, value));
-    request.body(Full::new(Bytes::from(fields.join("&")))).map_err(|error| error.to_string())
+    request.body(Bytes::from(fields.join("&"))).map_err(|error| error.to_string())
 }
 
 /// Encodes a value of `application/x-www-form-urlencoded`.

@@ -1,7 +1,7 @@
 //! Options of a client, set directly or with the names of Kafka's client properties.
 //!
-//! [`properties`] contains the table of names, [`security`] the options for TLS and SASL, and [`tunnel`] those for
-//! proxies.
+//! [`properties`] contains the table of names, [`security`] the options for TLS and SASL, [`tunnel`] those for
+//! proxies, and [`registry`] those for a schema registry.
 
 mod address;
 pub mod aws;
@@ -10,6 +10,7 @@ pub mod jaas;
 mod login_module;
 mod node_login;
 pub mod properties;
+pub mod registry;
 pub mod secret;
 pub mod security;
 pub mod tunnel;
@@ -24,6 +25,7 @@ use crate::tap::Tap;
 pub use address::Address;
 pub use deadline::Deadline;
 pub use node_login::NodeLogin;
+pub use registry::RegistryOptions;
 pub use secret::Secret;
 pub use security::Security;
 pub use tunnel::Tunnel;
@@ -47,6 +49,8 @@ pub struct Options {
     pub node_login: Option<NodeLogin>,
     /// Address map and proxy.
     pub tunnel: Tunnel,
+    /// Settings of the schema registry.
+    pub registry: RegistryOptions,
     /// `default.api.timeout.ms`: maximum time for a call with all its retries.
     pub timeout: Duration,
     /// Common deadline for all calls.
@@ -77,6 +81,7 @@ impl Default for Options {
             security: Security::default(),
             node_login: None,
             tunnel: Tunnel::default(),
+            registry: RegistryOptions::default(),
             timeout: Duration::from_secs(30),
             deadline: Deadline::default(),
             request_timeout: Duration::from_secs(10),

@@ -4,6 +4,8 @@
 //! contains more than this client needs. Properties that would weaken security if they were ignored are rejected
 //! instead.
 
+mod registry;
+
 use std::path::PathBuf;
 use std::time::Duration;
 
@@ -38,12 +40,12 @@ enum Setter {
 
 /// Returns all known properties.
 pub fn known() -> impl Iterator<Item = &'static Property> {
-    TABLE.iter()
+    TABLE.iter().chain(registry::TABLE)
 }
 
 /// Finds a property by any of its names.
 pub fn find(name: &str) -> Option<&'static Property> {
-    TABLE.iter().find(|property| property.name == name || property.aliases.contains(&name))
+    known().find(|property| property.name == name || property.aliases.contains(&name))
 }
 
 /// Returns true if the value of a property is secret. Unknown properties are judged by their name.
@@ -147,11 +149,7 @@ const TABLE: &[Property] = &[
     row("ssl.key.password", &[], "password of the key", |o, _, v| { o.security.tls_mut().key_password = hidden(v); Ok(()) }).secret(),
     row("ssl.keystore.type", &[], "PEM, PKCS12 or JKS; detected from the file", |_, _, v| store_type(v)),
     row("ssl.endpoint.identification.algorithm", &[], "https verifies the host name of the broker; empty or none disables the check", |o, _, v| {
-        o.security.tls_mut().verify_host = match v.trim().to_ascii_lowercase().as_str() {
-            "https" => true,
-            "" | "none" => false,
-            _ => return Err(InvalidValue::Wanted("https, none or an empty value")),
-        };
+        o.security.tls_mut().verify_host = verifies_host(v)?;
         Ok(())
     }),
     row("enable.ssl.certificate.verification", &[], "false accepts any certificate", |o, _, v| boolean(&mut o.security.tls_mut().verify_certificate, v)),
@@ -329,6 +327,14 @@ fn boolean(into: &mut bool, value: &str) -> Result<(), InvalidValue> {
         _ => return Err(InvalidValue::Wanted("true or false")),
     };
     Ok(())
+}
+
+fn verifies_host(algorithm: &str) -> Result<bool, InvalidValue> {
+    match algorithm.trim().to_ascii_lowercase().as_str() {
+        "https" => Ok(true),
+        "" | "none" => Ok(false),
+        _ => Err(InvalidValue::Wanted("https, none or an empty value")),
+    }
 }
 
 fn store_type(value: &str) -> Result<(), InvalidValue> {

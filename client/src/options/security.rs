@@ -85,6 +85,8 @@ impl Material {
 pub struct TlsOptions {
     /// Trusted authorities; by default, those of the system.
     pub trust: Option<Material>,
+    /// True to trust the authorities of the system in addition to these.
+    pub also_trusts_system: bool,
     /// `ssl.truststore.password`.
     pub trust_password: Option<Secret>,
     /// Client certificate with its chain, if it is not stored with the key.
@@ -109,6 +111,7 @@ impl Default for TlsOptions {
     fn default() -> Self {
         Self {
             trust: None,
+            also_trusts_system: false,
             trust_password: None,
             certificate: None,
             key: None,

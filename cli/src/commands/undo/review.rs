@@ -91,6 +91,7 @@ async fn plan_of_part<'a>(
         UndoData::Acls { .. }
         | UndoData::CreateTopics { .. }
         | UndoData::Quotas { .. }
+        | UndoData::Registry { .. }
         | UndoData::Parts { .. } => {}
     }
     Ok(plan)

@@ -105,7 +105,7 @@ impl UndoPlan {
             UndoData::DeleteCredentials { credentials } => {
                 (vec![Operation::USER_SET], super::credentials::describe(credentials))
             }
-            UndoData::Parts { .. } => return Err(nested_parts()),
+            UndoData::Parts { .. } | UndoData::Registry { .. } => return Err(nested_parts()),
         };
         Ok(Self { operations, steps, configs: changes })
     }
@@ -150,7 +150,7 @@ impl UndoPlan {
             UndoData::DeleteCredentials { credentials } => {
                 super::credentials::apply(client, credentials).await?
             }
-            UndoData::Parts { .. } => return Err(nested_parts()),
+            UndoData::Parts { .. } | UndoData::Registry { .. } => return Err(nested_parts()),
         })
     }
 
@@ -173,6 +173,7 @@ impl UndoPlan {
             UndoData::DeleteTopics { .. }
             | UndoData::CreateTopics { .. }
             | UndoData::DeleteCredentials { .. }
+            | UndoData::Registry { .. }
             | UndoData::Parts { .. } => return None,
         }
         Some(undo)

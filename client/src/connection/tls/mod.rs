@@ -1,4 +1,4 @@
-//! TLS connections to brokers and token endpoints. Certificate stores are read only once, and errors name the
+//! TLS connections to brokers and HTTP servers. Certificate stores are read only once, and errors name the
 //! certificate and the cause.
 //!
 //! Revocation lists, OCSP and TLS versions below 1.2 are not supported.
@@ -199,7 +199,11 @@ fn checker(
     }
     let (trusted, location) = match &options.trust {
         Some(material) => {
-            (store::authorities(material, options.trust_password.as_ref())?, material.describe())
+            let mut trusted = store::authorities(material, options.trust_password.as_ref())?;
+            if options.also_trusts_system {
+                trusted.extend(of_system().unwrap_or_default());
+            }
+            (trusted, material.describe())
         }
         None => (of_system()?, "this machine".to_owned()),
     };
