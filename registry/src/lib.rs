@@ -1,1 +1,25 @@
-//! The client of a schema registry.
+//! The client of a schema registry with Confluent's REST API, and the loader of schema files.
+//!
+//! - **Every call ends.** One deadline covers a call with its retries, all URLs and all references of a schema.
+//!   Responses have a maximum size.
+//! - **Each schema is requested once.** Failures are remembered for a while, so that a topic full of records with an
+//!   unknown id does not flood the registry.
+//! - **Changes cannot bypass the safety rules.** Every request that changes something is checked by the
+//!   [`Guard`](kr_client::safety::Guard) of the client's options.
+//! - **No connection outlives its request**, so a [`Registry`] works on any runtime.
+//!
+//! Texts from a registry are not escaped here; the code that displays them must do this.
+
+pub mod api;
+mod cache;
+mod error;
+pub mod files;
+mod login;
+mod registry;
+mod subjects;
+mod transport;
+
+pub use api::{SchemaSource, SubjectVersion, Version, VersionName};
+pub use error::{Error, ErrorKind};
+pub use registry::Registry;
+pub use subjects::{Deleted, Verdict};

@@ -1,0 +1,257 @@
+//! Decides which login and which TLS settings a server of the registry gets.
+//!
+//! The registry's own settings come first. Without them, those of the brokers apply. SCRAM never reveals a password to a
+//! broker, but HTTP does, so the brokers' login is sent unasked only to a registry of their cluster, over a safe
+//! connection, and after the server has demanded a login.
+
+use std::net::IpAddr;
+
+use kr_client::Options;
+use kr_client::connection::TokenSource;
+use kr_client::connection::http::address_of;
+use kr_client::options::Secret;
+use kr_client::options::registry::{BasicSource, BearerSource, RegistryUrl};
+use kr_client::options::security::{OauthOptions, TlsOptions};
+use percent_encoding::percent_decode_str;
+
+use crate::error::{Error, ErrorKind};
+
+/// Proof of the client's identity.
+#[derive(Debug)]
+pub(crate) enum Credentials {
+    /// `USER:PASSWORD`.
+    Basic(Secret),
+    Bearer(Box<TokenSource>),
+}
+
+/// Login for one server.
+#[derive(Debug)]
+pub(crate) enum Login {
+    /// There is none.
+    None,
+    /// Credentials for the registry, with the property that selects them.
+    Own(Credentials, &'static str),
+    /// Credentials of the brokers, for a server that demands a login.
+    OfBrokers(Credentials),
+    /// The brokers have credentials, which this server does not get for this reason.
+    Withheld(&'static str),
+}
+
+fn missing(wanted: &str, source: &str) -> Error {
+    Error::new(ErrorKind::Config, format!("{wanted} is missing: {source} requires it"))
+}
+
+fn bearer(oauth: &OauthOptions) -> Result<Credentials, Error> {
+    let source = TokenSource::of(oauth).map_err(|error| Error::new(ErrorKind::Config, error.to_string()))?;
+    Ok(Credentials::Bearer(Box::new(source)))
+}
+
+impl Login {
+    pub(crate) fn of(url: &RegistryUrl, options: &Options) -> Result<Self, Error> {
+        let own = match own_bearer(options)? {
+            Some(own) => Some(own),
+            None => own_basic(url, options)?,
+        };
+        if let Some(own) = own {
+            return Ok(own);
+        }
+        let sasl = options.security.sasl();
+        let of_brokers = match sasl.mechanism.as_deref() {
+            _ if !options.security.protocol().is_sasl() => None,
+            Some("OAUTHBEARER") => bearer(&sasl.oauth).ok(),
+            _ => sasl_password(options),
+        };
+        Ok(match (of_brokers, reason_to_withhold(url, options)) {
+            (None, _) => Self::None,
+            (Some(_), Some(reason)) => Self::Withheld(reason),
+            (Some(credentials), None) => Self::OfBrokers(credentials),
+        })
+    }
+
+    /// Returns advice for a server that has answered with status 401.
+    pub(crate) fn advice(&self) -> String {
+        const OWN: &str = "set basic.auth.user.info to USER:PASSWORD, or set bearer.auth.token";
+        match self {
+            Self::None => OWN.to_owned(),
+            Self::Own(_, property) => format!("check the login of {property}"),
+            Self::OfBrokers(_) => format!("the registry did not accept the login of the brokers; {OWN}"),
+            Self::Withheld(reason) => format!(
+                "{OWN}; the login of the brokers was not sent because {reason}, which \
+                basic.auth.credentials.source=SASL_INHERIT or bearer.auth.credentials.source=SASL_OAUTHBEARER_INHERIT overrides"
+            ),
+        }
+    }
+}
+
+fn own_bearer(options: &Options) -> Result<Option<Login>, Error> {
+    let oauth = &options.registry.oauth;
+    let implied = match (&oauth.token, &oauth.endpoint) {
+        (Some(_), _) => Some(BearerSource::StaticToken),
+        (None, Some(_)) => Some(BearerSource::Endpoint),
+        (None, None) => None,
+    };
+    let Some(source) = options.registry.bearer_source.or(implied) else { return Ok(None) };
+    let required = |is_set: bool, wanted| {
+        if is_set { Ok(()) } else { Err(missing(wanted, "the login to the schema registry")) }
+    };
+    Ok(Some(match source {
+        BearerSource::StaticToken => {
+            required(oauth.token.is_some(), "bearer.auth.token")?;
+            Login::Own(bearer(oauth)?, "bearer.auth.token")
+        }
+        BearerSource::Endpoint => {
+            required(oauth.endpoint.is_some(), "bearer.auth.issuer.endpoint.url")?;
+            let is_file = oauth.endpoint.as_ref().is_some_and(|url| url.starts_with("file:"));
+            required(is_file || oauth.client_id.is_some(), "bearer.auth.client.id")?;
+            required(is_file || oauth.client_secret.is_some(), "bearer.auth.client.secret")?;
+            let oauth = OauthOptions { token: None, endpoint_tls: tls_options(options), ..oauth.clone() };
+            Login::Own(bearer(&oauth)?, "bearer.auth.client.id")
+        }
+        BearerSource::SaslInherit => {
+            Login::Own(bearer(&options.security.sasl().oauth)?, "sasl.oauthbearer.*")
+        }
+    }))
+}
+
+fn own_basic(url: &RegistryUrl, options: &Options) -> Result<Option<Login>, Error> {
+    let of_url = url.login.as_ref().map(|login| {
+        let login = percent_decode_str(login.expose()).decode_utf8_lossy();
+        let login = if login.contains(':') { login.into_owned() } else { format!("{login}:") };
+        Login::Own(Credentials::Basic(Secret::new(login)), "schema.registry.url")
+    });
+    let user_info = options.registry.user_info.clone();
+    let of_property = user_info.map(|login| Login::Own(Credentials::Basic(login), "basic.auth.user.info"));
+    Ok(match options.registry.basic_source {
+        None | Some(BasicSource::Url) => of_url.or(of_property),
+        Some(BasicSource::UserInfo) => Some(
+            of_property
+                .ok_or_else(|| missing("basic.auth.user.info", "basic.auth.credentials.source=USER_INFO"))?,
+        ),
+        Some(BasicSource::SaslInherit) => {
+            let wanted =
+                || missing("the SASL user or password", "basic.auth.credentials.source=SASL_INHERIT");
+            Some(Login::Own(sasl_password(options).ok_or_else(wanted)?, "sasl.username and sasl.password"))
+        }
+    })
+}
+
+fn sasl_password(options: &Options) -> Option<Credentials> {
+    let sasl = options.security.sasl();
+    let (user, password) = (sasl.username.as_ref()?, sasl.password.as_ref()?);
+    Some(Credentials::Basic(Secret::new(format!("{user}:{}", password.expose()))))
+}
+
+fn reason_to_withhold(url: &RegistryUrl, options: &Options) -> Option<&'static str> {
+    let is_loopback =
+        |host: &str| host == "localhost" || host.parse().is_ok_and(|ip: IpAddr| ip.is_loopback());
+    let address = address_of(&url.uri);
+    let is_same_host = |host: &str| {
+        host.eq_ignore_ascii_case(&address.host) || is_loopback(host) && is_loopback(&address.host)
+    };
+    let target = options.tunnel.target(&address);
+    let is_local = is_loopback(&target.host) && options.tunnel.proxy_for(&target).is_none();
+    let tls = tls_options(options);
+    if !options.registry.is_of_cluster && !options.bootstrap.iter().any(|broker| is_same_host(&broker.host)) {
+        Some("the registry is not configured together with them")
+    } else if is_local {
+        None
+    } else if !url.is_tls() {
+        Some("the connection is not encrypted")
+    } else {
+        (!tls.verify_certificate || !tls.verify_host)
+            .then_some("the certificate of the registry is not verified")
+    }
+}
+
+/// Returns the TLS settings of the brokers, with the stores that the registry has of its own.
+pub(crate) fn tls_options(options: &Options) -> TlsOptions {
+    let (own, mut tls) = (options.registry.tls.clone(), options.security.tls().clone());
+    match own.trust {
+        Some(trust) => {
+            (tls.trust, tls.trust_password) = (Some(trust), own.trust_password);
+            (tls.verify_certificate, tls.verify_host) = (true, true);
+        }
+        // Hosted clusters often have a private authority for brokers, and a public one for HTTPS.
+        None => tls.also_trusts_system = true,
+    }
+    if own.key.is_some() || own.certificate.is_some() {
+        (tls.key, tls.certificate) = (own.key, own.certificate);
+        (tls.key_store_password, tls.key_password) = (own.key_store_password, own.key_password);
+    }
+    tls.verify_host = options.registry.verify_host.unwrap_or(tls.verify_host);
+    tls
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const SCRAM: &str = "bootstrap.servers=kafka:9092 security.protocol=SASL_SSL sasl.mechanism=SCRAM-SHA-256 \
+        sasl.username=ann sasl.password=geheim";
+
+    fn login(is_of_cluster: bool, properties: &str) -> String {
+        let mut options = Options::default();
+        for (key, value) in format!("{SCRAM} {properties}").split(' ').filter_map(|pair| pair.split_once('='))
+        {
+            options.set_property(key, value).unwrap();
+        }
+        options.registry.is_of_cluster = is_of_cluster;
+        match Login::of(&options.registry.urls[0], &options) {
+            Ok(Login::Own(Credentials::Basic(login), _)) => login.expose().to_owned(),
+            Ok(Login::Own(Credentials::Bearer(_), property)) => property.to_owned(),
+            Ok(Login::OfBrokers(_)) => "on demand".to_owned(),
+            Ok(Login::Withheld(reason)) => reason.to_owned(),
+            Ok(Login::None) => "none".to_owned(),
+            Err(error) => error.to_string(),
+        }
+    }
+
+    #[test]
+    fn password_of_the_brokers_goes_only_to_their_registry_over_a_safe_connection() {
+        let (clear, foreign) =
+            ("the connection is not encrypted", "the registry is not configured together with them");
+        for (is_of_cluster, properties, wanted) in [
+            (true, "https://r", "on demand"),
+            (true, "http://127.0.0.1:8081", "on demand"),
+            (false, "https://KAFKA:8081", "on demand"),
+            (true, "http://r", clear),
+            (true, "http://localhost address.map=localhost=r", clear),
+            (true, "http://localhost proxy.url=socks5://p", clear),
+            (false, "https://r", foreign),
+            (false, "http://localhost", foreign),
+            (
+                true,
+                "https://r enable.ssl.certificate.verification=false",
+                "the certificate of the registry is not verified",
+            ),
+            (false, "http://r basic.auth.credentials.source=SASL_INHERIT", "ann:geheim"),
+            (true, "https://r security.protocol=SSL", "none"),
+        ] {
+            assert_eq!(
+                login(is_of_cluster, &format!("schema.registry.url={properties}")),
+                wanted,
+                "{properties}"
+            );
+        }
+    }
+
+    #[test]
+    fn own_login_takes_precedence() {
+        for (properties, wanted) in [
+            ("https://a%40b:c%2C@r", "a@b:c,"),
+            ("https://r schema.registry.basic.auth.user.info=a:b", "a:b"),
+            ("https://u:p@r basic.auth.user.info=a:b basic.auth.credentials.source=USER_INFO", "a:b"),
+            ("https://u:p@r bearer.auth.token=t", "bearer.auth.token"),
+            (
+                "https://r basic.auth.credentials.source=USER_INFO",
+                "basic.auth.user.info is missing: basic.auth.credentials.source=USER_INFO requires it",
+            ),
+            (
+                "https://r bearer.auth.issuer.endpoint.url=http://idp",
+                "bearer.auth.client.id is missing: the login to the schema registry requires it",
+            ),
+        ] {
+            assert_eq!(login(true, &format!("schema.registry.url={properties}")), wanted, "{properties}");
+        }
+    }
+}

@@ -1,0 +1,170 @@
+//! The handle of a registry, and schemas by their ids with everything that they refer to.
+
+use std::collections::BTreeSet;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Instant;
+
+use kr_client::Options;
+use kr_client::safety::Guard;
+use kr_schema::limits::{MAX_IMPORT_BYTES, MAX_IMPORTS};
+use kr_schema::{Import, Reference, Schema, SchemaId};
+
+use crate::api::SchemaSource;
+use crate::cache::Cache;
+use crate::error::{Error, ErrorKind};
+use crate::transport::{Call, TimeLimit, Transport, segment};
+
+/// Client of one registry. Clones share the cache.
+#[derive(Clone, Debug)]
+pub struct Registry(Arc<Shared>);
+
+#[derive(Debug)]
+struct Shared {
+    transport: Transport,
+    cache: Mutex<Cache>,
+    /// Held while a schema is loaded, so that tasks that need the same one do not both request it.
+    loading: tokio::sync::Mutex<()>,
+}
+
+impl Registry {
+    /// Creates the client of the registry in these options, or returns `None` if they name none. It does not connect.
+    pub fn new(options: &Options) -> Result<Option<Self>, Error> {
+        if options.registry.urls.is_empty() {
+            return Ok(None);
+        }
+        let shared = Shared {
+            transport: Transport::new(options)?,
+            cache: Mutex::default(),
+            loading: Default::default(),
+        };
+        Ok(Some(Self(Arc::new(shared))))
+    }
+
+    /// Returns the URLs without their logins.
+    pub fn urls(&self) -> Vec<String> {
+        self.transport().options.registry.urls.iter().map(ToString::to_string).collect()
+    }
+
+    /// Returns the safety rules that all changes must pass.
+    pub fn guard(&self) -> &Guard {
+        &self.transport().options.guard
+    }
+
+    pub(crate) fn transport(&self) -> &Transport {
+        &self.0.transport
+    }
+
+    fn cache(&self) -> MutexGuard<'_, Cache> {
+        self.0.cache.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Returns the result that [`Registry::schema`] would return without a request.
+    pub fn cached(&self, id: SchemaId) -> Option<Result<Arc<Schema>, Error>> {
+        self.cache().schema(id, Instant::now())
+    }
+
+    /// Returns the schema with an id. After a failure of the whole registry, other ids fail at once for a while.
+    pub async fn schema(&self, id: SchemaId) -> Result<Arc<Schema>, Error> {
+        if let Some(known) = self.cached(id) {
+            return known;
+        }
+        let _turn = self.0.loading.lock().await;
+        if let Some(known) = self.cached(id) {
+            return known;
+        }
+        let (started, limit) = (Instant::now(), self.transport().time_limit());
+        let loaded = async {
+            let source = self.source_within(id, limit).await?;
+            self.parse_within(&source, &format!("schema {id}"), limit).await
+        };
+        match loaded.await {
+            Ok((schema, text_bytes)) => {
+                self.cache().add_schema(id, Arc::clone(&schema), text_bytes);
+                Ok(schema)
+            }
+            Err(error) => {
+                self.cache().add_failure(id, error.clone(), started, Instant::now());
+                Err(error)
+            }
+        }
+    }
+
+    /// Returns the text of the schema with an id.
+    pub async fn source(&self, id: SchemaId) -> Result<SchemaSource, Error> {
+        self.source_within(id, self.transport().time_limit()).await
+    }
+
+    async fn source_within(&self, id: SchemaId, limit: TimeLimit) -> Result<SchemaSource, Error> {
+        let kind = if matches!(id, SchemaId::Number(_)) { "ids" } else { "guids" };
+        let (call, action) = (Call::get(format!("/schemas/{kind}/{id}")), format!("get schema {id}"));
+        self.transport().call(call, &action, limit).await.map_err(|error| match error.is_not_found() {
+            true => Error::new(error.kind, format!("the schema registry has no schema {id}")),
+            false => error,
+        })
+    }
+
+    /// Parses a schema of this registry, and loads those that it refers to.
+    pub async fn parse(&self, source: &SchemaSource) -> Result<Arc<Schema>, Error> {
+        Ok(self.parse_within(source, "the schema of the registry", self.transport().time_limit()).await?.0)
+    }
+
+    /// Returns the schema and the size of all its texts.
+    async fn parse_within(
+        &self,
+        source: &SchemaSource,
+        name: &str,
+        limit: TimeLimit,
+    ) -> Result<(Arc<Schema>, usize), Error> {
+        let imports = self.imports_within(&source.references, limit).await?;
+        let schema = Schema::parse(source.format, &source.text, &imports)
+            .map_err(|error| Error::new(ErrorKind::InvalidSchema, format!("cannot use {name}: {error}")))?;
+        Ok((
+            Arc::new(schema),
+            imports.iter().map(|import| import.text.len()).sum::<usize>() + source.text.len(),
+        ))
+    }
+
+    /// Loads referenced schemas and those that they refer to, depth first. Of two with the same name, the first counts.
+    pub async fn imports(&self, references: &[Reference]) -> Result<Vec<Import>, Error> {
+        self.imports_within(references, self.transport().time_limit()).await
+    }
+
+    async fn imports_within(&self, references: &[Reference], limit: TimeLimit) -> Result<Vec<Import>, Error> {
+        let (mut imports, mut names, mut text_bytes) = (Vec::new(), BTreeSet::new(), 0);
+        let mut wanted: Vec<Reference> = references.iter().rev().cloned().collect();
+        while let Some(Reference { name, subject, version }) = wanted.pop() {
+            if !names.insert(name.clone()) {
+                continue;
+            }
+            let source = self.referenced((subject, version), limit).await?;
+            text_bytes += source.text.len();
+            if names.len() > MAX_IMPORTS
+                || text_bytes > MAX_IMPORT_BYTES
+                || source.references.len() > MAX_IMPORTS
+            {
+                let message = format!(
+                    "the schema refers to more than {MAX_IMPORTS} others, or to more than {} MiB",
+                    MAX_IMPORT_BYTES >> 20
+                );
+                return Err(Error::new(ErrorKind::InvalidSchema, message));
+            }
+            wanted.extend(source.references.iter().rev().cloned());
+            imports.push(Import { name, text: source.text.clone() });
+        }
+        Ok(imports)
+    }
+
+    async fn referenced(&self, name: (String, i32), limit: TimeLimit) -> Result<Arc<SchemaSource>, Error> {
+        let known = self.cache().referenced(&name);
+        if let Some(known) = known {
+            return Ok(known);
+        }
+        let (subject, version) = &name;
+        // Records may need a version that was deleted since.
+        let call = Call::get(format!("/subjects/{}/versions/{version}?deleted=true", segment(subject)));
+        let action = format!("get the referenced schema {subject}@{version}");
+        let source: Arc<SchemaSource> = Arc::new(self.transport().call(call, &action, limit).await?);
+        self.cache().add_referenced(name, Arc::clone(&source));
+        Ok(source)
+    }
+}
