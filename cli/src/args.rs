@@ -64,6 +64,10 @@ pub struct GlobalArgs {
     #[arg(long = "proxy-command", value_name = "COMMAND", global = true)]
     pub proxy_command: Option<String>,
 
+    /// Schema registry, as URLs separated by commas: https://HOST:PORT
+    #[arg(long = "schema-registry-url", value_name = "URL", global = true)]
+    pub schema_registry_url: Option<String>,
+
     /// Maximum time to wait for the cluster, such as 30s or 2m
     #[arg(long = "timeout", value_name = "DURATION", global = true, value_parser = parse_duration)]
     pub timeout: Option<Duration>,

@@ -12,6 +12,7 @@ use kr_client::options::{Deadline, Tunnel};
 use kr_client::safety::{Guard, Operation};
 use kr_client::{Client, Options, Route};
 use kr_migrate::source::properties::Properties;
+use kr_registry::Registry;
 
 use crate::args::GlobalArgs;
 use crate::change::JournalEntry;
@@ -60,6 +61,9 @@ pub struct Context {
     /// Messages of the current poll; `None` if the command does not poll.
     current_messages: Option<BTreeSet<String>>,
     client: Option<Client>,
+    registry: Option<Registry>,
+    /// Options of the selected cluster, so that its client and its registry ask for secrets only once.
+    resolved_options: Option<Options>,
     /// Clients of other clusters, by the name that the user gave.
     other_clients: Vec<(String, Client)>,
     /// Gaps in the data that the command has read, each with true if the user was told.
@@ -86,6 +90,8 @@ impl Context {
             previous_messages: BTreeSet::new(),
             current_messages: None,
             client: None,
+            registry: None,
+            resolved_options: None,
             other_clients: Vec::new(),
             incomplete: Vec::new(),
         }
@@ -173,7 +179,8 @@ impl Context {
         }
         let config = self.config.clone();
         config.check_context()?;
-        let mut options = self.options_of(&config)?;
+        config.check()?;
+        let mut options = self.resolved_options(&config)?;
         if !self.global.bootstrap_controllers.is_empty() {
             options.set_bootstrap(&self.global.bootstrap_controllers).map_err(|error| {
                 CliError::usage(error.to_string()).hint("the address was set by --bootstrap-controller")
@@ -185,9 +192,59 @@ impl Context {
         Ok(options)
     }
 
+    /// Returns the client of the schema registry, or `None` if none is configured. It does not connect. Cheap to clone.
+    pub fn registry(&mut self) -> Result<Option<Registry>, CliError> {
+        if self.registry.is_some() || !self.config.has_registry() {
+            return Ok(self.registry.clone());
+        }
+        let mut options = match &self.known_options {
+            Some(known) => known.clone(),
+            None => {
+                self.config.check_context()?;
+                self.resolved_options(&self.config.without_need_of_brokers())?
+            }
+        };
+        let mut lookup = SecretResolver { environment: &self.environment, io: Some(&mut self.io) };
+        for warning in self.config.add_registry(&mut options, &mut lookup)? {
+            self.note(&format!("warning: {warning}"));
+        }
+        let guard = Arc::new(Guard::strict(self.config.safety.read_only));
+        self.registry = Registry::new(&Options { guard, deadline: self.deadline.clone(), ..options })?;
+        Ok(self.registry.clone())
+    }
+
+    /// Like [`Context::registry`], for a command that cannot work without one.
+    pub fn required_registry(&mut self) -> Result<Registry, CliError> {
+        if let Some(registry) = self.registry()? {
+            return Ok(registry);
+        }
+        self.config.check()?;
+        let advice = match self.config.context.as_ref().map(|context| &context.value) {
+            Some(context) if context.is_dev => {
+                "start the cluster with `kr dev up --schema-registry`".to_owned()
+            }
+            Some(context) => {
+                let name = kr_text::shell::word(&context.name);
+                format!(
+                    "use --schema-registry-url URL, or store it with `kr context edit {name} --schema-registry-url URL`"
+                )
+            }
+            None => "use --schema-registry-url URL, or set schema.registry.url in the client file".to_owned(),
+        };
+        Err(CliError::new(Kind::Config, "no schema registry is configured").hint(advice))
+    }
+
     /// Returns the address map and the proxy for servers that the command line names, such as ZooKeeper.
     pub fn tunnel(&mut self) -> Result<Tunnel, CliError> {
         self.config.tunnel(&mut SecretResolver { environment: &self.environment, io: Some(&mut self.io) })
+    }
+
+    fn resolved_options(&mut self, config: &Config) -> Result<Options, CliError> {
+        if let Some(options) = &self.resolved_options {
+            return Ok(options.clone());
+        }
+        let options = self.options_of(config)?;
+        Ok(self.resolved_options.insert(options).clone())
     }
 
     /// Derives client options from a configuration and prints warnings.

@@ -187,6 +187,27 @@ impl From<kr_client::Error> for CliError {
     }
 }
 
+impl From<kr_registry::Error> for CliError {
+    fn from(error: kr_registry::Error) -> Self {
+        let kind = match error.kind() {
+            kr_registry::ErrorKind::Config => Kind::Config,
+            _ => error.class().into(),
+        };
+        Self {
+            kind,
+            message: error.to_string(),
+            hints: Vec::from_iter(error.hint()),
+            source: Some(Box::new(error)),
+        }
+    }
+}
+
+impl From<kr_registry::files::FileError> for CliError {
+    fn from(error: kr_registry::files::FileError) -> Self {
+        error.hint().into_iter().fold(Self::usage(error.to_string()), Self::hint)
+    }
+}
+
 /// Prints the error to stderr and returns the exit code.
 pub fn report(error: CliError, io: &mut Io) -> Exit {
     if error.kind != Kind::ClosedPipe {

@@ -25,6 +25,7 @@ pub(crate) fn cluster_options(global: &GlobalArgs) -> String {
         ("-c", global.context.clone()),
         ("-b", list(&global.bootstrap)),
         ("--bootstrap-controller", list(&global.bootstrap_controllers)),
+        ("--schema-registry-url", global.schema_registry_url.clone()),
         ("--command-config", global.command_config.as_ref().map(|path| path.display().to_string())),
     ];
     let tunnel = global.tunnel_options().map(|option| (option.flag, Some(option.value)));

@@ -1,7 +1,7 @@
 //! Converts the properties of a configuration to client options. References, variables and paths are resolved here.
 
 use kr_client::Options;
-use kr_client::options::{OptionsError, Secret, properties};
+use kr_client::options::{OptionsError, Secret, properties, registry};
 
 use super::paths::PathBase;
 use super::providers::{self, Providers};
@@ -23,7 +23,9 @@ impl Config {
         let mut options = Options::default();
         let mut warnings = self.warnings.clone();
         let providers = self.providers();
-        for property in self.properties.iter().filter(|property| !providers::is_setting(&property.key)) {
+        // Errors and secrets of the schema registry concern only the commands that use it.
+        let is_used = |key: &str| !providers::is_setting(key) && !registry::is_property(key);
+        for property in self.properties.iter().filter(|property| is_used(&property.key)) {
             let warning = set_property(&mut options, property, &providers, lookup);
             let warning = warning.map_err(|error| error.hint(format!("set by {}", property.value.source)))?;
             let warning = warning.map(|warning| format!("{warning}, set by {}", property.value.source));

@@ -33,6 +33,7 @@ pub mod paths;
 pub mod project;
 pub mod property_file;
 pub mod providers;
+mod registry;
 pub mod secrets;
 pub mod store;
 mod tunnel;
@@ -556,6 +557,7 @@ impl Layers<'_> {
             properties.push(Property { key, value: SourcedValue { value, source: ValueSource::Flag("-X") } });
         }
         properties.extend(tunnel::properties_of_options(self.global)?);
+        properties.extend(registry::property_of_option(self.global)?);
         Ok(properties)
     }
 }

@@ -5,6 +5,7 @@
 
 use std::path::{Path, PathBuf};
 
+use kr_client::options::registry;
 use kr_client::options::tunnel::{PROXY_COMMAND, PROXY_URL};
 use toml_edit::{Array, InlineTable, Item, TableLike, Value, value};
 
@@ -21,6 +22,7 @@ Examples:
   kr context add prod -b kafka-1:9093,kafka-2:9093 -X security.protocol=SSL -X ssl.ca.location=/etc/ca.pem
   kr context add prod --command-config client.properties --read-only
   kr context add prod -b kafka-1:9092 --proxy-command 'ssh -W %h:%p bastion'
+  kr context edit prod --schema-registry-url https://registry:8081 -X basic.auth.user.info=env:REGISTRY_LOGIN
   kr context edit prod --protect topic.delete --max-blast 10 --color red
   kr context edit prod";
 
@@ -187,6 +189,7 @@ impl GlobalSettings {
         }
         pairs
             .extend(context.global.tunnel_options().map(|option| (option.property.to_owned(), option.value)));
+        pairs.extend(context.global.schema_registry_url.clone().map(|url| (registry::URL.to_owned(), url)));
         let is_bootstrap = |key: &str| matches!(key, "bootstrap.servers" | "metadata.broker.list");
         if !context.global.bootstrap.is_empty() {
             servers.clone_from(&context.global.bootstrap);

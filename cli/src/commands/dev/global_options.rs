@@ -14,6 +14,7 @@ pub(super) fn refuse_unused(command: &DevCommand, global: &GlobalArgs) -> Result
     if let Some(option) = first(&[
         ("-X", !global.properties.is_empty()),
         ("--command-config", global.command_config.is_some()),
+        ("--schema-registry-url", global.schema_registry_url.is_some()),
         ("--sasl-password-stdin", global.sasl_password_stdin),
     ]) {
         let error = refused(option, "`kr dev` uses no client properties");

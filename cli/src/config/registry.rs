@@ -1,0 +1,90 @@
+//! Properties of the schema registry: the option that names it, and their precedence.
+
+use kr_client::Options;
+use kr_client::options::registry::{self, URL};
+
+use super::client_options::set_property;
+use super::{Config, Property, SecretResolver, SourcedValue, ValueSource, dev_login, secrets};
+use crate::args::GlobalArgs;
+use crate::error::CliError;
+
+const FLAG: &str = "--schema-registry-url";
+
+/// Returns the property that `--schema-registry-url` sets. It is validated here, so that `kr context add` stores no
+/// invalid value.
+pub(super) fn property_of_option(global: &GlobalArgs) -> Result<Option<Property>, CliError> {
+    let Some(value) = global.schema_registry_url.clone() else { return Ok(None) };
+    if secrets::is_literal(URL, &value) {
+        let message = format!("{FLAG}: every user of this machine can read secrets on the command line");
+        return Err(CliError::usage(message)
+            .hint("put USER:PASSWORD into a variable, and use -X basic.auth.user.info=env:NAME"));
+    }
+    let checked = Options::default().set_property(URL, &value);
+    checked.map_err(|error| CliError::usage(error.to_string()).hint(format!("set by {FLAG}")))?;
+    Ok(Some(Property { key: URL.to_owned(), value: SourcedValue { value, source: ValueSource::Flag(FLAG) } }))
+}
+
+fn is_of_context(source: &ValueSource) -> bool {
+    matches!(source, ValueSource::Context { .. })
+}
+
+impl Config {
+    fn registry_urls(&self) -> impl Iterator<Item = &SourcedValue<String>> {
+        self.properties().filter(|(key, _)| *key == URL).map(|(_, value)| value)
+    }
+
+    /// Returns the unresolved URLs of the registry. As for brokers, the context of `-c` takes precedence over the
+    /// environment, whose registry may belong to another cluster.
+    pub fn registry_url(&self) -> Option<&SourcedValue<String>> {
+        let is_chosen = self.context.as_ref().is_some_and(|context| context.source.is_of_command_line())
+            && self.registry_urls().any(|url| is_of_context(&url.source));
+        let applies =
+            |url: &&SourcedValue<String>| !is_chosen || !matches!(url.source, ValueSource::Variable(_));
+        self.registry_urls().filter(applies).last().filter(|url| !url.value.trim().is_empty())
+    }
+
+    /// Returns true if a schema registry is configured.
+    pub fn has_registry(&self) -> bool {
+        self.registry_url().is_some()
+    }
+
+    /// Adds the settings of the registry to the options of a client, with secrets resolved. Returns warnings.
+    pub fn add_registry(
+        &self,
+        options: &mut Options,
+        lookup: &mut SecretResolver<'_>,
+    ) -> Result<Vec<String>, CliError> {
+        let Some(url) = self.registry_url() else { return Ok(Vec::new()) };
+        // The login that is stored with one registry must not go to another.
+        let is_replaced = |source: &ValueSource| {
+            self.registry_urls().any(|other| other.source == *source && other.value != url.value)
+                && (is_of_context(source) || *source == ValueSource::Variable(dev_login::VARIABLE.to_owned()))
+        };
+        let applies = |Property { key, value }: &&Property| match key.as_str() {
+            URL => std::ptr::eq(value, url),
+            key => {
+                registry::is_property(key)
+                    && !(registry::is_login_property(key) && is_replaced(&value.source))
+            }
+        };
+        let (providers, mut warnings) = (self.providers(), Vec::new());
+        for property in self.properties.iter().filter(applies) {
+            let source = &property.value.source;
+            let warning = set_property(options, property, &providers, lookup);
+            let warning = warning.map_err(|error| error.hint(format!("set by {source}")))?;
+            warnings.extend(warning.map(|warning| format!("{warning}, set by {source}")));
+        }
+        options.registry.is_of_cluster = url.source == self.bootstrap.source || is_of_context(&url.source);
+        Ok(warnings)
+    }
+
+    /// Returns the configuration for a command that needs only the registry, so that brokers may be missing.
+    pub fn without_need_of_brokers(&self) -> Self {
+        let mut config = self.clone();
+        let is_given = self.registry_url().is_some_and(|url| url.source.is_of_command_line());
+        if is_given && config.unusable.take().is_some() {
+            config.bootstrap.value = vec![super::DEFAULT_BOOTSTRAP.to_owned()];
+        }
+        config
+    }
+}
