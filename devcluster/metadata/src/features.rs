@@ -126,7 +126,7 @@ pub struct Feature {
 pub const FEATURES: &[Feature] = &[
     Feature { name: ELR_VERSION, max: 1, needs: gate::ELR, defaults: &[(26, 1)] },
     Feature { name: GROUP_VERSION, max: 1, needs: 0, defaults: &[(22, 1)] },
-    Feature { name: KRAFT_VERSION, max: 0, needs: gate::DYNAMIC_QUORUM, defaults: &[(21, 1)] },
+    Feature { name: KRAFT_VERSION, max: 1, needs: gate::DYNAMIC_QUORUM, defaults: &[(21, 1)] },
     Feature { name: SHARE_VERSION, max: 2, needs: 0, defaults: &[(28, 1), (31, 2)] },
     Feature { name: STREAMS_VERSION, max: 1, needs: 0, defaults: &[(29, 1)] },
     Feature { name: TRANSACTION_VERSION, max: 2, needs: 0, defaults: &[(24, 2)] },
@@ -169,11 +169,19 @@ impl Feature {
 
 /// Returns the supported features with their lowest and highest levels (Kafka: `QuorumFeatures`).
 ///
-/// Used in registrations and ApiVersions.
+/// Used in ApiVersions and in the registrations of controllers.
 pub fn supported() -> Vec<(&'static str, i16, i16)> {
     let mut all = vec![(METADATA_VERSION, MIN_METADATA_VERSION, LATEST_METADATA_VERSION)];
     all.extend(FEATURES.iter().filter(|f| f.max > 0).map(|f| (f.name, 0, f.max)));
     all
+}
+
+/// Returns the features that a broker registers with.
+///
+/// They lack `kraft.version`, which the quorum does not need from its brokers. The controller recognizes the brokers of
+/// Apache Kafka by it.
+pub fn of_broker() -> Vec<(&'static str, i16, i16)> {
+    supported().into_iter().filter(|(name, ..)| *name != KRAFT_VERSION).collect()
 }
 
 #[cfg(test)]
@@ -218,12 +226,13 @@ mod tests {
             METADATA_VERSION,
             ELR_VERSION,
             GROUP_VERSION,
+            KRAFT_VERSION,
             SHARE_VERSION,
             STREAMS_VERSION,
             TRANSACTION_VERSION,
         ];
         assert_eq!(names, expected);
-        assert!(is_served(ELR_VERSION) && !is_served(KRAFT_VERSION) && !is_served("no.such.version"));
+        assert!(is_served(ELR_VERSION) && !is_served("no.such.version"));
     }
 
     #[test]

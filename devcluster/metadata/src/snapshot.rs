@@ -60,11 +60,22 @@ pub enum SnapshotError {
 /// `last_contained_ms` is the append time of the last batch that the snapshot covers, in milliseconds since 1970. It is
 /// 0 in a bootstrap checkpoint. The batches of the snapshot have the same timestamp.
 pub fn write(records: &[MetadataRecord], epoch: LeaderEpoch, last_contained_ms: i64) -> Vec<u8> {
+    write_with(records, &[], epoch, last_contained_ms)
+}
+
+/// Like [`write()`], with the control records of a dynamic quorum after the header.
+pub fn write_with(
+    records: &[MetadataRecord],
+    control: &[ControlRecord],
+    epoch: LeaderEpoch,
+    last_contained_ms: i64,
+) -> Vec<u8> {
     let version = metadata_version(records);
     let header =
         ControlRecord::SnapshotHeader(SnapshotHeader { last_contained_log_timestamp: last_contained_ms });
-    let mut out = control_batch(Offset::ZERO, epoch, last_contained_ms, &[header]).to_vec();
-    let mut batch = BatchBuilder::new(Offset(1)).leader_epoch(epoch);
+    let first = [&[header], control].concat();
+    let mut out = control_batch(Offset::ZERO, epoch, last_contained_ms, &first).to_vec();
+    let mut batch = BatchBuilder::new(Offset(first.len() as i64)).leader_epoch(epoch);
     for record in records {
         let value = record.encode(record.version_for(version));
         let full = batch.count() == BATCH_RECORDS || batch.size() + value.len() > BATCH_BYTES;

@@ -117,7 +117,17 @@ impl Env {
     pub(crate) fn view<'a>(&'a self, quorum: &'a Quorum) -> ClusterView<'a> {
         let Self { config, settings, properties, authorizer, quotas, now, .. } = self;
         let (image, controller) = (quorum.image(), quorum.leader());
-        ClusterView { image, controller, config, settings, properties, authorizer, quotas, now: *now }
+        ClusterView {
+            image,
+            controller,
+            raft: &quorum.raft,
+            config,
+            settings,
+            properties,
+            authorizer,
+            quotas,
+            now: *now,
+        }
     }
 
     /// Requests a flush from the driver.

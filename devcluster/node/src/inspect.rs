@@ -39,6 +39,19 @@ impl<'a> Inspection<'a> {
         self.node.quorum.raft.election()
     }
 
+    /// Returns the node id and the id of the metadata directory.
+    pub fn replica_key(&self) -> kr_raft::ReplicaKey {
+        kr_raft::ReplicaKey {
+            id: self.node.env.config.node_id,
+            directory: Some(self.node.quorum.raft.directory()),
+        }
+    }
+
+    /// Returns the voters that the raft state machine uses.
+    pub fn voters(&self) -> &'a kr_raft::VoterSet {
+        self.node.quorum.raft.voters()
+    }
+
     /// Returns the log of `__cluster_metadata`.
     pub fn metadata_log(&self) -> &'a Log {
         &self.node.quorum.log

@@ -205,7 +205,7 @@ impl Node {
                 log_end: self.quorum.log.end_offset(),
                 applied: self.quorum.applied(),
                 directory: self.quorum.raft.directory(),
-                kraft_version: self.quorum.raft.voters().kraft_version(),
+                kraft_version: self.quorum.raft.kraft_version(),
                 voters: self.quorum.raft.voters().keys().map(|key| (key.id, key.directory)).collect(),
             },
             active_controller: self.is_active_controller(),

@@ -7,10 +7,9 @@
 
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
-use std::path::Path;
 
-use kr_log::{Disk, LogError, layout};
 use kr_metadata::snapshot::{self, SnapshotError};
+use kr_raft::SnapshotId;
 use kr_wire::ids::{LeaderEpoch, Offset};
 use kr_wire::metadata_records::MetadataRecord;
 
@@ -61,25 +60,15 @@ impl Seed {
         self.records.iter().filter(is_feature).cloned().collect()
     }
 
-    /// Writes the first metadata snapshot of a node, with `more` records at its end. Its end offset is the number of
-    /// records.
-    pub(crate) fn write_snapshot(
-        &self,
-        more: &[MetadataRecord],
-        disk: &dyn Disk,
-        log_dir: &Path,
-    ) -> Result<(), LogError> {
-        let dir = log_dir.join(layout::METADATA_DIR);
+    /// Returns the id and the records of the first metadata snapshot, with `more` records at its end. Its end offset is
+    /// the number of records.
+    pub(crate) fn first_snapshot(&self, more: &[MetadataRecord]) -> (SnapshotId, Cow<'_, [MetadataRecord]>) {
         let records = if more.is_empty() {
             Cow::from(&self.records)
         } else {
             [&self.records[..], more].concat().into()
         };
-        let end = Offset(records.len() as i64);
-        let path = dir.join(layout::snapshot_file(end, FIRST_EPOCH));
-        let bytes = snapshot::write(&records, FIRST_EPOCH, 0);
-        let written = disk.create_dir(&dir).and_then(|()| disk.put(&path, &bytes, true));
-        written.map_err(|source| LogError::Io { action: "write", path, source })
+        (SnapshotId { end: Offset(records.len() as i64), epoch: FIRST_EPOCH }, records)
     }
 }
 

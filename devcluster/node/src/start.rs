@@ -1,13 +1,14 @@
 //! Preparation of empty log directories, and loading of a node from prepared ones.
 
+use std::borrow::Cow;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use kr_log::meta_properties::MetaProperties;
 use kr_log::{Disk, Log, LogConfig, LogError, OpenLog, TailCache, clean_shutdown, layout};
 use kr_metadata::controller::ControllerConfig;
-use kr_metadata::{Image, bootstrap, snapshot};
-use kr_raft::{Endpoint, Raft, Stored, Timers, Voter as RaftVoter, VoterSet};
+use kr_metadata::{bootstrap, snapshot};
+use kr_raft::{Endpoint, KRAFT_VERSIONS, Raft, SnapshotId, Stored, Timers, Voter as RaftVoter, VoterSet};
 use kr_wire::ids::{DirectoryId, NodeId, Offset, TopicId, Uuid};
 use kr_wire::metadata_records::MetadataRecord;
 use kr_wire::time::Now;
@@ -16,15 +17,17 @@ use rand_chacha::rand_core::{Rng, SeedableRng};
 
 use crate::broker::Broker;
 use crate::broker::replica::Found;
-use crate::config::{NodeConfig, Settings, SettingsError};
+use crate::config::{NodeConfig, QuorumMode, Settings, SettingsError, Voter};
 use crate::controller::ControllerState;
 use crate::env::Env;
+use crate::event::CONTROLLER_LISTENER;
 use crate::log_dirs::LogDirs;
 use crate::network::login::rules::check_key_sets;
 use crate::node::Node;
 use crate::quorum::Quorum;
 use crate::quorum::snapshots::Snapshots;
 use crate::quorum::store::{QuorumStore, StoreError};
+use crate::quorum::voter_records::{version_and_voters, voters_in_log};
 
 /// Reason why a node cannot start.
 #[derive(Debug, thiserror::Error)]
@@ -35,6 +38,9 @@ pub enum StartError {
     /// The feature levels of a new cluster are invalid.
     #[error("{0}")]
     Features(String),
+    /// An initial voter is not among the controllers.
+    #[error("the initial voter {0} has no address")]
+    NoAddress(NodeId),
     /// The directory has no `meta.properties`.
     #[error("{} is not a formatted log directory", .0.display())]
     NotFormatted(PathBuf),
@@ -97,13 +103,11 @@ pub fn format(config: &NodeConfig, disk: &dyn Disk, directory: DirectoryId) -> R
     disk.create_dir(dir).map_err(io("create", dir.clone()))?;
     let path = dir.join(layout::BOOTSTRAP_CHECKPOINT);
     let records = match &config.seed {
-        Some(seed) => {
-            seed.write_snapshot(&config.first_records, disk, dir)?;
-            seed.features()
-        }
+        Some(seed) => seed.features(),
         None => bootstrap::first_records(&config.feature_levels, &config.first_records)
             .map_err(StartError::Features)?,
     };
+    write_first_snapshot(config, disk)?;
     let bytes = snapshot::write(&records, kr_wire::ids::LeaderEpoch(0), 0);
     disk.put(&path, &bytes, true).map_err(io("write", path.clone()))?;
     MetaProperties {
@@ -114,6 +118,38 @@ pub fn format(config: &NodeConfig, disk: &dyn Disk, directory: DirectoryId) -> R
     }
     .write(disk, dir)?;
     Ok(())
+}
+
+/// Writes the snapshot that the metadata log starts with: the seed, or else the bootstrap snapshot. Both contain the
+/// initial voters of a dynamic quorum. Without a seed and initial voters, there is none.
+fn write_first_snapshot(config: &NodeConfig, disk: &dyn Disk) -> Result<(), StartError> {
+    let voters = initial_voters(config)?;
+    let (id, records) = match &config.seed {
+        Some(seed) => seed.first_snapshot(&config.first_records),
+        None if voters.is_some() => (SnapshotId::default(), Cow::default()),
+        None => return Ok(()),
+    };
+    let bytes = snapshot::write_with(&records, &version_and_voters(voters.as_ref()), id.epoch, 0);
+    let dir = config.log_dir.join(layout::METADATA_DIR);
+    let path = dir.join(layout::snapshot_file(id.end, id.epoch));
+    let written = disk.create_dir(&dir).and_then(|()| disk.put(&path, &bytes, true));
+    Ok(written.map_err(|source| LogError::Io { action: "write", path, source })?)
+}
+
+fn initial_voters(config: &NodeConfig) -> Result<Option<VoterSet>, StartError> {
+    let QuorumMode::Dynamic { initial_voters } = &config.quorum else { return Ok(None) };
+    let voters = initial_voters.iter().map(|(id, directory)| {
+        let voter = config.voters.iter().find(|voter| voter.id == *id).ok_or(StartError::NoAddress(*id))?;
+        Ok((*id, raft_voter(voter, Some(*directory))))
+    });
+    let voters = VoterSet::new(voters.collect::<Result<Vec<_>, StartError>>()?);
+    Ok((!voters.is_empty()).then_some(voters))
+}
+
+fn raft_voter(voter: &Voter, directory: Option<DirectoryId>) -> RaftVoter {
+    let endpoint =
+        Endpoint { listener: CONTROLLER_LISTENER.to_owned(), host: voter.host.clone(), port: voter.port };
+    RaftVoter { directory, endpoints: vec![endpoint], kraft_versions: KRAFT_VERSIONS }
 }
 
 /// Prepares an additional log directory, which contains only partitions.
@@ -227,7 +263,7 @@ fn load_quorum(
         high_watermark: Offset::ZERO,
         now,
     })?;
-    let store = QuorumStore::new(Arc::clone(disk), dir.clone(), config.voters.iter().map(|v| v.id).collect());
+    let store = QuorumStore::new(Arc::clone(disk), dir.clone());
     let snapshots = store.load_snapshots()?;
     let latest = snapshots.last().copied();
     let start = log.start_offset();
@@ -242,10 +278,10 @@ fn load_quorum(
             log.truncate_fully_and_start_at(latest.id.end)?;
         }
     }
-    let (image, applied) = match latest {
-        Some(latest) => (store.load_image(latest.id)?, latest.id.end),
-        None => (Image::default(), Offset::ZERO),
-    };
+    let applied = latest.map_or(Offset::ZERO, |latest| latest.id.end);
+    let (image, first_voters) = store.load_snapshot(latest.map(|latest| latest.id))?;
+    let later_voters =
+        voters_in_log(&log, applied).map_err(|reason| StoreError::Unreadable { path: dir, reason })?;
     let stored = Stored {
         election: store.read_election()?,
         log_start: log.start_offset(),
@@ -253,6 +289,7 @@ fn load_quorum(
         flushed: log.recovery_point(),
         epochs: log.epochs().entries().iter().map(|e| (e.epoch, e.start)).collect(),
         snapshots: snapshots.clone(),
+        voters: first_voters.map(|voters| (applied, voters)).into_iter().chain(later_voters).collect(),
     };
     let raft = Raft::new(raft_config(config, settings, directory), stored, rng.next_u64(), now);
     let snapshots = Snapshots::new(&snapshots, now.mono);
@@ -263,11 +300,7 @@ fn load_quorum(
 const METADATA_TAIL_BYTES: usize = 1 << 20;
 
 fn raft_config(config: &NodeConfig, settings: &Settings, directory: DirectoryId) -> kr_raft::Config {
-    let voters = VoterSet::new(config.voters.iter().map(|voter| {
-        let endpoint =
-            Endpoint { listener: "CONTROLLER".to_owned(), host: voter.host.clone(), port: voter.port };
-        (voter.id, RaftVoter { directory: None, endpoints: vec![endpoint] })
-    }));
+    let controllers = VoterSet::new(config.voters.iter().map(|voter| (voter.id, raft_voter(voter, None))));
     let base = if settings.hints { Timers::fast() } else { Timers::real() };
     let timers = Timers {
         election_timeout: settings.quorum_election_timeout,
@@ -278,7 +311,10 @@ fn raft_config(config: &NodeConfig, settings: &Settings, directory: DirectoryId)
         ..base
     };
     let mut raft =
-        kr_raft::Config::new(config.node_id, directory, config.cluster_id.as_str(), voters, timers);
+        kr_raft::Config::new(config.node_id, directory, config.cluster_id.as_str(), controllers, timers);
+    if config.quorum != QuorumMode::Static {
+        raft.voters = VoterSet::default();
+    }
     raft.can_become_voter = config.roles.is_controller();
     #[cfg(feature = "mutants")]
     {

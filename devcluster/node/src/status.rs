@@ -24,7 +24,7 @@ pub struct QuorumStatus {
     pub applied: Offset,
     /// Id of this node's metadata directory.
     pub directory: DirectoryId,
-    /// `kraft.version` in this node's log: 0 for a static quorum, 1 for a dynamic one.
+    /// `kraft.version` that this node knows to be committed: 0 for a static quorum, 1 for a dynamic one.
     pub kraft_version: i16,
     /// Latest voters in this node's log, committed or not. Static voters have no directory id.
     pub voters: BTreeMap<NodeId, Option<DirectoryId>>,

@@ -19,6 +19,8 @@ pub(crate) struct ClusterView<'a> {
     pub(crate) image: &'a Image,
     /// Active controller, if known.
     pub(crate) controller: Option<NodeId>,
+    /// State of the quorum, with its voters.
+    pub(crate) raft: &'a kr_raft::Raft,
     pub(crate) config: &'a NodeConfig,
     pub(crate) settings: &'a Settings,
     /// Effective Kafka properties from the profile and the user.

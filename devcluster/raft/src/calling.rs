@@ -7,11 +7,11 @@ use kr_wire::ids::{NodeId, Offset};
 
 use crate::calls::PendingRequest;
 use crate::mutants::mutant;
-use crate::output::{Output, Peer};
+use crate::output::Output;
 use crate::raft::Raft;
 use crate::rpc::{
     BeginQuorumEpochRequest, EndQuorumEpochRequest, FetchRequest, FetchSnapshotRequest, Request,
-    SeenHighWatermark, VoteRequest,
+    SeenHighWatermark, UpdateVoterRequest, VoteRequest,
 };
 use crate::snapshot::Download;
 use crate::state::State;
@@ -48,7 +48,7 @@ impl Raft {
     }
 
     /// Starts the backoff of a peer after a failed request.
-    pub(crate) fn pause(&mut self, peer: Peer) {
+    pub(crate) fn pause(&mut self, peer: NodeId) {
         let timers = &self.config.timers;
         self.calls.pause(peer, timers.retry_backoff, timers.election_backoff_max, self.now.mono);
     }
@@ -57,14 +57,14 @@ impl Raft {
         for id in voters {
             let request = VoteRequest {
                 cluster_id: Some(self.config.cluster_id.clone()),
-                voter: Some(self.config.voters.key(id)),
+                voter: Some(self.voters().key(id)),
                 candidate: self.own_key(),
                 epoch: self.state.epoch(),
                 last_epoch: self.log.last_epoch(),
                 last_offset: self.log.end,
                 pre_vote,
             };
-            self.call(Peer::Node(id), PendingRequest::Vote { pre_vote }, Request::Vote(request));
+            self.call(id, PendingRequest::Vote { pre_vote }, Request::Vote(request));
         }
     }
 
@@ -72,12 +72,12 @@ impl Raft {
         for id in voters {
             let request = BeginQuorumEpochRequest {
                 cluster_id: Some(self.config.cluster_id.clone()),
-                voter: Some(self.config.voters.key(id)),
+                voter: Some(self.voters().key(id)),
                 leader: self.config.node_id,
                 epoch: self.state.epoch(),
-                endpoints: self.config.voters.endpoints(self.config.node_id).to_vec(),
+                endpoints: self.endpoints(self.config.node_id).to_vec(),
             };
-            self.call(Peer::Node(id), PendingRequest::BeginQuorumEpoch, Request::BeginQuorumEpoch(request));
+            self.call(id, PendingRequest::BeginQuorumEpoch, Request::BeginQuorumEpoch(request));
         }
     }
 
@@ -90,32 +90,51 @@ impl Raft {
                 epoch: state.epoch,
                 successors: state.successors.clone(),
             };
-            self.call(Peer::Node(id), PendingRequest::EndQuorumEpoch, Request::EndQuorumEpoch(request));
+            self.call(id, PendingRequest::EndQuorumEpoch, Request::EndQuorumEpoch(request));
         }
     }
 
     /// Fetches from the leader. While the leader does not respond, also asks other nodes for a newer leader.
     fn follow(&mut self, leader: NodeId, download: Option<Download>) {
-        let peer = Peer::Node(leader);
         match download {
-            Some(download) => self.fetch_snapshot(peer, download),
-            None => self.fetch(peer),
+            Some(download) => self.fetch_snapshot(leader, download),
+            None => {
+                self.update_own_entry(leader);
+                self.fetch(leader);
+            }
         }
-        if self.calls.is_pausing(peer) {
-            self.discover(Some(peer));
+        if self.calls.is_pausing(leader) {
+            self.discover(Some(leader));
         }
     }
 
-    /// Fetches from one bootstrap peer after the other until a response names the leader.
-    fn discover(&mut self, leader: Option<Peer>) {
+    /// Sends UpdateRaftVoter between two fetches if the voter set has outdated addresses of this voter.
+    fn update_own_entry(&mut self, leader: NodeId) {
+        let Some(voter) = self.own_entry_if_outdated().filter(|_| self.calls.is_ready(leader)) else {
+            return;
+        };
+        let State::Follower(follower) = &mut self.state else { return };
+        if !follower.has_fetched || follower.next_update > self.now.mono {
+            return;
+        }
+        follower.next_update = self.now.mono + self.config.timers.fetch_timeout;
+        let request = UpdateVoterRequest {
+            cluster_id: Some(self.config.cluster_id.clone()),
+            epoch: follower.epoch,
+            id: self.config.node_id,
+            voter,
+        };
+        self.call(leader, PendingRequest::UpdateVoter, Request::UpdateVoter(request));
+    }
+
+    /// Fetches from one voter or bootstrap server after the other until a response names the leader.
+    fn discover(&mut self, leader: Option<NodeId>) {
         if self.calls.is_fetching_elsewhere(leader) {
             return;
         }
         let own = self.config.node_id;
-        let peers: Vec<Peer> = match self.config.bootstrap {
-            0 => self.config.voters.others(own).map(Peer::Node).collect(),
-            servers => (0..servers).map(Peer::Bootstrap).collect(),
-        };
+        let bootstrap = self.config.controllers.others(own).filter(|id| !self.voters().contains(*id));
+        let peers: Vec<NodeId> = self.voters().others(own).chain(bootstrap).collect();
         for turn in 1..=peers.len() {
             let at = (self.asked_last + turn) % peers.len();
             if Some(peers[at]) != leader && self.calls.is_ready(peers[at]) {
@@ -126,7 +145,7 @@ impl Raft {
     }
 
     /// Fetches records. A voter waits until its whole log is flushed, because its fetch offset confirms that.
-    fn fetch(&mut self, peer: Peer) {
+    fn fetch(&mut self, peer: NodeId) {
         if !self.may_report_log_end() && !mutant!(self.config, fetches_before_flush) {
             return;
         }
@@ -147,7 +166,7 @@ impl Raft {
         self.call(peer, PendingRequest::Fetch { offset, last_epoch }, Request::Fetch(request));
     }
 
-    fn fetch_snapshot(&mut self, peer: Peer, download: Download) {
+    fn fetch_snapshot(&mut self, peer: NodeId, download: Download) {
         let request = FetchSnapshotRequest {
             cluster_id: Some(self.config.cluster_id.clone()),
             replica: Some(self.own_key()),
@@ -160,7 +179,7 @@ impl Raft {
         self.call(peer, pending, Request::FetchSnapshot(request));
     }
 
-    fn call(&mut self, to: Peer, pending: PendingRequest, request: Request) {
+    fn call(&mut self, to: NodeId, pending: PendingRequest, request: Request) {
         if self.calls.is_ready(to) {
             let id = self.calls.start(to, pending, self.now.mono + self.config.timers.request_timeout);
             self.emit(Output::Call { to, id, request });

@@ -5,12 +5,11 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use kr_wire::ids::{LeaderEpoch, Offset};
+use kr_wire::ids::{LeaderEpoch, NodeId, Offset};
 use kr_wire::time::Mono;
 
 use crate::event::CallId;
 use crate::log_view::SnapshotId;
-use crate::output::Peer;
 
 /// Request data that is needed to interpret the response.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -25,6 +24,8 @@ pub(crate) enum PendingRequest {
     Fetch { offset: Offset, last_epoch: LeaderEpoch },
     /// Bytes of a snapshot.
     FetchSnapshot { snapshot: SnapshotId },
+    /// New addresses of this voter.
+    UpdateVoter,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -37,8 +38,8 @@ enum Link {
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Calls {
     next: u64,
-    links: BTreeMap<Peer, Link>,
-    failures: BTreeMap<Peer, u32>,
+    links: BTreeMap<NodeId, Link>,
+    failures: BTreeMap<NodeId, u32>,
     /// Incremented by every [`Calls::reset`].
     generation: u64,
 }
@@ -57,24 +58,24 @@ impl Calls {
     }
 
     /// Returns true if a request may be sent to the peer now.
-    pub(crate) fn is_ready(&self, peer: Peer) -> bool {
+    pub(crate) fn is_ready(&self, peer: NodeId) -> bool {
         !self.links.contains_key(&peer)
     }
 
     /// Returns true if the peer's last request failed and its backoff has not ended.
-    pub(crate) fn is_pausing(&self, peer: Peer) -> bool {
+    pub(crate) fn is_pausing(&self, peer: NodeId) -> bool {
         matches!(self.links.get(&peer), Some(Link::Pausing { .. }))
     }
 
     /// Returns true if a fetch is pending to any peer except `except`.
-    pub(crate) fn is_fetching_elsewhere(&self, except: Option<Peer>) -> bool {
+    pub(crate) fn is_fetching_elsewhere(&self, except: Option<NodeId>) -> bool {
         self.links.iter().any(|(peer, link)| {
             Some(*peer) != except && matches!(link, Link::Busy { pending: PendingRequest::Fetch { .. }, .. })
         })
     }
 
     /// Registers a request to a ready peer and returns its new id.
-    pub(crate) fn start(&mut self, peer: Peer, pending: PendingRequest, deadline: Mono) -> CallId {
+    pub(crate) fn start(&mut self, peer: NodeId, pending: PendingRequest, deadline: Mono) -> CallId {
         self.next += 1;
         let call = CallId(self.next);
         self.links.insert(peer, Link::Busy { call, pending, deadline });
@@ -82,7 +83,7 @@ impl Calls {
     }
 
     /// Removes a request that was answered or failed. Returns `None` if it was forgotten before.
-    pub(crate) fn finish(&mut self, call: CallId) -> Option<(Peer, PendingRequest)> {
+    pub(crate) fn finish(&mut self, call: CallId) -> Option<(NodeId, PendingRequest)> {
         let found = self.links.iter().find_map(|(peer, link)| match link {
             Link::Busy { call: busy, pending, .. } if *busy == call => Some((*peer, *pending)),
             _ => None,
@@ -92,7 +93,7 @@ impl Calls {
     }
 
     /// Forgets the peer's pending request, if there is one.
-    pub(crate) fn abandon(&mut self, peer: Peer) -> Option<PendingRequest> {
+    pub(crate) fn abandon(&mut self, peer: NodeId) -> Option<PendingRequest> {
         match self.links.get(&peer) {
             Some(Link::Busy { pending, .. }) => {
                 let pending = *pending;
@@ -104,7 +105,7 @@ impl Calls {
     }
 
     /// Starts the backoff of a peer. It doubles from `first` to `longest` while requests keep failing.
-    pub(crate) fn pause(&mut self, peer: Peer, first: Duration, longest: Duration, now: Mono) {
+    pub(crate) fn pause(&mut self, peer: NodeId, first: Duration, longest: Duration, now: Mono) {
         let failures = self.failures.entry(peer).or_default();
         let span = first.saturating_mul(1 << (*failures).min(16)).min(longest.max(first));
         *failures += 1;
@@ -112,12 +113,12 @@ impl Calls {
     }
 
     /// Resets the backoff of a peer after a useful response.
-    pub(crate) fn succeeded(&mut self, peer: Peer) {
+    pub(crate) fn succeeded(&mut self, peer: NodeId) {
         self.failures.remove(&peer);
     }
 
     /// Ends the backoffs that are over, and removes and returns one request that timed out.
-    pub(crate) fn expire(&mut self, now: Mono) -> Option<(Peer, PendingRequest)> {
+    pub(crate) fn expire(&mut self, now: Mono) -> Option<(NodeId, PendingRequest)> {
         self.links.retain(|_, link| !matches!(link, Link::Pausing { until } if *until <= now));
         let (peer, pending) = self.links.iter().find_map(|(peer, link)| match link {
             Link::Busy { pending, deadline, .. } if *deadline <= now => Some((*peer, *pending)),
@@ -141,11 +142,9 @@ impl Calls {
 
 #[cfg(test)]
 mod tests {
-    use kr_wire::ids::NodeId;
-
     use super::*;
 
-    const PEER: Peer = Peer::Node(NodeId(2));
+    const PEER: NodeId = NodeId(2);
 
     #[test]
     fn response_after_reset_is_ignored() {

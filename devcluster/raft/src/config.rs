@@ -19,10 +19,11 @@ pub struct Config {
     pub directory_id: DirectoryId,
     /// Id of the cluster. Sent with every request; received requests with another id are rejected.
     pub cluster_id: Arc<str>,
-    /// Static voters (`controller.quorum.voters`). A node that is not in the set is an observer.
+    /// Static voters (`controller.quorum.voters`), which apply until the log names voters. Empty for a dynamic quorum.
     pub voters: VoterSet,
-    /// Number of bootstrap servers (`controller.quorum.bootstrap.servers`). With 0, the voters are used.
-    pub bootstrap: usize,
+    /// Current addresses of controllers, including this node if it is one. They serve as bootstrap servers, and replace
+    /// the addresses in [`Stored::voters`].
+    pub controllers: VoterSet,
     /// True if this node must flush records before its next fetch even while it is not a voter: true for controllers,
     /// false for brokers.
     pub can_become_voter: bool,
@@ -34,7 +35,7 @@ pub struct Config {
 }
 
 impl Config {
-    /// Creates the configuration of a controller without bootstrap servers. The other fields can be changed afterwards.
+    /// Creates the configuration of a controller of a static quorum. The other fields can be changed afterwards.
     pub fn new(
         node_id: NodeId,
         directory_id: DirectoryId,
@@ -46,8 +47,8 @@ impl Config {
             node_id,
             directory_id,
             cluster_id: cluster_id.into(),
+            controllers: voters.clone(),
             voters,
-            bootstrap: 0,
             can_become_voter: true,
             timers,
             #[cfg(any(test, feature = "mutants"))]
@@ -130,4 +131,7 @@ pub struct Stored {
     pub epochs: Vec<(LeaderEpoch, Offset)>,
     /// Snapshots on disk, except the bootstrap snapshot, in any order.
     pub snapshots: Vec<Snapshot>,
+    /// Voters of the latest snapshot and of the batches after it, each with the end offset of its snapshot or batch.
+    /// Those of the bootstrap snapshot have the offset 0.
+    pub voters: Vec<(Offset, VoterSet)>,
 }

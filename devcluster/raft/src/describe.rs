@@ -1,6 +1,7 @@
 //! State of the quorum for DescribeQuorum, and the status of a single replica.
 
 use kr_wire::ids::{LeaderEpoch, NodeId, Offset};
+use kr_wire::time::Now;
 
 use crate::rpc::ReplicaKey;
 
@@ -13,9 +14,9 @@ pub struct QuorumView {
     pub epoch: LeaderEpoch,
     /// High watermark; absent until a record of the current epoch is committed.
     pub high_watermark: Option<Offset>,
-    /// All voters by id, the leader included.
+    /// All voters by id.
     pub voters: Vec<ReplicaView>,
-    /// Observers that fetched within the observer session, by id.
+    /// Observers that fetched within the observer session, by id, and a leader that has removed itself.
     pub observers: Vec<ReplicaView>,
 }
 
@@ -30,6 +31,14 @@ pub struct ReplicaView {
     pub last_fetch_ms: Option<i64>,
     /// Last time when the replica had all records, in milliseconds since 1970. For the leader, the current time.
     pub last_caught_up_ms: Option<i64>,
+}
+
+impl ReplicaView {
+    /// Creates the view of the leader itself, which is always caught up.
+    pub(crate) fn of_leader(replica: ReplicaKey, log_end: Offset, now: Now) -> Self {
+        let now = Some(now.wall_ms);
+        Self { replica, log_end: Some(log_end), last_fetch_ms: now, last_caught_up_ms: now }
+    }
 }
 
 /// Name of a replica's state, without its data.

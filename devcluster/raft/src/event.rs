@@ -6,6 +6,7 @@ use kr_wire::ids::{LeaderEpoch, NodeId, Offset};
 
 use crate::log_view::Snapshot;
 use crate::rpc::{Request, Response};
+use crate::voters::VoterSet;
 
 /// Id of a request from a peer, chosen by the driver. The output that answers the request contains it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -60,6 +61,13 @@ pub enum Event {
         /// The snapshot, already complete and under its final name.
         snapshot: Snapshot,
     },
+    /// The driver has performed [`crate::Output::InstallSnapshot`].
+    SnapshotLoaded {
+        /// Voters in the snapshot; absent with `kraft.version` 0.
+        voters: Option<VoterSet>,
+    },
+    /// Make a static quorum dynamic (`kraft.version` 1). Ignored unless [`crate::Raft::check_upgrade`] succeeds.
+    Upgrade,
     /// The node deleted the log segments and snapshots below `start` (KIP-630).
     LogStartMoved {
         /// New log start offset. It is the end of a snapshot and not above the high watermark.

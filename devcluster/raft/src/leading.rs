@@ -1,12 +1,12 @@
 //! Work of a leader apart from answering requests: appends, the high watermark and its timers.
 
-use kr_wire::ids::{LeaderEpoch, NodeId, Offset};
+use kr_wire::ids::{LeaderEpoch, Offset};
 
 use crate::high_watermark::{majority_end, may_advance};
 use crate::mutants::mutant;
 use crate::output::Output;
 use crate::raft::Raft;
-use crate::rpc::Response;
+use crate::rpc::{ReplicaKey, Response};
 use crate::state::State;
 
 impl Raft {
@@ -33,10 +33,10 @@ impl Raft {
     pub(crate) fn advance_high_watermark(&mut self) {
         let own_end =
             if mutant!(self.config, leader_counts_unflushed) { self.log.end } else { self.log.flushed };
+        let counts_itself = mutant!(self.config, removed_leader_counts_itself) && !self.is_voter();
         let State::Leader(leader) = &mut self.state else { return };
-        let Some(end) = majority_end(leader.progress.voter_ends(self.config.node_id, own_end)) else {
-            return;
-        };
+        let ends = leader.progress.voter_ends(self.config.node_id, own_end);
+        let Some(end) = majority_end(ends.chain(counts_itself.then_some(Some(own_end)))) else { return };
         let end = end.min(self.log.end);
         let epoch_start =
             if mutant!(self.config, hw_ignores_own_epoch) { Offset(-1) } else { leader.epoch_start };
@@ -50,6 +50,7 @@ impl Raft {
             self.emit(Output::BecameLeader { epoch, epoch_start });
         }
         self.answer_fetches_with_high_watermark();
+        self.complete_committed_change();
     }
 
     /// Sets the high watermark if `to` is higher.
@@ -61,14 +62,14 @@ impl Raft {
     }
 
     /// Handles a sign of life from a voter. Once a majority has been heard, the deadline to resign moves.
-    pub(crate) fn record_voter_contact(&mut self, voter: NodeId) {
-        if voter == self.config.node_id || !self.config.voters.contains(voter) {
+    pub(crate) fn record_voter_contact(&mut self, voter: ReplicaKey) {
+        if voter.id == self.config.node_id || !self.voters().is_voter(voter) {
             return;
         }
         let deadline = self.now.mono + self.check_quorum_timeout();
-        let needed = self.config.voters.majority() - usize::from(self.is_voter());
+        let needed = self.voters().majority() - usize::from(self.is_voter());
         if let State::Leader(leader) = &mut self.state
-            && leader.check_quorum.hears(voter, needed)
+            && leader.check_quorum.hears(voter.id, needed)
             && leader.check_quorum.deadline.is_some()
         {
             leader.check_quorum.deadline = Some(deadline);
@@ -91,13 +92,14 @@ impl Raft {
         }
         if leader.begin_deadline <= now {
             leader.begin_deadline = next_begin;
-            leader.unacknowledged.extend(self.config.voters.others(self.config.node_id));
+            leader.unacknowledged.extend(self.voter_history.latest().others(self.config.node_id));
             leader.progress.expire(now, self.config.timers.observer_session);
         }
         for (id, _) in leader.unpark(|parked| parked.deadline <= now) {
             let response = Response::Fetch(self.fetch_accepted());
             self.emit(Output::Reply { id, response });
         }
+        self.expire_change();
         false
     }
 }

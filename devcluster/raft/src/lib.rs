@@ -1,7 +1,8 @@
 //! KRaft consensus as a state machine: it takes events and returns outputs, and uses no I/O and no clock.
 //!
 //! It elects the leader of `__cluster_metadata`, replicates the log and determines which records are committed
-//! (KIP-595, 630, 996, 1166). It never sees the records themselves: the driver appends, reads and truncates them.
+//! (KIP-595, 630, 853, 996, 1166). Of the records, it sees only the voter sets: the driver appends, reads and truncates
+//! them.
 //!
 //! # Contract
 //!
@@ -27,8 +28,8 @@
 //! - `request`: handling of requests from other nodes
 //! - `response`: handling of their responses
 //! - `calling`: choice of the requests to send
-//!
-//! Only static voters are supported. The reconfiguration of KIP-853 would belong between `voters` and `leading`.
+//! - `voters`, `membership`: the voter sets in the log, and their meaning for this replica
+//! - `request::voter_change`: changes of the voters, one at a time
 
 mod calling;
 mod calls;
@@ -42,6 +43,7 @@ mod high_watermark;
 mod leading;
 mod lifecycle;
 mod log_view;
+mod membership;
 mod mutants;
 mod output;
 mod progress;
@@ -64,11 +66,12 @@ pub use event::{CallError, CallId, Event, FlushId, RequestId};
 pub use log_view::{EpochEnd, Snapshot, SnapshotId};
 #[cfg(any(test, feature = "mutants"))]
 pub use mutants::Mutants;
-pub use output::{Output, Peer};
+pub use output::Output;
 pub use raft::{LeaderPosition, Raft};
 pub use rpc::{
-    BatchSpan, BeginQuorumEpochRequest, EndQuorumEpochRequest, Endpoint, FetchRequest, FetchResponse,
-    FetchSnapshotRequest, FetchSnapshotResponse, Head, Refusal, ReplicaKey, Request, Response,
-    SeenHighWatermark, VoteRequest, VoteResponse,
+    AddVoterRequest, BatchSpan, BeginQuorumEpochRequest, EndQuorumEpochRequest, Endpoint, FetchRequest,
+    FetchResponse, FetchSnapshotRequest, FetchSnapshotResponse, Head, Refusal, RemoveVoterRequest,
+    ReplicaKey, Request, Response, SeenHighWatermark, UpdateVoterRequest, VoteRequest, VoteResponse,
+    VoterChangeError,
 };
-pub use voters::{Voter, VoterSet};
+pub use voters::{KRAFT_VERSIONS, Voter, VoterSet};

@@ -3,7 +3,7 @@
 use kr_wire::ids::{LeaderEpoch, NodeId};
 
 use crate::election::Election;
-use crate::output::{Output, Peer};
+use crate::output::Output;
 use crate::raft::Raft;
 use crate::state::{Follower, Resigned, State, Unattached};
 
@@ -15,6 +15,7 @@ impl Raft {
             // therefore end before the snapshot, or contain outdated records again.
             if !self.log.agrees_with(snapshot) {
                 self.log.restart(snapshot);
+                self.voter_history.truncate(snapshot.end);
                 self.emit(Output::RestartLog { snapshot });
             }
             self.raise_high_watermark(snapshot.end);
@@ -37,24 +38,26 @@ impl Raft {
                     epoch: election.epoch,
                     election_deadline: self.draw_election_deadline(),
                     successors: Vec::new(),
-                    unacknowledged: self.config.voters.others(own.id).collect(),
+                    unacknowledged: self.voters().others(own.id).collect(),
                 });
             }
-            Some(leader) if !self.config.voters.endpoints(leader).is_empty() => {
+            Some(leader) if !self.endpoints(leader).is_empty() => {
                 self.state = State::Follower(self.first_follower(election, leader));
             }
-            _ if votes_for_itself && self.is_voter() => return self.restart_as_candidate(election.epoch),
+            _ if votes_for_itself && self.may_be_elected() => {
+                return self.restart_as_candidate(election.epoch);
+            }
             _ => {}
         }
         self.persist();
-        if self.config.voters.len() == 1 && self.is_voter() {
+        if self.voters().len() == 1 && self.is_voter() {
             // A single voter needs no other votes, so it starts its election at once.
             self.become_prospective();
         }
     }
 
     fn first_unattached(&mut self, election: Election) -> Unattached {
-        let election_deadline = if self.is_voter() {
+        let election_deadline = if self.may_be_elected() {
             let eager = self.draw_stagger(None).map(|delay| self.now.mono + delay);
             Some(eager.unwrap_or_else(|| self.draw_election_deadline()))
         } else {
@@ -72,11 +75,12 @@ impl Raft {
         Follower {
             epoch: election.epoch,
             leader,
-            endpoints: self.config.voters.endpoints(leader).to_vec(),
+            endpoints: self.endpoints(leader).to_vec(),
             voted: election.voted,
             fetch_deadline: self.now.mono + self.config.timers.fetch_timeout,
             suspected_until: None,
             has_fetched: false,
+            next_update: self.now.mono,
             download: None,
         }
     }
@@ -89,8 +93,8 @@ impl Raft {
         }
         let is_new = follower.suspected_until.is_none();
         let Some(delay) = self.draw_stagger(Some(node)) else { return };
-        self.calls.abandon(Peer::Node(node));
-        self.pause(Peer::Node(node));
+        self.calls.abandon(node);
+        self.pause(node);
         let until = self.now.mono + delay;
         if let State::Follower(follower) = &mut self.state
             && is_new
@@ -110,7 +114,7 @@ impl Raft {
 
     /// Starts the shutdown. The leader of a quorum with several voters first waits for a successor.
     pub(crate) fn on_shutdown(&mut self) {
-        let has_heirs = self.config.voters.len() > 1;
+        let has_heirs = self.voters().others(self.config.node_id).next().is_some();
         match self.state {
             State::Leader(_) => self.become_resigned(),
             State::Resigned(_) => {}

@@ -20,6 +20,22 @@ pub struct Mutants {
     pub fetches_before_flush: bool,
     /// A leader does not resign when it no longer hears from a majority.
     pub keeps_leading_alone: bool,
+    /// The leader changes the voters while the previous change is not committed.
+    pub voter_changes_overlap: bool,
+    /// A new leader changes the voters before it has committed a record of its epoch.
+    pub changes_voters_before_commit: bool,
+    /// A replica keeps the voters of records that it has truncated.
+    pub truncation_keeps_voters: bool,
+    /// A replica keeps its voters when it loads a snapshot from the leader.
+    pub snapshot_keeps_voters: bool,
+    /// A controller with a new disk votes in place of the voter that had its id.
+    pub votes_ignore_directory: bool,
+    /// The leader counts the fetches of a controller with a new disk for the voter that had its id.
+    pub fetches_ignore_directory: bool,
+    /// A leader that has removed itself counts its own log for the high watermark.
+    pub removed_leader_counts_itself: bool,
+    /// A leader does not resign after its removal is committed.
+    pub removed_leader_stays: bool,
 }
 
 /// Returns true if a planted bug is enabled: `mutant!(config, votes_twice)`.

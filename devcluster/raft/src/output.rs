@@ -9,15 +9,7 @@ use crate::election::Election;
 use crate::event::{CallId, FlushId, RequestId};
 use crate::log_view::SnapshotId;
 use crate::rpc::{FetchResponse, FetchSnapshotResponse, Request, Response};
-
-/// Receiver of a request.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Peer {
-    /// Node in the voter set, or the leader. [`crate::Raft::endpoints`] returns its addresses.
-    Node(NodeId),
-    /// Bootstrap server with this index, counted from 0 (see [`crate::Config::bootstrap`]). Its node id is unknown.
-    Bootstrap(usize),
-}
+use crate::voters::VoterSet;
 
 /// Effect that the driver performs.
 #[derive(Clone, Debug, PartialEq)]
@@ -28,8 +20,8 @@ pub enum Output {
     /// Send a request. At most one [`crate::Event::Response`] may follow. The state machine has its own timeout, after
     /// which it ignores the response.
     Call {
-        /// Receiver.
-        to: Peer,
+        /// Receiver. [`crate::Raft::endpoints`] returns its addresses.
+        to: NodeId,
         /// Id that [`crate::Event::Response`] must contain.
         id: CallId,
         /// Request to send.
@@ -62,11 +54,11 @@ pub enum Output {
         /// Maximum number of bytes to read. There may be fewer up to the end of the snapshot.
         max_bytes: i32,
     },
-    /// Append a control batch with a single LEADER_CHANGE record at `offset`, as the new leader.
+    /// Append a control batch with a LEADER_CHANGE record at `offset`, as the new leader.
     AppendLeaderChange {
         /// Epoch for the batch.
         epoch: LeaderEpoch,
-        /// Current log end offset. The batch takes exactly this one offset.
+        /// Current log end offset.
         offset: Offset,
         /// Id of the leader, which is this node.
         leader: NodeId,
@@ -74,6 +66,19 @@ pub enum Output {
         voters: Vec<NodeId>,
         /// Voters that granted their vote, including the leader.
         granting: Vec<NodeId>,
+        /// If present, KRAFT_VERSION and KRAFT_VOTERS follow in the same batch, which then takes three offsets.
+        voter_set: Option<VoterSet>,
+    },
+    /// Append a control batch with a KRAFT_VOTERS record at `offset`, as the leader (KIP-853).
+    AppendVoters {
+        /// Epoch for the batch.
+        epoch: LeaderEpoch,
+        /// Current log end offset.
+        offset: Offset,
+        /// New voters.
+        voters: VoterSet,
+        /// If true, KRAFT_VERSION comes first in the batch, which then takes two offsets.
+        is_upgrade: bool,
     },
     /// Append the record batches of the current fetch response unchanged, up to `end`.
     ///
@@ -114,7 +119,7 @@ pub enum Output {
     },
     /// The partial snapshot file is complete: fsync and rename it, delete the whole log, start a new log at the end of
     /// the snapshot, and load the state from the snapshot. All this must be durable before the next output is
-    /// performed.
+    /// performed. The next event must be [`crate::Event::SnapshotLoaded`].
     InstallSnapshot {
         /// Id of the snapshot.
         snapshot: SnapshotId,

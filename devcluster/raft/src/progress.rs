@@ -5,7 +5,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use kr_wire::ids::{NodeId, Offset};
+use kr_wire::ids::{DirectoryId, NodeId, Offset};
 use kr_wire::time::{Mono, Now};
 
 use crate::describe::ReplicaView;
@@ -54,6 +54,17 @@ impl Replica {
     }
 }
 
+/// Position of a replica according to a valid fetch.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct FetchProgress {
+    pub(crate) replica: ReplicaKey,
+    pub(crate) is_voter: bool,
+    /// Fetch offset.
+    pub(crate) offset: Offset,
+    /// Log end offset of the leader.
+    pub(crate) leader_end: Offset,
+}
+
 /// Progress of all voters and of the observers that fetch.
 #[derive(Clone, Debug)]
 pub(crate) struct Progress {
@@ -64,18 +75,36 @@ pub(crate) struct Progress {
 impl Progress {
     /// Creates an entry without progress for each voter.
     pub(crate) fn new(voters: &VoterSet) -> Self {
-        let voters = voters.ids().map(|id| (id, Replica::new(voters.key(id)))).collect();
-        Self { voters, observers: BTreeMap::new() }
+        let mut progress = Self { voters: BTreeMap::new(), observers: BTreeMap::new() };
+        progress.change_voters(voters);
+        progress
+    }
+
+    /// Turns removed voters into observers and added observers into voters. Both keep their progress.
+    pub(crate) fn change_voters(&mut self, voters: &VoterSet) {
+        let mut known = std::mem::take(&mut self.observers);
+        known.extend(std::mem::take(&mut self.voters).into_values().map(|voter| (voter.key, voter)));
+        for key in voters.keys() {
+            self.voters.insert(key.id, known.remove(&key).unwrap_or_else(|| Replica::new(key)));
+        }
+        known.retain(|_, observer| observer.heard.is_some());
+        self.observers = known;
     }
 
     /// Handles a fetch at `offset`. A voter thereby confirms that it has flushed all records below it.
-    pub(crate) fn fetched(&mut self, key: ReplicaKey, offset: Offset, leader_end: Offset, now: Now) {
-        if let Some(voter) = self.voters.get_mut(&key.id) {
+    pub(crate) fn fetched(&mut self, fetch: FetchProgress, now: Now) {
+        let FetchProgress { replica: key, is_voter, offset, leader_end } = fetch;
+        if let Some(voter) = self.voters.get_mut(&key.id).filter(|_| is_voter) {
             voter.fetched(key, offset, leader_end, now);
         } else if self.observers.len() < MAX_OBSERVERS || self.observers.contains_key(&key) {
             let observer = self.observers.entry(key).or_insert_with(|| Replica::new(key));
             observer.fetched(key, offset, leader_end, now);
         }
+    }
+
+    /// Returns the directory that the fetches of a voter name.
+    pub(crate) fn directory_of(&self, voter: NodeId) -> Option<DirectoryId> {
+        self.voters.get(&voter)?.key.directory
     }
 
     /// Returns the end offset of every voter, with `own` for the leader itself.
@@ -99,15 +128,9 @@ impl Progress {
         self.observers.retain(|_, observer| observer.heard.is_some_and(|heard| heard.mono + session > now));
     }
 
-    /// Returns the progress of the voters. The leader itself is always caught up.
-    pub(crate) fn voter_views(&self, leader: ReplicaKey, end: Offset, now: Now) -> Vec<ReplicaView> {
-        let own = ReplicaView {
-            replica: leader,
-            log_end: Some(end),
-            last_fetch_ms: Some(now.wall_ms),
-            last_caught_up_ms: Some(now.wall_ms),
-        };
-        self.voters.iter().map(|(id, voter)| if *id == leader.id { own } else { voter.view() }).collect()
+    /// Returns the progress of the voters, with `own` for the leader itself.
+    pub(crate) fn voter_views(&self, own: ReplicaView) -> Vec<ReplicaView> {
+        self.voters.iter().map(|(id, voter)| if *id == own.replica.id { own } else { voter.view() }).collect()
     }
 
     /// Returns the progress of the observers that fetched within the session.
@@ -132,14 +155,19 @@ mod tests {
     }
 
     fn fetch(progress: &mut Progress, id: i32, offset: i64, leader_end: i64, ms: u64) {
-        progress.fetched(ReplicaKey::of(NodeId(id)), Offset(offset), Offset(leader_end), at(ms));
+        let (replica, offset, leader_end) = (ReplicaKey::of(NodeId(id)), Offset(offset), Offset(leader_end));
+        progress.fetched(FetchProgress { replica, is_voter: id <= 3, offset, leader_end }, at(ms));
+    }
+
+    fn leader() -> ReplicaView {
+        ReplicaView::of_leader(ReplicaKey::of(NodeId(1)), Offset(15), at(9))
     }
 
     #[test]
     fn replica_at_the_leaders_end_is_caught_up_now() {
         let mut progress = progress();
         fetch(&mut progress, 2, 10, 10, 5);
-        let view = progress.voter_views(ReplicaKey::of(NodeId(1)), Offset(10), at(9))[1];
+        let view = progress.voter_views(leader())[1];
         assert_eq!((view.last_fetch_ms, view.last_caught_up_ms), (Some(1_000_005), Some(1_000_005)));
     }
 
@@ -148,7 +176,7 @@ mod tests {
         let mut progress = progress();
         fetch(&mut progress, 2, 5, 10, 5);
         fetch(&mut progress, 2, 10, 15, 8);
-        let view = progress.voter_views(ReplicaKey::of(NodeId(1)), Offset(15), at(9))[1];
+        let view = progress.voter_views(leader())[1];
         assert_eq!((view.last_fetch_ms, view.last_caught_up_ms), (Some(1_000_008), Some(1_000_005)));
     }
 

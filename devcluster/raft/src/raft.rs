@@ -1,6 +1,6 @@
 //! The raft state machine. It passes each event and each expired timer to its handler, and contains no rules itself.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeSet, VecDeque};
 
 use kr_wire::ids::{DirectoryId, LeaderEpoch, NodeId, Offset};
 use kr_wire::time::{Mono, Now};
@@ -9,15 +9,16 @@ use rand_chacha::rand_core::SeedableRng;
 
 use crate::calls::Calls;
 use crate::config::{Config, Stored};
-use crate::describe::{QuorumView, Status};
+use crate::describe::{QuorumView, ReplicaView, Status};
 use crate::election::Election;
 use crate::event::{CallError, CallId, Event, RequestId};
 use crate::flush::Flushes;
 use crate::log_view::LogView;
+use crate::membership::outdated_endpoints;
 use crate::output::Output;
 use crate::rpc::{Endpoint, Refusal, ReplicaKey, Request, Response};
 use crate::state::{State, Unattached};
-use crate::voters::VoterSet;
+use crate::voters::VoterHistory;
 
 /// Maximum number of timers to handle per event. Each one leads to a state with a later deadline, so few are needed.
 const MAX_STEPS: usize = 8;
@@ -32,11 +33,14 @@ pub struct Raft {
     /// Content of the quorum-state file after all outputs are executed.
     pub(crate) persisted: Option<Election>,
     pub(crate) log: LogView,
+    pub(crate) voter_history: VoterHistory,
+    /// Addresses of voters in the log that the configuration has replaced.
+    pub(crate) outdated_endpoints: BTreeSet<(NodeId, Vec<Endpoint>)>,
     /// High watermark: all records below this offset are known to be committed. It survives changes of the state.
     pub(crate) high_watermark: Offset,
     pub(crate) calls: Calls,
     pub(crate) flushes: Flushes,
-    /// Index of the bootstrap peer that was asked last, so that they take turns.
+    /// Index of the peer that was last asked for the leader, so that they take turns.
     pub(crate) asked_last: usize,
     /// Number of consecutive elections that were started after a lost connection and failed.
     pub(crate) failed_hints: u32,
@@ -67,6 +71,8 @@ impl Raft {
             election_deadline: None,
         });
         let mut raft = Self {
+            voter_history: VoterHistory::new(config.voters.clone(), &stored.voters),
+            outdated_endpoints: outdated_endpoints(&config, &stored.voters),
             config,
             rng: ChaCha8Rng::seed_from_u64(seed),
             now,
@@ -101,7 +107,12 @@ impl Raft {
             Event::Appended { epoch, end } => self.on_appended(epoch, end),
             Event::Flushed { id } => self.on_flushed(id),
             Event::SnapshotCreated { snapshot } => self.log.add_snapshot(snapshot),
-            Event::LogStartMoved { start } => self.log.move_start(start),
+            Event::SnapshotLoaded { voters } => self.on_snapshot_loaded(voters),
+            Event::Upgrade => self.on_upgrade(),
+            Event::LogStartMoved { start } => {
+                self.log.move_start(start);
+                self.voter_history.move_start(self.log.start);
+            }
             Event::PeerLost { node } => self.on_peer_lost(node),
             Event::Resign { epoch } => self.on_resign(epoch),
             Event::Shutdown => self.on_shutdown(),
@@ -136,15 +147,21 @@ impl Raft {
     pub fn describe(&self) -> Result<QuorumView, Refusal> {
         let State::Leader(leader) = &self.state else { return Err(Refusal::NotLeaderOrFollower) };
         let session = self.config.timers.observer_session;
+        let own = ReplicaView::of_leader(self.own_key(), self.log.end, self.now);
         // Only the voter set assigns directories to voters. A static one has none.
-        let mut voters = leader.progress.voter_views(self.own_key(), self.log.end, self.now);
-        voters.iter_mut().for_each(|voter| voter.replica = self.config.voters.key(voter.replica.id));
+        let mut voters = leader.progress.voter_views(own);
+        voters.iter_mut().for_each(|voter| voter.replica = self.voters().key(voter.replica.id));
+        let mut observers = leader.progress.observer_views(self.now.mono, session);
+        if !self.is_voter() {
+            observers.push(own);
+            observers.sort_by_key(|observer| observer.replica);
+        }
         Ok(QuorumView {
             leader: self.config.node_id,
             epoch: leader.epoch,
             high_watermark: leader.high_watermark,
             voters,
-            observers: leader.progress.observer_views(self.now.mono, session),
+            observers,
         })
     }
 
@@ -170,19 +187,6 @@ impl Raft {
         self.config.directory_id
     }
 
-    /// Returns the current voters.
-    pub fn voters(&self) -> &VoterSet {
-        &self.config.voters
-    }
-
-    /// Returns the addresses of a voter or of the current leader; empty if unknown.
-    pub fn endpoints(&self, node: NodeId) -> &[Endpoint] {
-        match &self.state {
-            State::Follower(follower) if follower.leader == node => &follower.endpoints,
-            _ => self.config.voters.endpoints(node),
-        }
-    }
-
     fn on_request(&mut self, id: RequestId, request: Request) {
         let response = match request {
             Request::Vote(request) => Response::Vote(self.on_vote_request(&request)),
@@ -194,6 +198,9 @@ impl Raft {
             }
             Request::Fetch(request) => return self.on_fetch_request(id, &request),
             Request::FetchSnapshot(request) => return self.on_fetch_snapshot_request(id, &request),
+            Request::AddVoter(request) => return self.on_add_voter_request(id, request),
+            Request::RemoveVoter(request) => return self.on_remove_voter_request(id, &request),
+            Request::UpdateVoter(request) => Response::UpdateVoter(self.on_update_voter_request(request)),
         };
         self.emit(Output::Reply { id, response });
     }
@@ -285,11 +292,6 @@ impl Raft {
             let (leader, epoch) = current;
             self.emit(Output::LeaderChanged { leader, epoch });
         }
-    }
-
-    /// Returns true if this replica is a voter.
-    pub(crate) fn is_voter(&self) -> bool {
-        self.config.voters.contains(self.config.node_id)
     }
 
     /// Returns this replica's id and directory.

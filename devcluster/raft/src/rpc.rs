@@ -5,10 +5,12 @@
 
 use std::fmt;
 use std::sync::Arc;
+use std::time::Duration;
 
 use kr_wire::ids::{DirectoryId, LeaderEpoch, NodeId, Offset};
 
 use crate::log_view::{EpochEnd, SnapshotId};
+use crate::voters::{Voter, VoterSet};
 
 /// Id of a replica, and the directory of its metadata log if known (KIP-853).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -50,7 +52,7 @@ pub struct Endpoint {
     pub port: u16,
 }
 
-/// Request between replicas.
+/// Request of another replica or an administrator.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Request {
     /// Vote and pre-vote (KIP-595, KIP-996).
@@ -63,6 +65,12 @@ pub enum Request {
     Fetch(FetchRequest),
     /// Reads a part of a snapshot (KIP-630).
     FetchSnapshot(FetchSnapshotRequest),
+    /// Makes an observer a voter (KIP-853). Replicas never send it.
+    AddVoter(AddVoterRequest),
+    /// Makes a voter an observer (KIP-853). Replicas never send it.
+    RemoveVoter(RemoveVoterRequest),
+    /// Reports the addresses of a voter (KIP-853).
+    UpdateVoter(UpdateVoterRequest),
 }
 
 /// Response between replicas, with one kind per [`Request`].
@@ -78,6 +86,12 @@ pub enum Response {
     Fetch(FetchResponse),
     /// Response to [`Request::FetchSnapshot`].
     FetchSnapshot(FetchSnapshotResponse),
+    /// Response to [`Request::AddVoter`], with the description of its error.
+    AddVoter(Head, Option<String>),
+    /// Response to [`Request::RemoveVoter`], with the description of its error.
+    RemoveVoter(Head, Option<String>),
+    /// Response to [`Request::UpdateVoter`].
+    UpdateVoter(Head),
 }
 
 impl Response {
@@ -85,7 +99,11 @@ impl Response {
     pub fn head(&self) -> &Head {
         match self {
             Self::Vote(response) => &response.head,
-            Self::BeginQuorumEpoch(head) | Self::EndQuorumEpoch(head) => head,
+            Self::BeginQuorumEpoch(head)
+            | Self::EndQuorumEpoch(head)
+            | Self::AddVoter(head, _)
+            | Self::RemoveVoter(head, _)
+            | Self::UpdateVoter(head) => head,
             Self::Fetch(response) => &response.head,
             Self::FetchSnapshot(response) => &response.head,
         }
@@ -209,7 +227,7 @@ pub struct FetchRequest {
 }
 
 /// Offsets and epoch of a record batch in a fetch response. The driver has checked the CRC of the batch.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct BatchSpan {
     /// First offset.
     pub base: Offset,
@@ -217,6 +235,8 @@ pub struct BatchSpan {
     pub end: Offset,
     /// Leader epoch of the batch (`partitionLeaderEpoch`).
     pub epoch: LeaderEpoch,
+    /// Voters, if the batch has a KRAFT_VOTERS record.
+    pub voters: Option<VoterSet>,
 }
 
 /// Response to a fetch: records, a diverging epoch, the id of a snapshot to load, or nothing new.
@@ -268,6 +288,66 @@ pub struct FetchSnapshotResponse {
     pub bytes: i64,
 }
 
+/// Request to make an observer a voter.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct AddVoterRequest {
+    /// Id of the sender's cluster, checked if present.
+    pub cluster_id: Option<Arc<str>>,
+    /// Id and directory of the observer.
+    pub replica: ReplicaKey,
+    /// Entry for the voter set. The driver passes an error if the node is no controller with the requested addresses.
+    /// It is returned unless the request fails for another reason.
+    pub voter: Result<Voter, VoterChangeError>,
+    /// Maximum time until the response, if the sender has set one.
+    pub timeout: Option<Duration>,
+    /// False if the response is sent as soon as the change is appended (v1).
+    pub ack_when_committed: bool,
+}
+
+/// Request to make a voter an observer.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct RemoveVoterRequest {
+    /// Id of the sender's cluster, checked if present.
+    pub cluster_id: Option<Arc<str>>,
+    /// Id and directory of the voter.
+    pub replica: ReplicaKey,
+}
+
+/// Request of a voter to replace its entry in the voter set.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct UpdateVoterRequest {
+    /// Id of the sender's cluster, checked if present.
+    pub cluster_id: Option<Arc<str>>,
+    /// Current epoch of the sender.
+    pub epoch: LeaderEpoch,
+    /// Id of the sender.
+    pub id: NodeId,
+    /// New entry. Its directory must be that of the current one.
+    pub voter: Voter,
+}
+
+/// Reason why the voters were not changed.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct VoterChangeError {
+    /// Error code.
+    pub refusal: Refusal,
+    /// Description for the administrator.
+    pub message: String,
+}
+
+impl VoterChangeError {
+    /// Creates an error.
+    pub fn new(refusal: Refusal, message: impl Into<String>) -> Self {
+        Self { refusal, message: message.into() }
+    }
+}
+
+impl From<Refusal> for VoterChangeError {
+    fn from(refusal: Refusal) -> Self {
+        Self::new(refusal, refusal.to_string())
+    }
+}
+
 /// Errors in the responses between replicas.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Refusal {
@@ -301,6 +381,15 @@ pub enum Refusal {
     /// UNSUPPORTED_VERSION 35.
     #[error("version is not supported")]
     UnsupportedVersion,
+    /// REQUEST_TIMED_OUT 7: a change of the voters is not possible yet, or its result is unknown.
+    #[error("request timed out")]
+    RequestTimedOut,
+    /// DUPLICATE_VOTER 126.
+    #[error("a voter has this id")]
+    DuplicateVoter,
+    /// VOTER_NOT_FOUND 127.
+    #[error("no such voter")]
+    VoterNotFound,
     /// Any other error code.
     #[error("error {0}")]
     Other(i16),
@@ -320,6 +409,9 @@ impl Refusal {
             Self::SnapshotNotFound => 98,
             Self::PositionOutOfRange => 99,
             Self::UnsupportedVersion => 35,
+            Self::RequestTimedOut => 7,
+            Self::DuplicateVoter => 126,
+            Self::VoterNotFound => 127,
             Self::Other(code) => code,
         }
     }
@@ -338,6 +430,9 @@ impl Refusal {
             98 => Self::SnapshotNotFound,
             99 => Self::PositionOutOfRange,
             35 => Self::UnsupportedVersion,
+            7 => Self::RequestTimedOut,
+            126 => Self::DuplicateVoter,
+            127 => Self::VoterNotFound,
             other => Self::Other(other),
         })
     }

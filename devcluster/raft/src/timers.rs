@@ -2,6 +2,7 @@
 //!
 //! `raft` handles the expired deadlines.
 
+use std::collections::BTreeSet;
 use std::ops::Range;
 use std::time::Duration;
 
@@ -10,7 +11,7 @@ use kr_wire::time::Mono;
 use rand_chacha::rand_core::Rng;
 
 use crate::raft::Raft;
-use crate::state::State;
+use crate::state::{CheckQuorum, State};
 
 /// Maximum number of times that the election delay after lost connections is doubled.
 const MAX_HINT_DOUBLINGS: u32 = 5;
@@ -36,7 +37,7 @@ impl Raft {
     pub(crate) fn draw_stagger(&mut self, lost: Option<NodeId>) -> Option<Duration> {
         let range = self.config.timers.hint_stagger.clone()?;
         let own = self.config.node_id;
-        let rivals = || self.config.voters.ids().filter(|id| Some(*id) != lost);
+        let rivals = || self.voters().ids().filter(|id| Some(*id) != lost);
         let rank = u32::try_from(rivals().filter(|id| *id < own).count()).unwrap_or(u32::MAX);
         let count = u32::try_from(rivals().count()).unwrap_or(u32::MAX).max(1);
         let slot = range.end.saturating_sub(range.start) / count;
@@ -55,19 +56,27 @@ impl Raft {
         self.config.timers.fetch_timeout * 3 / 2
     }
 
+    /// Starts to count the voters that a leader hears from. The only voter has no deadline.
+    pub(crate) fn start_check_quorum(&self) -> CheckQuorum {
+        let has_others = self.voters().others(self.config.node_id).next().is_some();
+        let deadline = has_others.then(|| self.now.mono + self.check_quorum_timeout());
+        CheckQuorum { deadline, heard: BTreeSet::new() }
+    }
+
     /// Returns the earliest deadline of the current state, the pending requests and the shutdown.
     pub(crate) fn earliest_deadline(&self) -> Option<Mono> {
         let state = match &self.state {
             State::Unattached(state) => state.election_deadline.filter(|_| self.stopping.is_none()),
             State::Prospective(state) => Some(state.election_deadline),
             State::Candidate(state) => Some(state.election_deadline),
-            State::Follower(state) => Some(state.election_deadline()).filter(|_| self.is_voter()),
+            State::Follower(state) => Some(state.election_deadline()).filter(|_| self.may_be_elected()),
             State::Resigned(state) => Some(state.election_deadline),
             State::Leader(leader) => leader
                 .parked
                 .values()
                 .map(|parked| parked.deadline)
                 .chain(leader.check_quorum.deadline)
+                .chain(leader.change.as_ref().map(|change| change.deadline))
                 .chain([leader.begin_deadline])
                 .min(),
         };

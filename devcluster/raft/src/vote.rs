@@ -61,7 +61,7 @@ pub(crate) struct Tally {
 }
 
 impl Tally {
-    /// Creates a tally that contains only the candidate's own vote.
+    /// Creates a tally that contains only the candidate's own vote, if the candidate is a voter.
     pub(crate) fn new(voters: &VoterSet, candidate: NodeId) -> Self {
         let answers = voters.ids().map(|id| (id, (id == candidate).then_some(true))).collect();
         Self { answers, majority: voters.majority() }

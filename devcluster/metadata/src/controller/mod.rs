@@ -50,6 +50,7 @@ pub use outcome::{Call, MAX_RECORDS, MutationBudget, Outcome, Refusal};
 pub use settings::ControllerConfig;
 #[cfg(feature = "mutants")]
 pub use settings::Mutants;
+pub use update_features::QuorumKind;
 
 /// Controller of a node, active or inactive.
 #[derive(Debug)]
@@ -61,6 +62,9 @@ pub struct Controller {
     recoveries: Recoveries,
     /// Schedule of periodic tasks. `None` if the controller is inactive.
     schedule: Option<Schedule>,
+    quorum_kind: QuorumKind,
+    /// True if an accepted request upgrades `kraft.version`, and the node has yet to do that.
+    upgrades_quorum: bool,
 }
 
 impl Controller {
@@ -73,6 +77,8 @@ impl Controller {
             liveness: Liveness::default(),
             recoveries: Recoveries::default(),
             schedule: None,
+            quorum_kind: QuorumKind::Static { obstacle: None },
+            upgrades_quorum: false,
         }
     }
 

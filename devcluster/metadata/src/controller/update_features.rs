@@ -1,11 +1,12 @@
 //! UpdateFeatures (57) requests, which change the levels of `metadata.version` and other features (KIP-584, 778). All
 //! changes of a request succeed or fail together.
 //!
-//! `kraft.version` is changed by control records of the quorum instead.
+//! `kraft.version` is only checked here. The quorum stores it in control records.
 
 use std::collections::BTreeMap;
 
 use kr_wire::error_code::ErrorCode;
+use kr_wire::ids::NodeId;
 use kr_wire::message::StrBytes;
 use kr_wire::messages::update_features_request::FeatureUpdateKey;
 use kr_wire::messages::update_features_response::UpdatableFeatureResult;
@@ -14,9 +15,21 @@ use kr_wire::metadata_records::{ConfigRecord, FeatureLevelRecord, MetadataRecord
 
 use super::{Call, Controller, Outcome, Refusal};
 use crate::features::{
-    self, ELR_VERSION, LATEST_METADATA_VERSION, METADATA_VERSION, MIN_METADATA_VERSION, gate,
+    self, ELR_VERSION, KRAFT_VERSION, LATEST_METADATA_VERSION, METADATA_VERSION, MIN_METADATA_VERSION, gate,
 };
 use crate::image::ResourceType;
+
+/// Kind of the metadata quorum, which determines `kraft.version`.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum QuorumKind {
+    /// Level 0.
+    Static {
+        /// Reason why the quorum cannot become dynamic now.
+        obstacle: Option<String>,
+    },
+    /// Level 1.
+    Dynamic,
+}
 
 /// Permitted kind of change (`UpgradeType` in the request).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -46,6 +59,18 @@ fn unsupported(level: i16, node: &str, (min, max): (i16, i16)) -> Option<String>
 }
 
 impl Controller {
+    /// Sets the current state of the quorum, which [`Controller::update_features`] depends on.
+    pub fn observe_quorum(&mut self, voters: Vec<NodeId>, kind: QuorumKind) {
+        self.config.quorum = voters;
+        self.quorum_kind = kind;
+    }
+
+    /// Returns true once after a request has upgraded `kraft.version`. The caller must then make the quorum dynamic,
+    /// after it has appended the records of the request.
+    pub fn take_quorum_upgrade(&mut self) -> bool {
+        std::mem::take(&mut self.upgrades_quorum)
+    }
+
     /// Finalizes all requested levels, or none. Errors for the whole request: INVALID_UPDATE_VERSION.
     pub fn update_features(
         &mut self,
@@ -53,7 +78,7 @@ impl Controller {
         call: Call,
     ) -> Outcome<UpdateFeaturesResponse> {
         let response = UpdateFeaturesResponse::default().with_error_message(None);
-        let records = match self.feature_records(&request.feature_updates, call.version) {
+        let mut records = match self.feature_records(&request.feature_updates, call.version) {
             Ok(records) => records,
             Err(refusal) => {
                 let reason = refusal.text().unwrap_or_default();
@@ -70,7 +95,16 @@ impl Controller {
         let each = request.feature_updates.iter().filter(|_| call.version < FIRST_WITHOUT_RESULTS);
         let response = response.with_results(each.map(result).collect());
         let keep = !(request.validate_only && call.version >= 1);
+        let is_for_quorum = |record: &mut MetadataRecord| matches!(record, MetadataRecord::FeatureLevel(level) if level.name == KRAFT_VERSION);
+        self.upgrades_quorum = records.extract_if(.., is_for_quorum).count() > 0 && keep;
         Outcome::atomic(if keep { records } else { Vec::new() }, response)
+    }
+
+    fn current_level(&self, name: &str) -> i16 {
+        match name {
+            KRAFT_VERSION => (self.quorum_kind == QuorumKind::Dynamic).into(),
+            _ => self.image.feature_level(name),
+        }
     }
 
     fn feature_records(
@@ -88,7 +122,7 @@ impl Controller {
             let level = update.max_version_level;
             self.check_level(&name, level, direction(update, version))?;
             check_dependencies(&name, level, &wanted)?;
-            if level == self.image.feature_level(&name) {
+            if level == self.current_level(&name) {
                 continue;
             }
             if name == ELR_VERSION && level > 0 {
@@ -110,7 +144,16 @@ impl Controller {
         if let Some(reason) = self.missing_support(name, level) {
             return refused(&reason);
         }
-        let current = self.image.feature_level(name);
+        let current = self.current_level(name);
+        if name == KRAFT_VERSION && level != current {
+            match &self.quorum_kind {
+                QuorumKind::Dynamic => return refused("A dynamic quorum cannot become static again."),
+                QuorumKind::Static { obstacle: Some(obstacle) } => {
+                    return refused(&format!("The quorum cannot become dynamic now: {obstacle}."));
+                }
+                QuorumKind::Static { obstacle: None } => {}
+            }
+        }
         if level < current && direction == Direction::Upgrade {
             return refused(
                 "Can't downgrade the version of this feature without setting the upgrade type to either safe or \
@@ -145,6 +188,10 @@ impl Controller {
         let id = self.config.node_id;
         if let Some(reason) = unsupported(level, &format!("Local controller {id}"), own) {
             return Some(reason);
+        }
+        // Every node that supports the required `metadata.version` also supports a dynamic quorum.
+        if name == KRAFT_VERSION {
+            return None;
         }
         let check = |node: String, ranges: &BTreeMap<String, (i16, i16)>| {
             unsupported(level, &node, ranges.get(name).copied().unwrap_or((0, 0)))

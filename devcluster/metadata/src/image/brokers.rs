@@ -53,7 +53,8 @@ impl Broker {
         !self.directories.is_empty() && self.directories.iter().all(|directory| cordoned.contains(directory))
     }
 
-    /// Returns true if the broker runs Apache Kafka 3.9 or newer, which supports dynamic quorums, unlike this program.
+    /// Returns true if the broker runs Apache Kafka 3.9 or newer, which registers with `kraft.version`, unlike
+    /// this program ([`crate::features::of_broker`]).
     pub fn is_apache_kafka(&self) -> bool {
         self.features.contains_key(KRAFT_VERSION)
     }

@@ -14,6 +14,7 @@
 //! | `broker(f)` | `&mut BrokerDriver, ctx, R` | uses several parts of the broker |
 //! | `node(f)` | `&mut Env, &Quorum, ctx, &R` | uses the connection or the state of the quorum |
 //! | `raft(f)` | `ctx, &RequestKind`, or `&ClusterView, ctx, &R` for Fetch | converts the request for the raft state machine |
+//! | `voters(f)` | `&Image, &R` | like `raft`, for changes of the voters |
 //! | `controller(f)` | a method of `kr_metadata`'s `Controller` | only the active controller answers |
 //! | `for_sender(f)` | `&mut Controller, &ClusterView, ctx, &R` | like `controller`, if the outcome depends on the sender |
 //! | `forward`, `forward(f)` | `&ClusterView, &mut RequestKind` | sent to the active controller, after `f` removed items |
@@ -81,6 +82,9 @@ macro_rules! route {
     };
     (Fetch, raft, $f:path) => { Some(Route::Raft(|view, ctx, body| $f(view, ctx, &request!(Fetch, body)))) };
     ($api:ident, raft, $f:path) => { Some(Route::Raft(|_, ctx, body| $f(ctx, &body.into_message()))) };
+    ($api:ident, voters, $f:path) => {
+        Some(Route::Raft(|view, _, body| Ok($f(view.image, &request!($api, body)))))
+    };
     ($api:ident, controller, $f:path) => {
         Some(Route::Controller(|controller, request, call, _| {
             let Outcome { records, response, atomic } = $f(controller, request!(@ request, RequestKind::$api), call);

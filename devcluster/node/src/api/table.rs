@@ -155,8 +155,9 @@ static TABLE: &[Api] = table! {
     EndQuorumEpoch => none, raft(raft::handle), [OnlyNodes];
     FetchSnapshot => none, raft(raft::handle), [Special(snapshot)];
     DescribeQuorum => forward, node(describe_quorum::handle), [OnCluster(Describe)];
-    AddRaftVoter => constant(raft_voters::reject_add), constant(raft_voters::reject_add), [OnCluster(Alter)];
-    RemoveRaftVoter => constant(raft_voters::reject_remove), constant(raft_voters::reject_remove), [OnCluster(Alter)];
+    AddRaftVoter => forward, voters(raft_voters::add), [OnCluster(Alter)];
+    RemoveRaftVoter => forward, voters(raft_voters::remove), [OnCluster(Alter)];
+    UpdateRaftVoter => none, raft(raft::handle), [OnlyNodes];
 };
 
 fn find(api_key: i16) -> Option<&'static Api> {

@@ -142,7 +142,7 @@ impl BrokerDriver<'_> {
             self.quorum.image().broker(self.env.config.node_id).is_some_and(|b| b.epoch == epoch)
         });
         let ready = registered && applied >= committed && *is_serving;
-        let features = features::supported();
+        let features = features::of_broker();
         let log_dirs = self.env.log_dirs.ids(true);
         let (config, listeners) = (&self.env.config, &self.env.settings.listeners);
         let identity = Identity { config, listeners, log_dirs: &log_dirs, features: &features };

@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeSet, VecDeque};
 
-use kr_metadata::controller::{Call, Controller, ControllerConfig, MutationBudget, Outcome};
+use kr_metadata::controller::{Call, Controller, ControllerConfig, MutationBudget, Outcome, QuorumKind};
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::{BrokerEpoch, NodeId, Offset};
 use kr_wire::message::{RequestKind, ResponseKind};
@@ -26,6 +26,9 @@ pub(crate) mod registration;
 /// Maximum number of records appended per turn, unless they must be in one batch. They take some milliseconds.
 const RECORDS_PER_TURN: usize = 1_000;
 
+/// End offset of an outcome whose records are not all appended yet. The quorum may add records of its own in between.
+const UNFINISHED: Offset = Offset(i64::MAX);
+
 /// Method of the state machine that handles the requests of one API. The table of APIs names it.
 pub(crate) type Decide =
     fn(&mut Controller, &RequestKind, Call, (&ClusterView<'_>, &Context)) -> Outcome<ResponseKind>;
@@ -38,7 +41,7 @@ pub(crate) struct ControllerState {
     bootstrap: Vec<MetadataRecord>,
     /// Responses that wait until their records are committed, ordered by end offset.
     waiting: VecDeque<Waiting>,
-    /// End offset of the last batch that the controller appended.
+    /// End offset of the last batch that the controller appended, or [`UNFINISHED`].
     appended: Offset,
     /// Records of the last outcome that are appended in the next turns.
     rest: VecDeque<MetadataRecord>,
@@ -111,8 +114,12 @@ impl ControllerDriver<'_> {
             self.controller.held.push_back((ctx.clone(), request, decide));
             return Answer::Later;
         }
+        if let RequestKind::UpdateFeatures(_) = request {
+            self.observe_quorum();
+        }
         let Outcome { records, response, atomic } = self.decide_within_quota(ctx, &request, decide);
-        if !self.append_outcome(records, atomic) {
+        let upgrades = self.controller.machine.take_quorum_upgrade();
+        if !self.append_outcome(records, atomic) || upgrades && !self.upgrade_quorum() {
             return not_controller(self.quorum, &request);
         }
         let end = self.controller.appended;
@@ -121,6 +128,22 @@ impl ControllerDriver<'_> {
         }
         self.controller.waiting.push_back(Waiting { end, token: ctx.token, request, response });
         Answer::Later
+    }
+
+    fn observe_quorum(&mut self) {
+        let raft = &self.quorum.raft;
+        let kind = match raft.voters().kraft_version() {
+            0 => QuorumKind::Static { obstacle: raft.check_upgrade().err() },
+            _ => QuorumKind::Dynamic,
+        };
+        self.controller.machine.observe_quorum(raft.voters().ids().collect(), kind);
+    }
+
+    /// Appends the records that make the quorum dynamic. Returns `false` if this node is no longer the leader.
+    fn upgrade_quorum(&mut self) -> bool {
+        QuorumDriver { quorum: self.quorum, env: self.env }.raft_event(kr_raft::Event::Upgrade);
+        self.controller.appended = self.quorum.log.end_offset();
+        self.quorum.raft.voters().kraft_version() > 0
     }
 
     fn decide_within_quota(
@@ -186,8 +209,10 @@ impl ControllerDriver<'_> {
                     return false;
                 }
             };
-            // Nothing else is appended before the rest.
-            self.controller.appended = end + self.controller.rest.len() as i64;
+            self.controller.appended = if self.controller.has_rest() { UNFINISHED } else { end };
+            if let Some(waiting) = self.controller.waiting.back_mut().filter(|last| last.end == UNFINISHED) {
+                waiting.end = self.controller.appended;
+            }
             for (index, record) in batch.iter().enumerate() {
                 if let Err(error) = self.controller.machine.replay(record, base + index as i64) {
                     self.env.fatal(format!("the controller's own record does not replay: {error}"));
@@ -282,6 +307,7 @@ impl ControllerDriver<'_> {
         }
         self.controller.active = false;
         self.controller.machine.resign();
+        self.controller.appended = Offset::ZERO;
         self.controller.rest.clear();
         let held = std::mem::take(&mut self.controller.held);
         for lost in std::mem::take(&mut self.controller.waiting) {

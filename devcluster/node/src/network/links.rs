@@ -24,7 +24,7 @@ use crate::output::Output;
 /// others.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Purpose {
-    /// Vote, BeginQuorumEpoch and EndQuorumEpoch requests.
+    /// Vote, BeginQuorumEpoch, EndQuorumEpoch and UpdateRaftVoter requests.
     Raft(NodeId),
     /// Fetches of the metadata log, which wait for new records.
     RaftFetch(NodeId),

@@ -49,7 +49,7 @@ pub(crate) fn refuse(request: &RequestKind, code: ErrorCode, message: &str) -> O
             BrokerRegistration CreateDelegationToken DescribeDelegationToken DescribeLogDirs ElectLeaders
             EndQuorumEpoch EndTxn Envelope ExpireDelegationToken FetchSnapshot GetTelemetrySubscriptions Heartbeat
             JoinGroup LeaveGroup ListConfigResources OffsetDelete PushTelemetry RenewDelegationToken SaslHandshake
-            SyncGroup Vote;
+            SyncGroup UpdateRaftVoter Vote;
         code and message:
             AddRaftVoter AlterPartitionReassignments AlterShareGroupOffsets ConsumerGroupHeartbeat
             ControllerRegistration DeleteShareGroupOffsets DescribeAcls DescribeClientQuotas DescribeCluster

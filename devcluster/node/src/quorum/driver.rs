@@ -3,13 +3,14 @@
 
 use bytes::Bytes;
 use kr_log::{FlushMark, Origin as AppendOrigin};
-use kr_raft::{CallError, CallId, FlushId, Output as Out, Peer, RequestId, SnapshotId};
+use kr_raft::{CallError, CallId, FlushId, Output as Out, RequestId, SnapshotId, VoterSet};
 use kr_wire::batch::Batches;
 use kr_wire::control::{ControlRecord, LeaderChange, Voter, control_batch};
 use kr_wire::ids::{LeaderEpoch, NodeId, Offset, TopicId};
 use kr_wire::message::StrBytes;
 use kr_wire::topic_ref::TopicRef;
 
+use super::voter_records::{version_and_voters, voters_record};
 use super::{Quorum, QuorumChange, raft_fetch, raft_messages};
 use crate::env::{Env, FlushPurpose};
 use crate::network::conns::Token;
@@ -47,7 +48,7 @@ impl QuorumDriver<'_> {
     fn raft_output(&mut self, output: Out) {
         match output {
             Out::Persist(election) => {
-                let written = self.quorum.store.write_election(&election);
+                let written = self.quorum.store.write_election(&election, self.quorum.raft.voters());
                 self.env.must(written, "quorum-state");
             }
             Out::Call { to, id, request } => self.raft_call(to, id, request),
@@ -74,14 +75,19 @@ impl QuorumDriver<'_> {
                     }
                 }
             }
-            Out::AppendLeaderChange { epoch, offset, leader, voters, granting } => {
-                let voter = |ids: &[NodeId]| ids.iter().map(|id| Voter { voter_id: *id }).collect();
-                let change = ControlRecord::LeaderChange(LeaderChange {
-                    leader_id: leader,
-                    voters: voter(&voters),
-                    granting_voters: voter(&granting),
-                });
-                self.append_control(offset, epoch, change);
+            Out::AppendLeaderChange { epoch, offset, leader, voters, granting, voter_set } => {
+                let records = [leader_change(leader, &voters, &granting)];
+                self.append_control(
+                    offset,
+                    epoch,
+                    &[&records[..], &version_and_voters(voter_set.as_ref())].concat(),
+                );
+            }
+            Out::AppendVoters { epoch, offset, voters, is_upgrade } => {
+                let records =
+                    if is_upgrade { version_and_voters(Some(&voters)) } else { vec![voters_record(&voters)] };
+                self.append_control(offset, epoch, &records);
+                self.log_voters(&voters);
             }
             Out::AppendFetched { call, end } => self.append_fetched(call, end),
             Out::Truncate { to } => {
@@ -112,10 +118,15 @@ impl QuorumDriver<'_> {
         }
     }
 
-    fn append_control(&mut self, offset: Offset, epoch: LeaderEpoch, record: ControlRecord) {
-        let batch = control_batch(offset, epoch, self.env.now.wall_ms, &[record]);
+    fn append_control(&mut self, offset: Offset, epoch: LeaderEpoch, records: &[ControlRecord]) {
+        let batch = control_batch(offset, epoch, self.env.now.wall_ms, records);
         let appended = self.quorum.log.append_as_leader(&batch, epoch, AppendOrigin::Raft, self.env.now);
         self.env.must(appended, "the metadata log");
+    }
+
+    fn log_voters(&mut self, voters: &VoterSet) {
+        let ids: Vec<String> = voters.ids().map(|id| id.to_string()).collect();
+        self.env.log(Level::Info, format!("recorded the voters {}", ids.join(", ")));
     }
 
     fn leader_changed(&mut self, leader: Option<NodeId>, epoch: LeaderEpoch) {
@@ -126,14 +137,7 @@ impl QuorumDriver<'_> {
         self.quorum.changes.push_back(QuorumChange::Leader);
     }
 
-    fn raft_call(&mut self, to: Peer, call: CallId, request: kr_raft::Request) {
-        let Peer::Node(node) = to else {
-            // The quorum is static, so the voters are also the bootstrap servers and there are no other peers.
-            self.quorum
-                .events
-                .push_back(kr_raft::Event::Response { call, result: Err(CallError::Disconnected) });
-            return;
-        };
+    fn raft_call(&mut self, node: NodeId, call: CallId, request: kr_raft::Request) {
         let Some((host, port)) = self.quorum.address(node) else {
             self.quorum
                 .events
@@ -146,7 +150,7 @@ impl QuorumDriver<'_> {
             Some(message) => CallBody::message(message),
             None => match request {
                 kr_raft::Request::Fetch(fetch) => CallBody::Fetch(Box::new(raft_fetch::request(&fetch))),
-                _ => unreachable!("every other request is a message"),
+                _ => unreachable!("every other request of a replica is a message"),
             },
         };
         let timeout = self.env.settings.quorum_request_timeout;
@@ -260,7 +264,8 @@ impl QuorumDriver<'_> {
 
     fn install_snapshot(&mut self, snapshot: SnapshotId) {
         let installed = self.quorum.store.install_snapshot(snapshot);
-        let Some(image) = self.env.must(installed, "a snapshot") else { return };
+        let Some((image, voters)) = self.env.must(installed, "a snapshot") else { return };
+        self.quorum.events.push_front(kr_raft::Event::SnapshotLoaded { voters });
         self.restart_log(snapshot);
         self.quorum.loader.install(image);
         self.quorum.unpublished = true;
@@ -287,6 +292,15 @@ impl QuorumDriver<'_> {
         self.quorum.may_apply = self.quorum.applied >= self.quorum.committed;
         Some(self.quorum.applied > from)
     }
+}
+
+fn leader_change(leader: NodeId, voters: &[NodeId], granting: &[NodeId]) -> ControlRecord {
+    let list = |ids: &[NodeId]| ids.iter().map(|id| Voter { voter_id: *id }).collect();
+    ControlRecord::LeaderChange(LeaderChange {
+        leader_id: leader,
+        voters: list(voters),
+        granting_voters: list(granting),
+    })
 }
 
 fn call_error(failure: Option<CallFailure>) -> CallError {

@@ -22,6 +22,7 @@ pub(crate) mod raft_fetch;
 pub(crate) mod raft_messages;
 pub(crate) mod snapshots;
 pub(crate) mod store;
+pub(crate) mod voter_records;
 
 /// Change of the quorum that concerns other parts of the node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -14,6 +14,7 @@ use kr_wire::message::StrBytes;
 use kr_wire::topic_ref::TopicRef;
 
 use super::raft_messages::{METADATA_TOPIC, Refused, head};
+use super::voter_records::voters_in_batch;
 
 /// First version with the high watermark known to the sender (KIP-1166).
 const FIRST_WITH_HIGH_WATERMARK: i16 = 18;
@@ -166,7 +167,8 @@ fn spans(records: &Bytes) -> (Vec<BatchSpan>, usize) {
         }
         let header = &batch.header;
         let Some(epoch) = header.partition_leader_epoch else { break };
-        spans.push(BatchSpan { base: header.base_offset, end: header.next_offset(), epoch });
+        let Ok(voters) = voters_in_batch(&batch) else { break };
+        spans.push(BatchSpan { base: header.base_offset, end: header.next_offset(), epoch, voters });
         sound = batches.position();
     }
     (spans, sound)

@@ -1,10 +1,11 @@
-//! Conversion between the raft state machine's types and protocol messages for votes, quorum epochs and snapshots.
-//! Fetch messages are in [`super::raft_fetch`].
+//! Conversion between the raft state machine's types and protocol messages for votes, quorum epochs, snapshots
+//! and updates of voters. Fetch messages are in [`super::raft_fetch`].
 
 use bytes::Bytes;
 use kr_raft::{
     BeginQuorumEpochRequest, EndQuorumEpochRequest, Endpoint, FetchSnapshotRequest, FetchSnapshotResponse,
-    Head, Refusal, ReplicaKey, Request, Response, SnapshotId, VoteRequest, VoteResponse,
+    Head, Refusal, ReplicaKey, Request, Response, SnapshotId, UpdateVoterRequest, VoteRequest, VoteResponse,
+    Voter,
 };
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::{DirectoryId, LeaderEpoch, NodeId, Offset, Uuid};
@@ -12,7 +13,8 @@ use kr_wire::message::{RequestKind, ResponseKind, StrBytes};
 use kr_wire::messages::{
     self, begin_quorum_epoch_request as begin, begin_quorum_epoch_response as begun,
     end_quorum_epoch_request as end, end_quorum_epoch_response as ended, fetch_snapshot_request as ask,
-    fetch_snapshot_response as part, vote_request as vote, vote_response as voted,
+    fetch_snapshot_response as part, update_raft_voter_request as update, vote_request as vote,
+    vote_response as voted,
 };
 
 /// Name of the topic with the metadata log.
@@ -35,7 +37,8 @@ fn topic_name() -> messages::TopicName {
     StrBytes::from_static_str(METADATA_TOPIC).into()
 }
 
-fn directory(id: Uuid) -> Option<DirectoryId> {
+/// Converts a directory id, which is all zeros if it is unknown.
+pub(crate) fn directory(id: Uuid) -> Option<DirectoryId> {
     (!id.is_nil()).then_some(DirectoryId(id))
 }
 
@@ -43,7 +46,7 @@ fn directory_to_wire(key: ReplicaKey) -> Uuid {
     key.directory.map_or(Uuid::nil(), |d| d.0)
 }
 
-fn cluster_id(id: Option<&StrBytes>) -> Option<std::sync::Arc<str>> {
+pub(crate) fn cluster_id(id: Option<&StrBytes>) -> Option<std::sync::Arc<str>> {
     id.map(|id| std::sync::Arc::from(id.as_str()))
 }
 
@@ -59,14 +62,15 @@ fn only_metadata<T>(name: &messages::TopicName, index: i32, item: T) -> Result<T
     if name.as_str() == METADATA_TOPIC && index == 0 { Ok(item) } else { Err(Refused::WrongTopic) }
 }
 
-/// Builds the message for a request. Returns `None` for Fetch.
+/// Builds the message for a request. Returns `None` for Fetch and for the requests of administrators.
 pub(crate) fn request(request: &Request) -> Option<RequestKind> {
     match request {
         Request::Vote(r) => Some(RequestKind::Vote(vote_request(r))),
         Request::BeginQuorumEpoch(r) => Some(RequestKind::BeginQuorumEpoch(begin_request(r))),
         Request::EndQuorumEpoch(r) => Some(RequestKind::EndQuorumEpoch(end_request(r))),
         Request::FetchSnapshot(r) => Some(RequestKind::FetchSnapshot(snapshot_request(r))),
-        Request::Fetch(_) => None,
+        Request::UpdateVoter(r) => Some(RequestKind::UpdateRaftVoter(update_request(r))),
+        Request::Fetch(_) | Request::AddVoter(_) | Request::RemoveVoter(_) => None,
     }
 }
 
@@ -136,6 +140,21 @@ fn snapshot_request(r: &FetchSnapshotRequest) -> messages::FetchSnapshotRequest 
         .with_topics(vec![topic])
 }
 
+fn update_request(r: &UpdateVoterRequest) -> messages::UpdateRaftVoterRequest {
+    let listeners = r.voter.endpoints.iter().map(|e| {
+        update::Listener::default().with_name(text(&e.listener)).with_host(text(&e.host)).with_port(e.port)
+    });
+    let mut request = messages::UpdateRaftVoterRequest::default()
+        .with_cluster_id(r.cluster_id.as_deref().map(text))
+        .with_current_leader_epoch(r.epoch.0)
+        .with_voter_id(r.id.0)
+        .with_voter_directory_id(r.voter.directory.map_or(Uuid::nil(), |directory| directory.0))
+        .with_listeners(listeners.collect());
+    let range = &mut request.k_raft_version_feature;
+    (range.min_supported_version, range.max_supported_version) = r.voter.kraft_versions;
+    request
+}
+
 /// Converts a request of another node. Returns `None` if it is not for the raft state machine.
 pub(crate) fn read_request(request: RequestKind) -> Option<Result<Request, Refused>> {
     match request {
@@ -143,6 +162,7 @@ pub(crate) fn read_request(request: RequestKind) -> Option<Result<Request, Refus
         RequestKind::BeginQuorumEpoch(r) => Some(read_begin(r).map(Request::BeginQuorumEpoch)),
         RequestKind::EndQuorumEpoch(r) => Some(read_end(r).map(Request::EndQuorumEpoch)),
         RequestKind::FetchSnapshot(r) => Some(read_snapshot(r).map(Request::FetchSnapshot)),
+        RequestKind::UpdateRaftVoter(r) => Some(Ok(Request::UpdateVoter(read_update(&r)))),
         _ => None,
     }
 }
@@ -228,6 +248,25 @@ fn read_snapshot(r: messages::FetchSnapshotRequest) -> Result<FetchSnapshotReque
     })
 }
 
+fn read_update(r: &messages::UpdateRaftVoterRequest) -> UpdateVoterRequest {
+    let endpoints = r.listeners.iter().map(|listener| Endpoint {
+        listener: listener.name.to_string(),
+        host: listener.host.to_string(),
+        port: listener.port,
+    });
+    let range = &r.k_raft_version_feature;
+    UpdateVoterRequest {
+        cluster_id: cluster_id(r.cluster_id.as_ref()),
+        epoch: LeaderEpoch(r.current_leader_epoch),
+        id: NodeId(r.voter_id),
+        voter: Voter {
+            directory: directory(r.voter_directory_id),
+            endpoints: endpoints.collect(),
+            kraft_versions: (range.min_supported_version, range.max_supported_version),
+        },
+    }
+}
+
 /// Splits an error into a top-level error code and a partition error code.
 fn codes(error: Option<Refusal>) -> (i16, i16) {
     match error {
@@ -282,8 +321,32 @@ pub(crate) fn response(response: &Response, bytes: Bytes) -> Option<ResponseKind
         Response::BeginQuorumEpoch(head) => Some(epoch_response!(begun, BeginQuorumEpochResponse, head)),
         Response::EndQuorumEpoch(head) => Some(epoch_response!(ended, EndQuorumEpochResponse, head)),
         Response::FetchSnapshot(r) => Some(snapshot_response(r, bytes)),
+        Response::AddVoter(head, message) => {
+            let response = messages::AddRaftVoterResponse::default().with_error_code(error_code(head));
+            Some(ResponseKind::AddRaftVoter(response.with_error_message(message.as_deref().map(text))))
+        }
+        Response::RemoveVoter(head, message) => {
+            let response = messages::RemoveRaftVoterResponse::default().with_error_code(error_code(head));
+            Some(ResponseKind::RemoveRaftVoter(response.with_error_message(message.as_deref().map(text))))
+        }
+        Response::UpdateVoter(head) => Some(update_response(head)),
         Response::Fetch(_) => None,
     }
+}
+
+fn error_code(head: &Head) -> i16 {
+    head.error.map_or(0, Refusal::code)
+}
+
+fn update_response(head: &Head) -> ResponseKind {
+    let mut response = messages::UpdateRaftVoterResponse::default().with_error_code(error_code(head));
+    let leader = &mut response.current_leader;
+    leader.leader_id = node_id_to_wire(head.leader);
+    leader.leader_epoch = head.epoch.0;
+    if let Some(endpoint) = head.endpoints.first() {
+        (leader.host, leader.port) = (text(&endpoint.host), endpoint.port.into());
+    }
+    ResponseKind::UpdateRaftVoter(response)
 }
 
 fn snapshot_response(r: &FetchSnapshotResponse, bytes: Bytes) -> ResponseKind {
@@ -336,6 +399,12 @@ pub(crate) fn read_response(response: ResponseKind) -> Option<(Response, Bytes)>
         ResponseKind::BeginQuorumEpoch(r) => Response::BeginQuorumEpoch(head!(r)),
         ResponseKind::EndQuorumEpoch(r) => Response::EndQuorumEpoch(head!(r)),
         ResponseKind::FetchSnapshot(r) => return read_snapshot_response(r),
+        ResponseKind::UpdateRaftVoter(r) => {
+            let leader = &r.current_leader;
+            let port = u16::try_from(leader.port).ok().filter(|_| !leader.host.is_empty());
+            let seen = Some((r.error_code, leader.leader_id.0, leader.leader_epoch));
+            Response::UpdateVoter(head(0, seen, port.map(|port| (leader.host.as_str(), port)).into_iter())?)
+        }
         _ => return None,
     };
     Some((response, Bytes::new()))

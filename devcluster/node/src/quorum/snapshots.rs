@@ -8,6 +8,7 @@ use kr_wire::time::Mono;
 
 use super::Quorum;
 use super::driver::QuorumDriver;
+use super::voter_records::version_and_voters;
 use crate::config::Settings;
 use crate::output::Level;
 
@@ -92,7 +93,8 @@ impl QuorumDriver<'_> {
     fn write_snapshot(&mut self) -> Option<Snapshot> {
         let id = self.quorum.snapshot_id()?;
         let records = self.quorum.image().records();
-        let bytes = snapshot::write(&records, id.epoch, self.quorum.applied_ms());
+        let control = version_and_voters(self.quorum.raft.voters_below(id.end));
+        let bytes = snapshot::write_with(&records, &control, id.epoch, self.quorum.applied_ms());
         let written = self.quorum.store.write_snapshot(id, &bytes);
         let snapshot = self.env.must(written, "a snapshot")?;
         self.env.log(Level::Info, format!("wrote the metadata snapshot {id} of {} bytes", bytes.len()));

@@ -10,16 +10,18 @@ use bytes::Bytes;
 use kr_log::Disk;
 use kr_log::layout::{self, SnapshotFileState};
 use kr_metadata::{Image, snapshot};
-use kr_raft::{Election, Snapshot, SnapshotId};
-use kr_wire::ids::NodeId;
+use kr_raft::{Election, Snapshot, SnapshotId, VoterSet};
 use kr_wire::quorum_state::{QuorumState, QuorumStateVersion};
+
+use super::voter_records::voters_in;
+
+/// Metadata in a snapshot, and its voters if the quorum is dynamic.
+pub(crate) type Loaded = (Image, Option<VoterSet>);
 
 /// Files of `__cluster_metadata-0`, except for its segments.
 pub(crate) struct QuorumStore {
     disk: Arc<dyn Disk>,
     dir: PathBuf,
-    /// Static voters, which the quorum-state file lists.
-    voters: Vec<NodeId>,
 }
 
 /// Error of a file in the metadata directory.
@@ -51,8 +53,8 @@ fn io_error(action: &'static str, path: &Path) -> impl FnOnce(io::Error) -> Stor
 }
 
 impl QuorumStore {
-    pub(crate) fn new(disk: Arc<dyn Disk>, dir: PathBuf, voters: Vec<NodeId>) -> Self {
-        Self { disk, dir, voters }
+    pub(crate) fn new(disk: Arc<dyn Disk>, dir: PathBuf) -> Self {
+        Self { disk, dir }
     }
 
     /// Reads the quorum-state file. Returns `None` if it does not exist.
@@ -75,14 +77,18 @@ impl QuorumStore {
         }))
     }
 
-    /// Replaces the quorum-state file. It is durable when the function returns.
-    pub(crate) fn write_election(&self, election: &Election) -> Result<(), StoreError> {
+    /// Replaces the quorum-state file, in the version for these voters. It is durable when the function returns.
+    pub(crate) fn write_election(&self, election: &Election, voters: &VoterSet) -> Result<(), StoreError> {
         let path = self.dir.join(layout::QUORUM_STATE);
         let state = QuorumState {
             leader_id: election.leader,
             leader_epoch: election.epoch,
             voted_id: election.voted.map(|key| key.id),
-            version: QuorumStateVersion::V0 { current_voters: Some(self.voters.clone()) },
+            version: if voters.kraft_version() == 0 && !voters.is_empty() {
+                QuorumStateVersion::V0 { current_voters: Some(voters.ids().collect()) }
+            } else {
+                QuorumStateVersion::V1 { voted_directory_id: election.voted.and_then(|key| key.directory) }
+            },
         };
         self.disk.replace(&path, state.to_json().as_bytes()).map_err(io_error("write", &path))
     }
@@ -110,21 +116,23 @@ impl QuorumStore {
         Ok(found)
     }
 
-    /// Loads the metadata from a snapshot.
-    pub(crate) fn load_image(&self, id: SnapshotId) -> Result<Image, StoreError> {
-        let path = self.snapshot_path(id);
-        let bytes = self.disk.read(&path).map_err(io_error("read", &path))?;
-        self.image(&path, &bytes)
+    /// Loads the metadata and the voters from the latest snapshot. Without one, the voters are those of the bootstrap
+    /// snapshot.
+    pub(crate) fn load_snapshot(&self, latest: Option<SnapshotId>) -> Result<Loaded, StoreError> {
+        let path = self.snapshot_path(latest.unwrap_or_default());
+        if latest.is_none() && !self.disk.exists(&path) {
+            return Ok((Image::default(), None));
+        }
+        // Records in the bootstrap snapshot are not metadata yet. The first active controller appends them.
+        let (image, voters) = self.load(&path)?;
+        Ok((if latest.is_some() { image } else { Image::default() }, voters))
     }
 
-    fn image(&self, path: &Path, bytes: &[u8]) -> Result<Image, StoreError> {
-        let unreadable = |reason: String| StoreError::Unreadable { path: path.to_owned(), reason };
-        let records = snapshot::read(bytes).map_err(|error| unreadable(error.to_string()))?;
-        let mut image = Image::default();
-        for record in &records {
-            image.apply(record).map_err(|error| unreadable(error.to_string()))?;
-        }
-        Ok(image)
+    fn load(&self, path: &Path) -> Result<Loaded, StoreError> {
+        let bytes = self.disk.read(path).map_err(io_error("read", path))?;
+        let loaded =
+            snapshot::Snapshot::read(&bytes).and_then(|read| Ok((read.image()?, voters_in(&read.control))));
+        loaded.map_err(|error| StoreError::Unreadable { path: path.to_owned(), reason: error.to_string() })
     }
 
     /// Reads a part of a snapshot for another node.
@@ -171,13 +179,12 @@ impl QuorumStore {
     }
 
     /// Completes a fetched snapshot and loads it. It is durable when the function returns.
-    pub(crate) fn install_snapshot(&self, id: SnapshotId) -> Result<Image, StoreError> {
+    pub(crate) fn install_snapshot(&self, id: SnapshotId) -> Result<Loaded, StoreError> {
         let part = self.part_path(id);
-        let bytes = self.disk.read(&part).map_err(io_error("read", &part))?;
-        let image = self.image(&part, &bytes)?;
+        let loaded = self.load(&part)?;
         self.disk.open(&part, false).and_then(|file| file.sync()).map_err(io_error("sync", &part))?;
         self.freeze(&part, id)?;
-        Ok(image)
+        Ok(loaded)
     }
 
     /// Writes a snapshot that this node created. It is durable when the function returns.

@@ -8,7 +8,9 @@ use kr_wire::ids::Offset;
 
 use crate::event::RequestId;
 use crate::log_view::FetchPosition;
+use crate::mutants::mutant;
 use crate::output::Output;
+use crate::progress::FetchProgress;
 use crate::raft::Raft;
 use crate::rpc::{FetchRequest, FetchResponse, Refusal, Response};
 use crate::state::{MAX_PARKED, Parked, State};
@@ -16,12 +18,13 @@ use crate::state::{MAX_PARKED, Parked, State};
 impl Raft {
     /// Answers a fetch immediately, or lets it wait until there is new data.
     pub(crate) fn on_fetch_request(&mut self, id: RequestId, request: &FetchRequest) {
+        self.adopt_epoch_of_observer(request);
         if let Err(refusal) = self.check_fetch(request) {
             let response = Response::Fetch(self.fetch_refused(refusal));
             return self.emit(Output::Reply { id, response });
         }
         if let Some(replica) = request.replica {
-            self.record_voter_contact(replica.id);
+            self.record_voter_contact(replica);
         }
         match self.log.fetch_position(request.offset, request.last_epoch) {
             FetchPosition::Diverged(end) => {
@@ -105,18 +108,38 @@ impl Raft {
         self.check_leader_request(request.epoch)
     }
 
-    fn note_progress(&mut self, request: &FetchRequest) {
-        let (end, now) = (self.log.end, self.now);
-        if let Some(replica) = request.replica
-            && replica.id != self.config.node_id
-            && let State::Leader(leader) = &mut self.state
+    /// Steps down as leader of a dynamic quorum if a replica has a higher epoch.
+    ///
+    /// Voters spread their epoch by requesting votes, but an observer cannot. If the candidate that it learned the epoch
+    /// from was removed or lost its disk, it could otherwise never follow this leader.
+    fn adopt_epoch_of_observer(&mut self, request: &FetchRequest) {
+        if let (State::Leader(leader), Some(replica)) = (&self.state, request.replica)
+            && request.epoch > leader.epoch
+            && self.voters().kraft_version() > 0
+            && self.check_cluster(request.cluster_id.as_deref()).is_ok()
+            && self.check_voter_request(request.epoch, replica.id).is_ok()
         {
-            leader.progress.fetched(replica, request.offset, end, now);
-            self.advance_high_watermark();
+            self.become_unattached(request.epoch, None);
         }
     }
 
+    fn note_progress(&mut self, request: &FetchRequest) {
+        let Some(replica) = request.replica.filter(|replica| replica.id != self.config.node_id) else {
+            return;
+        };
+        let is_voter = self.voters().is_voter(replica) || mutant!(self.config, fetches_ignore_directory);
+        let State::Leader(leader) = &mut self.state else { return };
+        let fetch = FetchProgress { replica, is_voter, offset: request.offset, leader_end: self.log.end };
+        leader.progress.fetched(fetch, self.now);
+        self.advance_high_watermark();
+        self.admit_joining_voter(replica, request.offset);
+    }
+
     fn answer_or_park(&mut self, id: RequestId, request: &FetchRequest) {
+        // This fetch may have committed the removal of the leader, which has then resigned.
+        if let Err(refusal) = self.check_leader_request(request.epoch) {
+            return self.emit(Output::Reply { id, response: Response::Fetch(self.fetch_refused(refusal)) });
+        }
         if request.offset < self.log.end {
             return self.reply_with_records(id, request.offset, request.max_bytes);
         }

@@ -20,7 +20,7 @@ impl Raft {
             return self.emit(Output::Reply { id, response: Response::FetchSnapshot(response) });
         }
         if let Some(replica) = request.replica {
-            self.record_voter_contact(replica.id);
+            self.record_voter_contact(replica);
         }
         self.emit(Output::ReplyFetchSnapshot { id, response, max_bytes: request.max_bytes });
     }

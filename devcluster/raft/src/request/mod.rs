@@ -5,6 +5,7 @@ mod end_quorum_epoch;
 mod fetch;
 mod fetch_snapshot;
 mod vote;
+mod voter_change;
 
 use kr_wire::ids::{LeaderEpoch, NodeId};
 
@@ -44,7 +45,7 @@ impl Raft {
         }
     }
 
-    /// Checks that this replica leads the epoch of a Fetch or FetchSnapshot request.
+    /// Checks that this replica leads the epoch of a request.
     fn check_leader_request(&self, epoch: LeaderEpoch) -> Result<(), Refusal> {
         if epoch < self.state.epoch() {
             Err(Refusal::FencedLeaderEpoch)
@@ -92,7 +93,7 @@ impl Raft {
     ) {
         let own = self.config.node_id;
         let reachable = leader.filter(|leader| *leader != own).and_then(|leader| {
-            let known = self.config.voters.endpoints(leader);
+            let known = self.endpoints(leader);
             let endpoints = if offered.is_empty() { known.to_vec() } else { offered };
             (!endpoints.is_empty()).then_some((leader, endpoints))
         });

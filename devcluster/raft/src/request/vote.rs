@@ -6,7 +6,7 @@ use kr_wire::ids::LeaderEpoch;
 
 use crate::mutants::mutant;
 use crate::raft::Raft;
-use crate::rpc::{Refusal, VoteRequest, VoteResponse};
+use crate::rpc::{Refusal, ReplicaKey, VoteRequest, VoteResponse};
 use crate::state::State;
 use crate::vote::{Ballot, may_grant};
 
@@ -26,7 +26,9 @@ impl Raft {
         if request.epoch > self.state.epoch() {
             self.become_unattached(request.epoch, None);
         }
-        self.check_addressee(request.voter)?;
+        if !mutant!(self.config, votes_ignore_directory) {
+            self.check_vote_addressee(request.voter)?;
+        }
         let ballot = Ballot {
             candidate: request.candidate,
             pre_vote: request.pre_vote,
@@ -38,6 +40,17 @@ impl Raft {
             self.add_vote(request.candidate);
         }
         Ok(granted)
+    }
+
+    /// Checks that the candidate wants the vote of this directory.
+    ///
+    /// A candidate that has missed the upgrade to a dynamic quorum names no directory. A replica without static voters
+    /// may have a new disk, and must not vote in place of the old one.
+    fn check_vote_addressee(&self, voter: Option<ReplicaKey>) -> Result<(), Refusal> {
+        if self.config.voters.is_empty() && voter.is_none_or(|voter| voter.directory.is_none()) {
+            return Err(Refusal::InvalidVoterKey);
+        }
+        self.check_addressee(voter)
     }
 
     /// Returns true if the planted bug `votes_twice` applies.

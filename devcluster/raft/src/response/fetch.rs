@@ -4,6 +4,7 @@ use kr_wire::ids::{LeaderEpoch, Offset};
 
 use crate::event::CallId;
 use crate::log_view::{EpochEnd, SnapshotId};
+use crate::mutants::mutant;
 use crate::output::Output;
 use crate::raft::Raft;
 use crate::rpc::{BatchSpan, FetchResponse};
@@ -67,6 +68,9 @@ impl Raft {
             return false;
         }
         self.log.truncate(to);
+        if !mutant!(self.config, truncation_keeps_voters) {
+            self.voter_history.truncate(to);
+        }
         self.flushes.truncate(to);
         self.emit(Output::Truncate { to });
         true
@@ -96,6 +100,9 @@ impl Raft {
                 break;
             }
             self.log.append(batch.epoch, batch.end);
+            if let Some(voters) = &batch.voters {
+                self.voter_history.append(batch.end, voters.clone());
+            }
         }
         if self.log.end > old_end {
             self.emit(Output::AppendFetched { call, end: self.log.end });

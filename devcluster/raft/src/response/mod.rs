@@ -5,9 +5,10 @@ mod fetch_snapshot;
 mod quorum_epoch;
 mod vote;
 
+use kr_wire::ids::NodeId;
+
 use crate::calls::PendingRequest;
 use crate::event::{CallError, CallId};
-use crate::output::Peer;
 use crate::raft::Raft;
 use crate::rpc::{Head, Refusal, Response};
 use crate::state::State;
@@ -26,7 +27,7 @@ impl Raft {
     pub(crate) fn on_answer(
         &mut self,
         call: CallId,
-        peer: Peer,
+        peer: NodeId,
         pending: PendingRequest,
         response: Response,
     ) {
@@ -49,6 +50,8 @@ impl Raft {
                 (PendingRequest::FetchSnapshot { snapshot }, Response::FetchSnapshot(response)) => {
                     self.on_fetch_snapshot_response(call, snapshot, &response)
                 }
+                // A rejected update is repeated later, and must not delay the next fetch.
+                (PendingRequest::UpdateVoter, Response::UpdateVoter(_)) => true,
                 _ => false,
             },
         };
@@ -64,7 +67,7 @@ impl Raft {
     }
 
     /// Handles a request that ended without a response.
-    pub(crate) fn on_call_failed(&mut self, peer: Peer, pending: PendingRequest, error: CallError) {
+    pub(crate) fn on_call_failed(&mut self, peer: NodeId, pending: PendingRequest, error: CallError) {
         if error == CallError::UnsupportedVersion
             && pending == (PendingRequest::Vote { pre_vote: true })
             && let State::Prospective(_) = self.state
@@ -73,15 +76,13 @@ impl Raft {
             return self.become_candidate();
         }
         self.pause(peer);
-        if let Peer::Node(node) = peer
-            && error == CallError::Disconnected
-        {
-            self.on_peer_lost(node);
+        if error == CallError::Disconnected {
+            self.on_peer_lost(peer);
         }
     }
 
     /// Adopts the epoch and the leader of the response (Kafka: `maybeHandleCommonResponse`).
-    fn read_head(&mut self, peer: Peer, head: &Head) -> Rest {
+    fn read_head(&mut self, peer: NodeId, head: &Head) -> Rest {
         let (epoch, own_epoch) = (head.epoch, self.state.epoch());
         if head.error == Some(Refusal::InvalidRequest) {
             self.fail(format!("a peer rejected a request of epoch {own_epoch} as invalid"));
@@ -95,6 +96,10 @@ impl Raft {
             return Rest::Nothing;
         }
         if !self.is_consistent_leader(head.leader, epoch) {
+            // After a disk was replaced, the others may still name its previous owner, which had the same node id.
+            if head.leader == Some(self.config.node_id) && !self.is_voter() {
+                return Rest::Nothing;
+            }
             let leader = head.leader.map_or_else(|| "none".to_owned(), |leader| leader.to_string());
             self.fail(format!("a peer reported an inconsistent leader of epoch {epoch}: {leader}"));
             return Rest::Nothing;
@@ -111,9 +116,9 @@ impl Raft {
 
     /// Treats a leader that responds NOT_LEADER_OR_FOLLOWER like a lost connection, because it has resigned or
     /// restarted.
-    fn suspect_resigned_leader(&mut self, peer: Peer) {
+    fn suspect_resigned_leader(&mut self, peer: NodeId) {
         if let State::Follower(follower) = &self.state
-            && peer == Peer::Node(follower.leader)
+            && peer == follower.leader
         {
             let leader = follower.leader;
             self.on_peer_lost(leader);

@@ -1,14 +1,19 @@
 //! Vote responses: count the votes and end the election (KIP-595, KIP-996).
 
-use crate::output::Peer;
+use kr_wire::ids::NodeId;
+
 use crate::raft::Raft;
 use crate::rpc::VoteResponse;
 use crate::state::State;
 
 impl Raft {
     /// Counts a vote of the current election. Returns false if the response contains an error.
-    pub(super) fn on_vote_response(&mut self, peer: Peer, pre_vote: bool, response: &VoteResponse) -> bool {
-        let Peer::Node(voter) = peer else { return false };
+    pub(super) fn on_vote_response(
+        &mut self,
+        voter: NodeId,
+        pre_vote: bool,
+        response: &VoteResponse,
+    ) -> bool {
         if response.head.error.is_some() {
             return false;
         }
@@ -40,8 +45,8 @@ impl Raft {
         let (epoch, leader) = (state.epoch, state.leader);
         self.failed_hints = self.failed_hints.saturating_add(1);
         match leader {
-            Some(id) if !self.config.voters.endpoints(id).is_empty() => {
-                let endpoints = self.config.voters.endpoints(id).to_vec();
+            Some(id) if !self.endpoints(id).is_empty() => {
+                let endpoints = self.endpoints(id).to_vec();
                 self.become_follower(epoch, id, endpoints);
             }
             _ => self.become_unattached(epoch, leader),

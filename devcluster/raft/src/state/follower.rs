@@ -20,6 +20,8 @@ pub(crate) struct Follower {
     pub(crate) suspected_until: Option<Mono>,
     /// True if a fetch succeeded since this state was entered.
     pub(crate) has_fetched: bool,
+    /// Earliest time of the next UpdateRaftVoter request.
+    pub(crate) next_update: Mono,
     /// Snapshot that is being loaded, if any. No records are fetched in the meantime.
     pub(crate) download: Option<Download>,
 }

@@ -9,7 +9,8 @@ use kr_wire::time::Mono;
 
 use crate::event::RequestId;
 use crate::progress::Progress;
-use crate::rpc::SeenHighWatermark;
+use crate::rpc::{ReplicaKey, SeenHighWatermark};
+use crate::voters::Voter;
 
 /// Maximum number of waiting fetches. Further ones get an empty response immediately.
 pub(crate) const MAX_PARKED: usize = 1024;
@@ -21,6 +22,35 @@ pub(crate) struct Parked {
     pub(crate) max_bytes: i32,
     pub(crate) seen: SeenHighWatermark,
     pub(crate) deadline: Mono,
+}
+
+/// AddRaftVoter or RemoveRaftVoter request without a response.
+#[derive(Clone, Debug)]
+pub(crate) struct PendingChange {
+    pub(crate) request: RequestId,
+    pub(crate) kind: ChangeKind,
+    /// Time at which the current stage fails.
+    pub(crate) deadline: Mono,
+    /// Observer that has to catch up first; `None` once the change is appended.
+    pub(crate) joining: Option<Joining>,
+}
+
+/// API of a [`PendingChange`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum ChangeKind {
+    Add,
+    Remove,
+}
+
+/// Observer that becomes a voter with its next fetch at or after `goal`.
+#[derive(Clone, Debug)]
+pub(crate) struct Joining {
+    pub(crate) replica: ReplicaKey,
+    pub(crate) voter: Voter,
+    /// Log end offset of the leader at the time of the request.
+    pub(crate) goal: Offset,
+    /// Time until which the response waits for the commit; `None` if it does not wait.
+    pub(crate) commit_deadline: Option<Mono>,
 }
 
 /// State of a leader. Nothing of it survives the loss of leadership.
@@ -38,6 +68,7 @@ pub(crate) struct Leader {
     pub(crate) unacknowledged: BTreeSet<NodeId>,
     pub(crate) check_quorum: CheckQuorum,
     pub(crate) parked: BTreeMap<RequestId, Parked>,
+    pub(crate) change: Option<PendingChange>,
 }
 
 /// Voters that have sent a fetch since the last time that a majority was complete (Kafka:

@@ -19,14 +19,14 @@ mod prospective;
 mod resigned;
 mod unattached;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use kr_wire::ids::{LeaderEpoch, NodeId};
 use kr_wire::time::Mono;
 
 pub(crate) use candidate::Candidate;
 pub(crate) use follower::Follower;
-pub(crate) use leader::{CheckQuorum, Leader, MAX_PARKED, Parked};
+pub(crate) use leader::{ChangeKind, CheckQuorum, Joining, Leader, MAX_PARKED, Parked, PendingChange};
 pub(crate) use prospective::Prospective;
 pub(crate) use resigned::Resigned;
 pub(crate) use unattached::Unattached;
@@ -111,14 +111,17 @@ impl Raft {
             State::Prospective(state) if state.epoch == epoch => None,
             state => state.election_deadline(),
         };
-        let election_deadline =
-            if self.is_voter() { Some(left.unwrap_or_else(|| self.draw_election_deadline())) } else { None };
+        let election_deadline = if self.may_be_elected() {
+            Some(left.unwrap_or_else(|| self.draw_election_deadline()))
+        } else {
+            None
+        };
         self.enter(State::Unattached(Unattached { epoch, leader, voted, election_deadline }));
     }
 
     /// Requests pre-votes in the current epoch. A single voter continues immediately.
     pub(crate) fn become_prospective(&mut self) {
-        assert!(self.is_voter(), "only voters take part in elections");
+        assert!(self.may_be_elected(), "observers do not start elections");
         assert!(
             !matches!(self.state, State::Leader(_) | State::Prospective(_)),
             "no transition from {:?} to prospective",
@@ -127,7 +130,7 @@ impl Raft {
         let election = self.state.election(self.own_key());
         let leader = election.leader.filter(|leader| *leader != self.config.node_id);
         let election_deadline = self.draw_election_deadline();
-        let tally = Tally::new(&self.config.voters, self.config.node_id);
+        let tally = Tally::new(self.voters(), self.config.node_id);
         let is_won = tally.is_won();
         // The new state keeps the vote, even a candidate's vote for itself, because it belongs to the same epoch.
         self.enter(State::Prospective(Prospective {
@@ -155,7 +158,7 @@ impl Raft {
     /// Requests votes in an epoch in which this replica votes for itself.
     pub(crate) fn restart_as_candidate(&mut self, epoch: LeaderEpoch) {
         let election_deadline = self.draw_election_deadline();
-        let tally = Tally::new(&self.config.voters, self.config.node_id);
+        let tally = Tally::new(self.voters(), self.config.node_id);
         let is_won = tally.is_won();
         self.enter(State::Candidate(Candidate { epoch, election_deadline, tally }));
         if is_won {
@@ -171,25 +174,27 @@ impl Raft {
         let granting = candidate.tally.granting().collect();
         let epoch_start = self.log.end;
         let own = self.config.node_id;
-        let single = self.config.voters.len() == 1;
         let leader = Leader {
             epoch,
             epoch_start,
             high_watermark: None,
-            progress: Progress::new(&self.config.voters),
+            progress: Progress::new(self.voters()),
             begin_deadline: self.now.mono + self.begin_interval(),
-            unacknowledged: self.config.voters.others(own).collect(),
-            check_quorum: CheckQuorum {
-                deadline: (!single).then(|| self.now.mono + self.check_quorum_timeout()),
-                heard: BTreeSet::new(),
-            },
+            unacknowledged: self.voters().others(own).collect(),
+            check_quorum: self.start_check_quorum(),
+            change: None,
             parked: BTreeMap::new(),
         };
         self.enter(State::Leader(Box::new(leader)));
         self.announce();
-        let voters = self.config.voters.ids().collect();
-        self.emit(Output::AppendLeaderChange { epoch, offset: epoch_start, leader: own, voters, granting });
-        self.log.append(epoch, epoch_start + 1);
+        let voters = self.voters().ids().collect();
+        let voter_set = self.voters_for_new_epoch();
+        self.log.append(epoch, epoch_start + if voter_set.is_some() { 3 } else { 1 });
+        if let Some(set) = voter_set.clone() {
+            self.voter_history.append(self.log.end, set);
+        }
+        let offset = epoch_start;
+        self.emit(Output::AppendLeaderChange { epoch, offset, leader: own, voters, granting, voter_set });
         self.request_flush();
     }
 
@@ -209,6 +214,7 @@ impl Raft {
             fetch_deadline,
             suspected_until: None,
             has_fetched: false,
+            next_update: self.now.mono,
             download: None,
         }));
     }
@@ -219,7 +225,7 @@ impl Raft {
         let epoch = leader.epoch;
         let successors = leader.progress.successors(self.config.node_id);
         let election_deadline = self.draw_election_deadline();
-        let unacknowledged = self.config.voters.others(self.config.node_id).collect();
+        let unacknowledged = self.voters().others(self.config.node_id).collect();
         self.enter(State::Resigned(Resigned { epoch, election_deadline, successors, unacknowledged }));
     }
 
@@ -274,6 +280,9 @@ impl Raft {
         for id in leader.parked.into_keys() {
             let response = self.fetch_refused(Refusal::NotLeaderOrFollower);
             self.emit(Output::Reply { id, response: Response::Fetch(response) });
+        }
+        if let Some(change) = leader.change {
+            self.abandon_change(&change);
         }
         if leader.high_watermark.is_some() {
             self.emit(Output::LostLeadership { epoch: leader.epoch });

@@ -3,20 +3,41 @@
 //! It performs all outputs itself, except calls, replies and flushes, which it returns as effects.
 
 use std::collections::BTreeMap;
+use std::rc::Rc;
 
 use kr_wire::ids::{DirectoryId, LeaderEpoch, NodeId, Offset, Uuid};
 use kr_wire::time::Now;
 
 use crate::{
-    BatchSpan, CallId, Config, Election, Endpoint, Event, FlushId, Output, Peer, Raft, Request, RequestId,
-    Response, Snapshot, SnapshotId, Stored, Timers, Voter, VoterSet,
+    BatchSpan, CallId, Config, Election, Endpoint, Event, FlushId, KRAFT_VERSIONS, Output, Raft, ReplicaKey,
+    Request, RequestId, Response, Snapshot, SnapshotId, Stored, Timers, Voter, VoterSet,
 };
 
-/// Record in a batch of its own. The value 0 stands for a LEADER_CHANGE record.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+/// Record of the log. The value 0 stands for a control record.
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Record {
     pub(crate) epoch: LeaderEpoch,
     pub(crate) value: u64,
+    /// Content of a KRAFT_VOTERS record.
+    pub(crate) voters: Option<Rc<VoterSet>>,
+    /// False if the next record belongs to the same batch.
+    ends_batch: bool,
+}
+
+impl Record {
+    /// Creates a record in a batch of its own.
+    pub(crate) fn new(epoch: LeaderEpoch, value: u64) -> Self {
+        Self { epoch, value, voters: None, ends_batch: true }
+    }
+}
+
+/// Returns the voter sets in records that begin at `start`, each with its end offset.
+pub(crate) fn voter_sets(
+    records: &[Record],
+    start: i64,
+) -> impl DoubleEndedIterator<Item = (Offset, &VoterSet)> {
+    let sets = records.iter().enumerate();
+    sets.filter_map(move |(at, record)| Some((Offset(start + at as i64 + 1), record.voters.as_deref()?)))
 }
 
 /// Log in memory: the records and the offset of the first one.
@@ -31,8 +52,15 @@ impl MemLog {
         self.start + self.records.len() as i64
     }
 
-    pub(crate) fn at(&self, offset: i64) -> Option<Record> {
-        usize::try_from(offset - self.start).ok().and_then(|at| self.records.get(at)).copied()
+    pub(crate) fn at(&self, offset: i64) -> Option<&Record> {
+        usize::try_from(offset - self.start).ok().and_then(|at| self.records.get(at))
+    }
+
+    /// Appends a control batch whose last record contains the voters.
+    fn append_control(&mut self, epoch: LeaderEpoch, count: usize, voters: Option<&VoterSet>) {
+        let record = Record::new(epoch, 0);
+        self.records.extend(std::iter::repeat_n(Record { ends_batch: false, ..record.clone() }, count - 1));
+        self.records.push(Record { voters: voters.cloned().map(Rc::new), ..record });
     }
 
     pub(crate) fn truncate(&mut self, to: i64) {
@@ -72,6 +100,8 @@ pub(crate) struct Disk {
     /// Snapshots with all records that they cover.
     pub(crate) snapshots: BTreeMap<SnapshotId, Vec<Record>>,
     partial: Vec<Record>,
+    /// Voters of the bootstrap snapshot.
+    pub(crate) initial_voters: Option<VoterSet>,
 }
 
 impl Disk {
@@ -83,11 +113,28 @@ impl Disk {
         } else {
             let unflushed = (self.log.end() - self.flushed).max(0) as u64;
             self.log.truncate(self.flushed + (kept % (unflushed + 1)) as i64);
+            while self.log.records.pop_if(|last| !last.ends_batch).is_some() {}
         }
         self.durable = self.log.clone();
         self.flushed = self.log.end();
         self.flushing = None;
         self.partial.clear();
+    }
+
+    fn restart_log(&mut self, start: i64) {
+        self.log = MemLog { start, records: Vec::new() };
+        self.durable = self.log.clone();
+        self.flushed = start;
+    }
+
+    /// Returns the voters of the latest snapshot and of the log after it.
+    pub(crate) fn voters(&self) -> Vec<(Offset, VoterSet)> {
+        let (end, first) = match self.snapshots.last_key_value() {
+            Some((id, records)) => (id.end, voter_sets(records, 0).next_back().map(|(_, set)| set)),
+            None => (Offset::ZERO, self.initial_voters.as_ref()),
+        };
+        let later = voter_sets(&self.log.records, self.log.start).filter(|(at, _)| *at > end);
+        first.map(|set| (end, set)).into_iter().chain(later).map(|(at, set)| (at, set.clone())).collect()
     }
 
     fn stored(&self) -> Stored {
@@ -97,6 +144,7 @@ impl Disk {
             log_end: Offset(self.log.end()),
             flushed: Offset(self.log.end()),
             epochs: self.log.epochs(),
+            voters: self.voters(),
             snapshots: self
                 .snapshots
                 .iter()
@@ -117,7 +165,7 @@ pub(crate) struct Answer {
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) enum Effect {
     Call {
-        to: Peer,
+        to: NodeId,
         id: CallId,
         request: Request,
     },
@@ -149,18 +197,48 @@ pub(crate) struct Machine {
 
 /// Creates the configuration of a node, given the ids of the voters.
 pub(crate) fn config(id: i32, voters: &[i32], timers: Timers) -> Config {
-    let voters = VoterSet::new(voters.iter().map(|voter| {
-        let endpoint = Endpoint { listener: "CONTROLLER".into(), host: format!("node{voter}"), port: 9093 };
-        (NodeId(*voter), Voter { directory: None, endpoints: vec![endpoint] })
-    }));
+    let voters = VoterSet::new(voters.iter().map(|id| (NodeId(*id), voter(*id, None))));
     let is_voter = voters.contains(NodeId(id));
-    let directory = DirectoryId(Uuid::from_u128(1000 + id as u128));
-    let mut config = Config::new(NodeId(id), directory, "cluster", voters, timers);
+    let mut config = Config::new(NodeId(id), first_directory(id), "cluster", voters, timers);
     config.can_become_voter = is_voter;
     config
 }
 
+/// Returns the entry of a controller in a voter set.
+pub(crate) fn voter(id: i32, directory: Option<DirectoryId>) -> Voter {
+    let endpoint = Endpoint { listener: "CONTROLLER".into(), host: format!("node{id}"), port: 9093 };
+    Voter { directory, endpoints: vec![endpoint], kraft_versions: KRAFT_VERSIONS }
+}
+
+fn first_directory(id: i32) -> DirectoryId {
+    DirectoryId(Uuid::from_u128(1000 + id as u128))
+}
+
 impl Machine {
+    /// Lets the node know all controllers, including those that are not voters.
+    pub(crate) fn know_controllers(&mut self, ids: &[i32]) {
+        self.config.controllers = VoterSet::new(ids.iter().map(|id| (NodeId(*id), voter(*id, None))));
+        self.config.can_become_voter = ids.contains(&self.id.0);
+    }
+
+    /// Moves the static voters from the configuration to the bootstrap snapshot, which only they have.
+    pub(crate) fn format_as_dynamic(&mut self) {
+        let voters = std::mem::take(&mut self.config.voters);
+        let initial = voters.ids().map(|id| (id, voter(id.0, Some(first_directory(id.0)))));
+        self.disk.initial_voters = voters.contains(self.id).then(|| VoterSet::new(initial));
+    }
+
+    /// Gives the stopped node of a dynamic quorum an empty disk with a new directory id. Returns the old disk.
+    pub(crate) fn replace_disk(&mut self) -> Disk {
+        self.config.directory_id = DirectoryId(Uuid::from_u128(self.config.directory_id.0.as_u128() + 1000));
+        self.config.voters = VoterSet::default();
+        std::mem::take(&mut self.disk)
+    }
+
+    pub(crate) fn key(&self) -> ReplicaKey {
+        ReplicaKey { id: self.id, directory: Some(self.config.directory_id) }
+    }
+
     pub(crate) fn new(config: Config) -> Self {
         let id = config.node_id;
         let disk = Disk::default();
@@ -195,20 +273,14 @@ impl Machine {
     pub(crate) fn answer(&mut self, call: CallId, mut answer: Answer, now: Now) -> Vec<Effect> {
         match &mut answer.response {
             Response::Fetch(fetch) => {
-                let base = match &self.raft {
-                    Some(raft) => raft.status().log_end,
-                    None => return Vec::new(),
-                };
-                fetch.batches = answer
-                    .records
-                    .iter()
-                    .enumerate()
-                    .map(|(at, record)| BatchSpan {
-                        base: base + at as i64,
-                        end: base + (at as i64 + 1),
-                        epoch: record.epoch,
-                    })
-                    .collect();
+                let Some(raft) = &self.raft else { return Vec::new() };
+                let mut end = raft.status().log_end;
+                for batch in answer.records.split_inclusive(|record| record.ends_batch) {
+                    let (base, last) = (end, &batch[batch.len() - 1]);
+                    end = base + batch.len() as i64;
+                    let voters = last.voters.as_deref().cloned();
+                    fetch.batches.push(BatchSpan { base, end, epoch: last.epoch, voters });
+                }
             }
             Response::FetchSnapshot(snapshot) => snapshot.bytes = answer.records.len() as i64,
             _ => {}
@@ -220,7 +292,7 @@ impl Machine {
     pub(crate) fn propose(&mut self, value: u64, now: Now) -> Option<Vec<Effect>> {
         let position = self.raft.as_ref()?.leader_position()?;
         assert_eq!(position.next.0, self.disk.log.end(), "leader {} has the wrong log end offset", self.id);
-        self.disk.log.records.push(Record { epoch: position.epoch, value });
+        self.disk.log.records.push(Record::new(position.epoch, value));
         let event = Event::Appended { epoch: position.epoch, end: Offset(self.disk.log.end()) };
         Some(self.handle(event, &[], now))
     }
@@ -252,8 +324,16 @@ impl Machine {
 
     fn drain(&mut self, records: &[Record]) -> Vec<Effect> {
         let mut effects = Vec::new();
+        let mut loaded = None;
         while let Some(output) = self.raft.as_mut().and_then(Raft::poll_output) {
+            if let Output::InstallSnapshot { .. } = output {
+                let voters = voter_sets(&self.disk.partial, 0).next_back().map(|(_, set)| set.clone());
+                loaded = Some(Event::SnapshotLoaded { voters });
+            }
             effects.push(self.perform(output, records));
+        }
+        if let Some((event, now)) = loaded.zip(self.raft.as_ref().map(|raft| raft.now)) {
+            effects.extend(self.handle(event, &[], now));
         }
         effects
     }
@@ -271,21 +351,26 @@ impl Machine {
             Output::ReplyFetch { id, response, from, .. } => {
                 let skipped = usize::try_from(from.0 - disk.log.start)
                     .expect("the leader has the records that it sends");
-                let records = disk.log.records[skipped..].iter().take(self.portion).copied().collect();
+                let batches = disk.log.records[skipped..].split_inclusive(|record| record.ends_batch);
+                let records = batches.take(self.portion).flatten().cloned().collect();
                 let answer = Answer { response: Response::Fetch(response.clone()), records };
                 return Effect::Reply { id: *id, answer };
             }
             Output::ReplyFetchSnapshot { id, response, .. } => {
                 let skipped = usize::try_from(response.position).expect("position was checked");
                 let content = disk.snapshots.get(&response.snapshot).expect("snapshot was checked");
-                let records = content[skipped..].iter().take(self.portion).copied().collect();
+                let records = content[skipped..].iter().take(self.portion).cloned().collect();
                 let answer = Answer { response: Response::FetchSnapshot(response.clone()), records };
                 return Effect::Reply { id: *id, answer };
             }
             Output::Persist(election) => disk.election = Some(*election),
-            Output::AppendLeaderChange { epoch, offset, .. } => {
+            Output::AppendLeaderChange { epoch, offset, voter_set, .. } => {
                 assert_eq!(offset.0, disk.log.end());
-                disk.log.records.push(Record { epoch: *epoch, value: 0 });
+                disk.log.append_control(*epoch, if voter_set.is_some() { 3 } else { 1 }, voter_set.as_ref());
+            }
+            Output::AppendVoters { epoch, offset, voters, is_upgrade } => {
+                assert_eq!(offset.0, disk.log.end());
+                disk.log.append_control(*epoch, if *is_upgrade { 2 } else { 1 }, Some(voters));
             }
             Output::AppendFetched { end, .. } => {
                 let count = usize::try_from(end.0 - disk.log.end()).expect("an append extends the log");
@@ -310,11 +395,7 @@ impl Machine {
             }
             Output::DropSnapshot { .. } => disk.partial.clear(),
             Output::InstallSnapshot { snapshot } => self.install(*snapshot),
-            Output::RestartLog { snapshot } => {
-                disk.log = MemLog { start: snapshot.end.0, records: Vec::new() };
-                disk.durable = disk.log.clone();
-                disk.flushed = snapshot.end.0;
-            }
+            Output::RestartLog { snapshot } => disk.restart_log(snapshot.end.0),
             Output::HighWatermark(to) => self.apply(to.0),
             Output::LeaderChanged { .. }
             | Output::BecameLeader { .. }
@@ -332,9 +413,7 @@ impl Machine {
         self.applied.clone_from(&content);
         disk.snapshots.retain(|other, _| other.end > id.end);
         disk.snapshots.insert(id, content);
-        disk.log = MemLog { start: id.end.0, records: Vec::new() };
-        disk.durable = disk.log.clone();
-        disk.flushed = id.end.0;
+        disk.restart_log(id.end.0);
         if let Some((log, up_to)) = &mut disk.flushing {
             *log = disk.log.clone();
             *up_to = id.end.0;
@@ -348,7 +427,7 @@ impl Machine {
             self.applied.clone_from(newest.1);
         }
         for offset in self.applied.len() as i64..to {
-            self.applied.push(self.disk.log.at(offset).expect("committed records are in the log"));
+            self.applied.push(self.disk.log.at(offset).expect("committed records are in the log").clone());
         }
     }
 }

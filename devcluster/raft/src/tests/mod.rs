@@ -2,6 +2,7 @@
 //! (`simulation`).
 
 mod machine;
+mod operator;
 mod scenario;
 mod sim;
 mod simulation;

@@ -11,6 +11,8 @@ use std::time::Duration;
 
 use kr_wire::ids::{LeaderEpoch, NodeId, Offset};
 
+use super::machine::{Machine, voter};
+use super::operator::{add_voter, remove_voter};
 use super::stage::Stage;
 use crate::{
     BeginQuorumEpochRequest, CallError, Election, EndQuorumEpochRequest, Event, FetchRequest,
@@ -73,6 +75,9 @@ impl Scenario {
             }
             "shutdown" => stage.event(node(), Event::Shutdown),
             "ask" => stage.ask(node(), request(words[1], &fields(&words[2..]))),
+            "dynamic" | "controllers" | "replace-disk" | "move" | "add" | "remove" | "upgrade" => {
+                operate(stage, name, &nodes().collect::<Vec<_>>());
+            }
             "describe" => stage.describe(node()),
             "show" if words.is_empty() => show_all(stage),
             "show" => nodes().for_each(|id| stage.show(id)),
@@ -89,6 +94,39 @@ impl Scenario {
             }
             _ => panic!("no command {name}"),
         }
+    }
+}
+
+/// Performs a command for dynamic quorums. `add` and `remove` name the receiver of the request, then the controller.
+fn operate(stage: &mut Stage, name: &str, nodes: &[i32]) {
+    let machines = &mut stage.machines;
+    match name {
+        "dynamic" => machines.values_mut().for_each(Machine::format_as_dynamic),
+        "controllers" => machines.values_mut().for_each(|machine| machine.know_controllers(nodes)),
+        "replace-disk" => drop(machines.get_mut(&nodes[0]).expect("node exists").replace_disk()),
+        // Gives the controllers another port, which the next start of each node reads.
+        "move" => {
+            for id in nodes {
+                let mut moved = voter(*id, None);
+                moved.endpoints[0].port += 1;
+                for machine in machines.values_mut() {
+                    machine.config.controllers = machine.config.controllers.with(NodeId(*id), moved.clone());
+                }
+            }
+        }
+        "add" => {
+            let request = add_voter(machines[&nodes[1]].key());
+            stage.ask(nodes[0], request);
+        }
+        "remove" => {
+            let voter = machines[&nodes[0]].raft.as_ref().expect("node is up").voters().key(NodeId(nodes[1]));
+            let own = machines[&nodes[1]].key();
+            stage.ask(nodes[0], remove_voter(if voter.directory.is_some() { voter } else { own }));
+        }
+        _ => match machines[&nodes[0]].raft.as_ref().expect("node is up").check_upgrade() {
+            Ok(_) => stage.event(nodes[0], Event::Upgrade),
+            Err(reason) => stage.log.push(format!("{}: {reason}", nodes[0])),
+        },
     }
 }
 
@@ -280,8 +318,13 @@ fn resignations_follow_their_scenarios() {
 }
 
 #[test]
+fn voter_changes_follow_their_scenarios() {
+    check_scenarios("voters");
+}
+
+#[test]
 fn every_scenario_directory_has_a_test() {
-    let known = ["divergence", "election", "prevote", "replication", "resignation", "snapshot"];
+    let known = ["divergence", "election", "prevote", "replication", "resignation", "snapshot", "voters"];
     let names: Vec<String> = files("")
         .iter()
         .map(|path| path.file_name().expect("entry has a name").to_string_lossy().into_owned())

@@ -5,6 +5,7 @@
 //! leader per epoch; one vote per epoch, on disk before it is sent; leaders have all committed records; all replicas
 //! commit the same records; epochs and high watermarks never decrease; no leader stays without a majority; and the
 //! quorum makes progress after all faults end. Faults and checks are in one file because they use the same state.
+//! `operator` changes the voters, and has the checks for these changes.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -14,9 +15,10 @@ use rand_chacha::ChaCha8Rng;
 use rand_chacha::rand_core::{Rng, SeedableRng};
 
 use super::machine::{Answer, Effect, Machine, Record, config};
+use super::operator::{Membership, VoterChanges};
 use crate::{
-    CallError, CallId, Event, FlushId, Mutants, Output, Peer, ReplicaKey, Request, RequestId, Response, Role,
-    Timers,
+    CallError, CallId, Event, FetchRequest, FetchSnapshotRequest, FlushId, Mutants, Output, ReplicaKey,
+    Request, RequestId, Response, Role, Timers,
 };
 
 const MS: u64 = 1000;
@@ -26,6 +28,8 @@ const MS: u64 = 1000;
 pub(crate) struct Plan {
     pub(crate) voters: i32,
     pub(crate) observers: i32,
+    /// Unless the voters are fixed, the observers are controllers too.
+    pub(crate) membership: Membership,
     pub(crate) timers: Timers,
     pub(crate) mutants: Mutants,
     /// Maximum number of records per response. With a low number, followers often have only a part of an epoch.
@@ -45,6 +49,7 @@ enum Item {
     Resume { node: i32 },
     Heal,
     Propose,
+    Operate,
     Fault,
 }
 
@@ -70,7 +75,7 @@ struct Asker {
 
 /// State of the simulation.
 pub(crate) struct Sim {
-    plan: Plan,
+    pub(super) plan: Plan,
     rng: ChaCha8Rng,
     now: u64,
     pub(crate) machines: BTreeMap<i32, Machine>,
@@ -78,7 +83,7 @@ pub(crate) struct Sim {
     sequence: u64,
     askers: BTreeMap<(i32, RequestId), Asker>,
     cut: BTreeSet<(i32, i32)>,
-    paused: BTreeSet<i32>,
+    pub(super) paused: BTreeSet<i32>,
     loss_percent: u64,
     flush_max: u64,
     is_chaotic: bool,
@@ -86,12 +91,15 @@ pub(crate) struct Sim {
     /// Records that any replica has committed, from offset 0.
     pub(crate) committed: Vec<Record>,
     leaders: BTreeMap<LeaderEpoch, NodeId>,
-    votes: BTreeMap<(NodeId, LeaderEpoch), ReplicaKey>,
-    epochs: BTreeMap<NodeId, LeaderEpoch>,
+    /// Candidates by voter and epoch.
+    pub(super) votes: BTreeMap<(ReplicaKey, LeaderEpoch), ReplicaKey>,
+    epochs: BTreeMap<ReplicaKey, LeaderEpoch>,
+    pub(super) changes: VoterChanges,
     watermarks: BTreeMap<NodeId, i64>,
-    /// Time at which each node became leader, and the time of the last request from each voter to it.
+    /// Time at which each node became leader or changed the voters, and the time of the last fetch of each replica from
+    /// it.
     led_since: BTreeMap<i32, u64>,
-    heard: BTreeMap<i32, BTreeMap<i32, u64>>,
+    heard: BTreeMap<i32, BTreeMap<ReplicaKey, u64>>,
     /// Hash of all events so far.
     pub(crate) trace: u64,
     pub(crate) events: u64,
@@ -105,6 +113,7 @@ impl Sim {
             config.mutants = plan.mutants;
             let mut machine = Machine::new(config);
             machine.portion = plan.portion;
+            plan.membership.prepare(&mut machine, plan.voters + plan.observers);
             (id, machine)
         });
         let mut sim = Self {
@@ -124,6 +133,7 @@ impl Sim {
             leaders: BTreeMap::new(),
             votes: BTreeMap::new(),
             epochs: BTreeMap::new(),
+            changes: VoterChanges::default(),
             watermarks: BTreeMap::new(),
             led_since: BTreeMap::new(),
             heard: BTreeMap::new(),
@@ -142,6 +152,9 @@ impl Sim {
     /// Runs with faults, then ends all faults and checks that the replicas agree on a leader and commit new records.
     pub(crate) fn run(&mut self) -> Result<(), String> {
         self.push(self.fault_interval(), Item::Fault);
+        if self.plan.membership != Membership::Fixed {
+            self.push(self.fault_interval(), Item::Operate);
+        }
         self.run_until(self.plan.chaos_ms * MS, |_| false)?;
         self.heal_all();
         let deadline = self.now + self.recovery_timeout();
@@ -202,13 +215,12 @@ impl Sim {
                     self.push(at, Item::Answer { to: from, life: from_life, call, result });
                     return Ok(());
                 }
-                if matches!(request, Request::Fetch(_) | Request::FetchSnapshot(_))
-                    && from <= self.plan.voters
+                if let Request::Fetch(FetchRequest { replica: Some(replica), .. })
+                | Request::FetchSnapshot(FetchSnapshotRequest { replica: Some(replica), .. }) = &request
                 {
-                    self.heard.entry(to).or_default().insert(from, self.now);
+                    self.heard.entry(to).or_default().insert(*replica, self.now);
                 }
-                self.sequence += 1;
-                let id = RequestId(self.sequence);
+                let id = self.next_request_id();
                 let vote = match &request {
                     Request::Vote(vote) if !vote.pre_vote => Some((vote.candidate, vote.epoch)),
                     _ => None,
@@ -253,7 +265,13 @@ impl Sim {
             }
             Item::Propose => self.propose(),
             Item::Fault if self.is_chaotic => self.fault(),
-            Item::Fault => Ok(()),
+            Item::Operate if self.is_chaotic => {
+                let longest = [self.fault_interval(), 5 * MS][self.below(2) as usize];
+                let gap = 1 + self.below(longest);
+                self.push(gap, Item::Operate);
+                self.operate()
+            }
+            Item::Fault | Item::Operate => Ok(()),
         }
     }
 
@@ -305,7 +323,7 @@ impl Sim {
             8 => return self.turn(node, Machine::snapshot),
             9 => return self.turn(node, Machine::trim),
             10 => {
-                let epoch = self.epochs.get(&NodeId(node)).copied().unwrap_or_default();
+                let epoch = self.epochs.get(&self.machines[&node].key()).copied().unwrap_or_default();
                 return self.turn(node, |machine, now| machine.handle(Event::Resign { epoch }, &[], now));
             }
             _ => {
@@ -333,6 +351,7 @@ impl Sim {
                 self.push(at, Item::Lost { node: other, peer: node });
             }
         }
+        self.changes.forget_requests_to(node);
         let gone: Vec<_> = self.askers.keys().filter(|(server, _)| *server == node).copied().collect();
         for key in gone {
             let asker = self.askers.remove(&key).expect("key was found");
@@ -354,7 +373,11 @@ impl Sim {
     }
 
     /// Passes an event to a machine, performs its effects and checks its state.
-    fn turn(&mut self, node: i32, act: impl FnOnce(&mut Machine, Now) -> Vec<Effect>) -> Result<(), String> {
+    pub(super) fn turn(
+        &mut self,
+        node: i32,
+        act: impl FnOnce(&mut Machine, Now) -> Vec<Effect>,
+    ) -> Result<(), String> {
         let now = Now { mono: Mono(self.now), wall_ms: (self.now / MS) as i64 };
         let effects = act(self.machines.get_mut(&node).expect("machine exists"), now);
         for effect in effects {
@@ -367,7 +390,6 @@ impl Sim {
         let life = self.machines[&node].life;
         match effect {
             Effect::Call { to, id, request } => {
-                let Peer::Node(to) = to else { return Err("no bootstrap servers are configured".into()) };
                 let to_life = self.machines[&to.0].life;
                 if self.is_lost(node, to.0) {
                     // For half of the lost requests, the sender learns that the connection was closed.
@@ -384,13 +406,19 @@ impl Sim {
                     Item::Request { to: to.0, life: to_life, from: node, from_life: life, call: id, request },
                 );
             }
+            Effect::Reply { id, answer } if self.changes.is_pending(node, id) => {
+                self.check_change_response(node, id, &answer.response)?;
+            }
             Effect::Reply { id, answer } => {
                 let Some(asker) = self.askers.remove(&(node, id)) else {
                     return Err(format!("{node} answered {id:?} twice"));
                 };
                 if let (Response::Vote(vote), Some((candidate, epoch))) = (&answer.response, asker.vote)
                     && vote.granted
-                    && self.votes.get(&(NodeId(node), epoch)).is_none_or(|voted| !voted.matches(candidate))
+                    && self
+                        .votes
+                        .get(&(self.machines[&node].key(), epoch))
+                        .is_none_or(|voted| !voted.matches(candidate))
                 {
                     return Err(format!("{node} gave {candidate} a vote in {epoch} that is not on disk"));
                 }
@@ -414,41 +442,57 @@ impl Sim {
     }
 
     fn check_output(&mut self, node: i32, output: &Output) -> Result<(), String> {
-        let id = NodeId(node);
+        let (id, key) = (NodeId(node), self.machines[&node].key());
         match output {
             Output::Persist(election) => {
-                let epoch = self.epochs.entry(id).or_default();
+                let epoch = self.epochs.entry(key).or_default();
                 if election.epoch < *epoch {
                     return Err(format!("{node} went from epoch {epoch} to {}", election.epoch));
                 }
                 *epoch = election.epoch;
                 if let Some(voted) = election.voted {
-                    let vote = self.votes.entry((id, election.epoch)).or_insert(voted);
+                    let vote = self.votes.entry((key, election.epoch)).or_insert(voted);
                     if !vote.matches(voted) {
                         return Err(format!("{node} voted for {vote} and {voted} in {}", election.epoch));
                     }
                 }
             }
-            Output::AppendLeaderChange { epoch, .. } => {
+            Output::AppendLeaderChange { epoch, offset, granting, .. } => {
                 let leader = *self.leaders.entry(*epoch).or_insert(id);
                 if leader != id {
                     return Err(format!("{leader} and {node} lead epoch {epoch}"));
                 }
                 self.led_since.insert(node, self.now);
+                self.check_election(node, (*epoch, *offset), granting)?;
                 let log = &self.machines[&node].disk.log;
                 for offset in log.start..self.committed.len() as i64 {
-                    if log.at(offset) != Some(self.committed[offset as usize]) {
+                    if log.at(offset) != Some(&self.committed[offset as usize]) {
                         return Err(format!(
                             "leader {node} of epoch {epoch} lacks committed offset {offset}"
                         ));
                     }
                 }
             }
-            Output::HighWatermark(to) => self.check_commit(node, *to)?,
+            Output::AppendVoters { epoch, offset, voters, .. } => {
+                self.led_since.insert(node, self.now);
+                self.check_change(node, (*epoch, *offset), voters)?;
+            }
+            Output::HighWatermark(to) => {
+                let known = self.committed.len();
+                self.check_commit(node, *to)?;
+                self.check_majority(node, known)?;
+            }
             Output::Fatal { reason } => return Err(format!("{node} failed: {reason}")),
             _ => {}
         }
-        Ok(())
+        // Reading the voters from the disk after every output would take too long.
+        match output {
+            Output::Persist(_)
+            | Output::Truncate { .. }
+            | Output::InstallSnapshot { .. }
+            | Output::AppendVoters { .. } => self.check_voters(node),
+            _ => Ok(()),
+        }
     }
 
     fn check_commit(&mut self, node: i32, to: Offset) -> Result<(), String> {
@@ -458,10 +502,10 @@ impl Sim {
             return Err(format!("high watermark of {node} went from {before} to {to}"));
         }
         for offset in before as usize..machine.applied.len() {
-            let record = machine.applied[offset];
+            let record = &machine.applied[offset];
             match self.committed.get(offset) {
-                None => self.committed.push(record),
-                Some(known) if *known == record => {}
+                None => self.committed.push(record.clone()),
+                Some(known) if known == record => {}
                 Some(known) => {
                     return Err(format!("{node} committed {record:?} at {offset}, others {known:?}"));
                 }
@@ -479,6 +523,9 @@ impl Sim {
         if status.role == Role::Leader && self.is_leader_alone(node) {
             return Err(format!("{node} leads epoch {} without a majority", status.epoch));
         }
+        if status.role == Role::Leader {
+            self.check_leader_is_voter(node, status)?;
+        }
         let role = status.role as u64;
         self.trace(self.now);
         self.trace(node as u64);
@@ -489,10 +536,12 @@ impl Sim {
 
     /// Returns true if a leader has not heard from a majority for twice the time after which it should resign.
     fn is_leader_alone(&self, leader: i32) -> bool {
-        let needed = self.plan.voters as usize / 2;
+        let voters = self.changes.voters_of(leader);
+        let needed = voters.majority() - usize::from(voters.contains(NodeId(leader)));
         let since = self.led_since[&leader];
+        let fetches = self.heard.get(&leader).into_iter().flatten();
         let mut heard: Vec<u64> =
-            self.heard.get(&leader).map_or_else(Vec::new, |heard| heard.values().copied().collect());
+            fetches.filter(|(key, _)| voters.is_voter(**key)).map(|(_, at)| *at).collect();
         heard.sort_unstable_by(|a, b| b.cmp(a));
         let Some(last) = needed.checked_sub(1) else { return false };
         let majority_at = heard.get(last).copied().unwrap_or(0).max(since);
@@ -564,7 +613,7 @@ impl Sim {
         50 + self.below(longest)
     }
 
-    fn fault_interval(&self) -> u64 {
+    pub(super) fn fault_interval(&self) -> u64 {
         self.plan.timers.election_timeout.as_micros() as u64 * 2
     }
 
@@ -572,7 +621,12 @@ impl Sim {
         40 * self.plan.timers.fetch_timeout.as_micros() as u64
     }
 
-    fn below(&mut self, bound: u64) -> u64 {
+    pub(super) fn next_request_id(&mut self) -> RequestId {
+        self.sequence += 1;
+        RequestId(self.sequence)
+    }
+
+    pub(super) fn below(&mut self, bound: u64) -> u64 {
         self.rng.next_u64() % bound.max(1)
     }
 

@@ -3,6 +3,7 @@
 //!
 //! `SEED=n` runs only the seed n, and `SEEDS=n` sets the number of seeds.
 
+use super::operator::Membership;
 use super::sim::{Plan, Sim};
 use crate::{Mutants, Timers};
 
@@ -14,7 +15,14 @@ fn plan(seed: u64, mutants: Mutants) -> Plan {
         _ => (Timers::real(), 30_000),
     };
     let portion = [1, 10, 2, 100][(seed / 14 % 4) as usize];
-    Plan { voters, observers, timers, mutants, portion, chaos_ms }
+    Plan { voters, observers, membership: Membership::Fixed, timers, mutants, portion, chaos_ms }
+}
+
+/// Returns a plan in which the voters change.
+fn plan_with_changes(seed: u64, mutants: Mutants) -> Plan {
+    let fixed = plan(seed, mutants);
+    let membership = if seed.is_multiple_of(3) { Membership::Upgraded } else { Membership::Dynamic };
+    Plan { membership, observers: fixed.observers + 1, ..fixed }
 }
 
 #[expect(clippy::disallowed_methods, reason = "environment variables select the seeds")]
@@ -22,18 +30,38 @@ fn number(name: &str) -> Option<u64> {
     std::env::var(name).ok()?.parse().ok()
 }
 
-#[test]
-fn guarantees_hold_under_faults() {
+/// Runs the plans of all selected seeds, and returns the finished simulations one by one.
+fn run_seeds(plan: fn(u64, Mutants) -> Plan) -> impl Iterator<Item = Sim> {
     let seeds = match number("SEED") {
         Some(seed) => seed..seed + 1,
         None => 0..number("SEEDS").unwrap_or(200),
     };
-    for seed in seeds {
+    seeds.map(move |seed| {
         let mut sim = Sim::new(plan(seed, Mutants::default()), seed);
         if let Err(broken) = sim.run() {
             panic!("seed {seed} at {} ms: {broken}", sim.now_ms());
         }
+        sim
+    })
+}
+
+#[test]
+fn guarantees_hold_under_faults() {
+    run_seeds(plan).for_each(drop);
+}
+
+#[test]
+fn guarantees_hold_while_voters_change() {
+    let (mut runs, mut added, mut removed, mut replaced) = (0, 0, 0, 0);
+    for sim in run_seeds(plan_with_changes) {
+        runs += 1;
+        added += sim.changes.confirmed.0;
+        removed += sim.changes.confirmed.1;
+        replaced += sim.changes.replaced_disks() as u64;
     }
+    let counts = format!("{runs} runs added {added} voters, removed {removed} and replaced {replaced} disks");
+    println!("{counts}");
+    assert!(runs < 100 || added.min(removed).min(replaced) >= runs / 2, "{counts}");
 }
 
 #[test]
@@ -49,9 +77,14 @@ fn same_seed_gives_same_trace() {
 }
 
 fn assert_detected(name: &str, mutants: Mutants) {
+    assert_detected_in(plan, name, mutants);
+}
+
+fn assert_detected_in(plan: fn(u64, Mutants) -> Plan, name: &str, mutants: Mutants) {
     let seeds = number("SEEDS").unwrap_or(200) * 5;
-    let found = (0..seeds).find(|seed| Sim::new(plan(*seed, mutants), *seed).run().is_err());
-    assert!(found.is_some(), "{name} was not detected within {seeds} seeds");
+    let found = (0..seeds).find_map(|seed| Some((seed, Sim::new(plan(seed, mutants), seed).run().err()?)));
+    let (seed, violation) = found.unwrap_or_else(|| panic!("{name} was not detected within {seeds} seeds"));
+    println!("{name}: seed {seed}: {violation}");
 }
 
 #[test]
@@ -92,6 +125,23 @@ fn detects_leaders_that_stay_without_a_majority() {
     assert_detected("keeps_leading_alone", Mutants { keeps_leading_alone: true, ..Mutants::default() });
 }
 
+#[test]
+fn detects_bugs_in_changes_of_the_voters() {
+    let none = Mutants::default();
+    for (name, mutants) in [
+        ("voter_changes_overlap", Mutants { voter_changes_overlap: true, ..none }),
+        ("changes_voters_before_commit", Mutants { changes_voters_before_commit: true, ..none }),
+        ("truncation_keeps_voters", Mutants { truncation_keeps_voters: true, ..none }),
+        ("snapshot_keeps_voters", Mutants { snapshot_keeps_voters: true, ..none }),
+        ("votes_ignore_directory", Mutants { votes_ignore_directory: true, ..none }),
+        ("fetches_ignore_directory", Mutants { fetches_ignore_directory: true, ..none }),
+        ("removed_leader_counts_itself", Mutants { removed_leader_counts_itself: true, ..none }),
+        ("removed_leader_stays", Mutants { removed_leader_stays: true, ..none }),
+    ] {
+        assert_detected_in(plan_with_changes, name, mutants);
+    }
+}
+
 /// Runs without faults until all nodes follow a leader, kills the leader, and returns the milliseconds until the next
 /// leader has committed its first record.
 fn failover_ms(seed: u64, voters: i32) -> u64 {
@@ -99,6 +149,7 @@ fn failover_ms(seed: u64, voters: i32) -> u64 {
         voters,
         portion: 10,
         observers: 0,
+        membership: Membership::Fixed,
         timers: Timers::fast(),
         mutants: Mutants::default(),
         chaos_ms: 0,

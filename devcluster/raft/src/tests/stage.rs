@@ -10,7 +10,7 @@ use kr_wire::time::{Mono, Now};
 
 use super::machine::{Answer, Effect, Machine, Record, config};
 use super::text;
-use crate::{CallError, CallId, Event, FlushId, Output, Peer, Request, RequestId, Role, SnapshotId, Timers};
+use crate::{CallError, CallId, Event, FlushId, Output, Request, RequestId, Role, SnapshotId, Timers};
 
 /// Maximum number of events per command. More are reported as an endless loop.
 const MAX_STEPS: usize = 2000;
@@ -206,7 +206,7 @@ impl Stage {
         self.perform(id, effects);
     }
 
-    /// Sends a node a request that no replica would send. The response appears only in the log.
+    /// Sends a node a request of an administrator, or one that no replica would send. The response appears only in the log.
     pub(crate) fn ask(&mut self, id: i32, request: Request) {
         let request_id = self.register(id, (NOBODY, CallId(0), 0));
         self.event(id, Event::Request { id: request_id, request });
@@ -225,7 +225,16 @@ impl Stage {
                     .map(|record| record.epoch)
                     .or(at_start.map(|snapshot| snapshot.epoch))
                     .unwrap_or_default();
-                text::status(&raft.status(), last_epoch)
+                let status = text::status(&raft.status(), last_epoch);
+                if machine.config.voters == *raft.voters() {
+                    status
+                } else {
+                    let part = if raft.status().is_voter { "voter" } else { "observer" };
+                    format!(
+                        "{status}, {part} of {:?}",
+                        raft.voters().ids().map(|id| id.0).collect::<Vec<_>>()
+                    )
+                }
             }
         };
         self.log.push(format!("{id}: {line}"));
@@ -252,7 +261,7 @@ impl Stage {
             for at in 0..*count {
                 // The same epoch and position always get the same record, as in a real log.
                 let value = (*epoch as u64) << 32 | (at as u64 + 1);
-                disk.log.records.push(Record { epoch: LeaderEpoch(*epoch), value });
+                disk.log.records.push(Record::new(LeaderEpoch(*epoch), value));
             }
         }
         if let Some(snapshot) = snapshot {
@@ -300,8 +309,10 @@ impl Stage {
         for effect in effects {
             match effect {
                 Effect::Call { to, id: call, request } => {
-                    let Peer::Node(to) = to else { panic!("scenarios have no bootstrap servers") };
                     self.log.push(format!("{id} -> {to}: {}", text::request(&request)));
+                    let dialled = self.machines[&id].raft.as_ref().map(|raft| raft.endpoints(to));
+                    let listening = self.machines[&to.0].config.controllers.endpoints(to);
+                    assert_eq!(dialled, Some(listening), "node {id} has an outdated address of node {to}");
                     let life = self.machines[&id].life;
                     self.messages.push(Message {
                         from: id,

@@ -3,7 +3,7 @@
 use std::fmt::Display;
 
 use crate::{
-    Election, FetchResponse, Head, Output, QuorumView, ReplicaKey, ReplicaView, Request, Response,
+    Election, FetchResponse, Head, Output, QuorumView, Refusal, ReplicaKey, ReplicaView, Request, Response,
     SeenHighWatermark, Status,
 };
 
@@ -36,6 +36,9 @@ pub(crate) fn request(request: &Request) -> String {
         Request::FetchSnapshot(fetch) => {
             format!("fetch snapshot {} from {} in {}", fetch.snapshot, fetch.position, fetch.epoch)
         }
+        Request::AddVoter(add) => format!("add voter {}", add.replica),
+        Request::RemoveVoter(remove) => format!("remove voter {}", remove.replica),
+        Request::UpdateVoter(update) => format!("update voter {} in {}", update.id, update.epoch),
     }
 }
 
@@ -52,6 +55,9 @@ pub(crate) fn response(response: &Response, records: usize) -> String {
         _ => "ok".to_owned(),
     };
     let head = head(response.head());
+    if let Response::AddVoter(_, Some(message)) | Response::RemoveVoter(_, Some(message)) = response {
+        return format!("error {}: {message}", response.head().error.map_or(0, Refusal::code));
+    }
     match response.head().error {
         Some(error) => format!("{error}; {head}"),
         None => format!("{body}; {head}"),
@@ -76,10 +82,16 @@ fn head(head: &Head) -> String {
 pub(crate) fn output(output: &Output) -> String {
     match output {
         Output::Persist(election) => format!("persist {}", persisted(*election)),
-        Output::AppendLeaderChange { epoch, offset, leader, voters, granting } => format!(
-            "append leader change at {offset} in {epoch}, leader {leader}, voters {}, granted by {}",
+        Output::AppendLeaderChange { epoch, offset, leader, voters, granting, voter_set } => format!(
+            "append leader change at {offset} in {epoch}, leader {leader}, voters {}, granted by {}{}",
             list(voters),
-            list(granting)
+            list(granting),
+            if voter_set.is_some() { ", with version and voter set" } else { "" }
+        ),
+        Output::AppendVoters { epoch, offset, voters, is_upgrade } => format!(
+            "append {}voters {} at {offset} in {epoch}",
+            if *is_upgrade { "version and " } else { "" },
+            keys(&voters.keys().collect::<Vec<_>>())
         ),
         Output::AppendFetched { end, .. } => format!("append up to {end}"),
         Output::Truncate { to } => format!("truncate to {to}"),

@@ -9,8 +9,8 @@ use kr_wire::time::{Mono, Now};
 
 use super::machine::{Answer, Effect, Machine, config};
 use crate::{
-    BeginQuorumEpochRequest, CallError, CallId, Election, Event, Head, Output, Peer, Refusal, ReplicaKey,
-    Request, RequestId, Response, Role, Timers, VoteRequest, VoteResponse,
+    BeginQuorumEpochRequest, CallError, CallId, Election, Event, Head, Output, Refusal, ReplicaKey, Request,
+    RequestId, Response, Role, Timers, VoteRequest, VoteResponse,
 };
 
 const OWN: i32 = 1;
@@ -79,7 +79,7 @@ impl Node {
         let mut reply = None;
         for effect in effects {
             match effect {
-                Effect::Call { to: Peer::Node(to), id, request } => self.calls.push((to.0, id, request)),
+                Effect::Call { to, id, request } => self.calls.push((to.0, id, request)),
                 Effect::Reply { answer, .. } => reply = Some(answer.response),
                 Effect::Done(Output::Fatal { reason }) => self.fatal = Some(reason),
                 _ => {}
@@ -540,15 +540,14 @@ fn largest_possible_epoch_stops_the_replica() {
 
 #[test]
 fn bootstrap_servers_are_asked_in_turn() {
-    let mut config = config(9, &[1, 2, 3], Timers::real());
-    config.bootstrap = 2;
-    let mut machine = Machine::new(config);
+    let mut machine = Machine::new(config(9, &[], Timers::real()));
+    machine.know_controllers(&[4, 5]);
     let mut asked = Vec::new();
     let mut now = Now::default();
     let mut effects = machine.start(7, now);
     for _ in 0..6 {
         let call = effects.iter().find_map(|effect| match effect {
-            Effect::Call { to: Peer::Bootstrap(server), id, .. } => Some((*server, *id)),
+            Effect::Call { to, id, .. } => Some((to.0, *id)),
             _ => None,
         });
         if let Some((server, call)) = call {
@@ -560,5 +559,5 @@ fn bootstrap_servers_are_asked_in_turn() {
             effects = machine.handle(Event::Tick, &[], now);
         }
     }
-    assert_eq!(asked, [1, 0, 1, 0]);
+    assert_eq!(asked, [5, 4, 5, 4]);
 }

@@ -20,7 +20,7 @@ pub(super) const KEYS: &[Key] = &[
     key("controller.listener.names", Kind::List, None, Update::ReadOnly, "Names of the controller listeners."),
     inert("controller.quorum.append.linger.ms", Kind::Int, Some("25"), Update::ReadOnly, "Time for which the controller collects writes to the metadata log into a batch."),
     inert("controller.quorum.auto.join.enable", Kind::Boolean, Some("false"), Update::ReadOnly, "Lets a new controller join the quorum automatically."),
-    inert("controller.quorum.bootstrap.servers", Kind::List, Some(""), Update::ReadOnly, "Controllers that a node contacts first to find the quorum."),
+    key("controller.quorum.bootstrap.servers", Kind::List, Some(""), Update::ReadOnly, "Controllers that a node contacts first to find the quorum."),
     key("controller.quorum.election.backoff.max.ms", Kind::Int, Some("1000"), Update::ReadOnly, "Maximum random delay before a new election."),
     key("controller.quorum.election.timeout.ms", Kind::Int, Some("1000"), Update::ReadOnly, "Time after which a candidate without a majority starts a new election."),
     inert("controller.quorum.fetch.max.bytes", Kind::Int, Some("1048576"), Update::ReadOnly, "Maximum bytes of the metadata log per fetch."),

@@ -6,7 +6,10 @@ use kr_wire::messages::UpdateFeaturesRequest;
 use kr_wire::messages::update_features_request::FeatureUpdateKey;
 
 use super::{TestCluster, s};
-use crate::features::{ELR_VERSION, GROUP_VERSION, METADATA_VERSION, SHARE_VERSION, TRANSACTION_VERSION};
+use crate::controller::QuorumKind;
+use crate::features::{
+    ELR_VERSION, GROUP_VERSION, KRAFT_VERSION, METADATA_VERSION, SHARE_VERSION, TRANSACTION_VERSION,
+};
 use crate::image::ResourceType;
 
 const UPGRADE: i8 = 1;
@@ -45,6 +48,31 @@ fn feature_level_changes_need_the_matching_upgrade_type() {
     let lossy = [(METADATA_VERSION, 21, UNSAFE_DOWNGRADE)];
     assert_eq!(update(&mut cluster, &lossy), ErrorCode::INVALID_UPDATE_VERSION);
     assert_eq!(cluster.image().metadata_version(), Some(25));
+}
+
+#[test]
+fn kraft_version_is_upgraded_by_the_quorum_and_never_downgraded() {
+    let upgrade = [(KRAFT_VERSION, 1, UPGRADE)];
+    let mut cluster = TestCluster::with_features(20, &[]);
+    assert!(update_with_message(&mut cluster, &upgrade).1.contains("depends on metadata.version level 21"));
+    assert_eq!(update(&mut cluster, &[(METADATA_VERSION, 21, UPGRADE)]), ErrorCode::NONE);
+    let observe = |cluster: &mut TestCluster, kind| cluster.controller.observe_quorum(Vec::new(), kind);
+    observe(&mut cluster, QuorumKind::Static { obstacle: Some("voter 3 is down".to_owned()) });
+    assert!(update_with_message(&mut cluster, &upgrade).1.ends_with("voter 3 is down."));
+    assert!(!cluster.controller.take_quorum_upgrade());
+
+    observe(&mut cluster, QuorumKind::Static { obstacle: None });
+    assert_eq!(update(&mut cluster, &upgrade), ErrorCode::NONE);
+    assert!(cluster.controller.take_quorum_upgrade());
+    assert!(!cluster.image().features().contains_key(KRAFT_VERSION));
+
+    observe(&mut cluster, QuorumKind::Dynamic);
+    assert_eq!(update(&mut cluster, &upgrade), ErrorCode::NONE);
+    assert!(!cluster.controller.take_quorum_upgrade());
+    assert_eq!(
+        update(&mut cluster, &[(KRAFT_VERSION, 0, SAFE_DOWNGRADE)]),
+        ErrorCode::INVALID_UPDATE_VERSION
+    );
 }
 
 #[test]

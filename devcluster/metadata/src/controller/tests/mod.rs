@@ -166,7 +166,7 @@ impl TestCluster {
             .with_listeners(vec![
                 Listener::default().with_name(s("PLAINTEXT")).with_host(s("localhost")).with_port(9092),
             ])
-            .with_features(features::supported().into_iter().map(feature).collect())
+            .with_features(features::of_broker().into_iter().map(feature).collect())
             .with_log_dirs(vec![directory(broker).0])
             .with_previous_broker_epoch(-1)
     }

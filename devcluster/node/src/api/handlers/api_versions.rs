@@ -7,6 +7,7 @@
 //! kips: 35, 511, 584, 1022, 1242
 //! left out: the intersection with the controller's versions (all nodes run the same program)
 
+use kr_metadata::features::KRAFT_VERSION;
 use kr_wire::api::{self, ApiKey, ApiRow};
 use kr_wire::error_code::ErrorCode;
 use kr_wire::message::{ResponseKind, StrBytes};
@@ -50,16 +51,19 @@ pub(crate) fn handle(env: &mut Env, quorum: &Quorum, ctx: &Context, request: &Ap
             SupportedFeatureKey::default().with_name(name).with_min_version(min).with_max_version(max)
         })
         .collect();
+    let of_quorum = Some((KRAFT_VERSION, quorum.raft.kraft_version())).filter(|(_, level)| *level > 0);
     let finalized = image
         .features()
         .iter()
+        .map(|(name, level)| (name.as_str(), *level))
         // The cluster may have been created by an earlier release with features that are no longer supported.
         .filter(|(name, _)| kr_metadata::features::is_served(name))
+        .chain(of_quorum)
         .map(|(name, level)| {
             FinalizedFeatureKey::default()
-                .with_name(StrBytes::from_string(name.clone()))
-                .with_max_version_level(*level)
-                .with_min_version_level(*level)
+                .with_name(StrBytes::from_string(name.to_owned()))
+                .with_max_version_level(level)
+                .with_min_version_level(level)
         })
         .collect();
     let epoch = if image.features().is_empty() { -1 } else { quorum.applied().0 - 1 };

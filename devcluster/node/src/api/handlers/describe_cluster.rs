@@ -6,6 +6,8 @@
 //! kips: 430, 700, 919, 1073
 //! left out: nothing
 
+use std::collections::BTreeSet;
+
 use kr_wire::error_code::ErrorCode;
 use kr_wire::ids::NodeId;
 use kr_wire::message::{ResponseKind, StrBytes};
@@ -75,23 +77,27 @@ fn described_brokers(view: &ClusterView<'_>, ctx: &Context, fenced_too: bool) ->
     brokers.filter_map(|b| advertised::broker(b, &ctx.local)).collect()
 }
 
-/// Returns the voters. Their addresses come from their registrations, or from the static quorum if they are not
-/// registered yet.
+/// Returns the voters, and with a dynamic quorum also the registered controllers that are observers. Their addresses
+/// come from their registrations, or from the quorum if they are not registered yet.
 fn described_controllers(view: &ClusterView<'_>, ctx: &Context) -> Vec<Advertised> {
-    let image = view.image;
-    let voters = view.config.voters.iter().map(|voter| {
-        let registered = image.controllers().find(|c| c.id == voter.id);
-        let endpoint = registered.and_then(|c| c.endpoints.iter().find(|e| e.name == CONTROLLER_LISTENER));
-        let (host, port) = endpoint.map_or((&voter.host, voter.port), |e| (&e.host, e.port));
-        Advertised {
-            id: voter.id,
+    let (image, voters) = (view.image, view.raft.voters());
+    let registered =
+        image.controllers().map(|controller| controller.id).filter(|_| voters.kraft_version() > 0);
+    let ids: BTreeSet<NodeId> = voters.ids().chain(registered).collect();
+    let controllers = ids.into_iter().filter_map(|id| {
+        let endpoint =
+            image.controller(id).and_then(|c| c.endpoints.iter().find(|e| e.name == CONTROLLER_LISTENER));
+        let of_quorum = || view.raft.endpoints(id).first().map(|e| (&e.host, e.port));
+        let (host, port) = endpoint.map(|e| (&e.host, e.port)).or_else(of_quorum)?;
+        Some(Advertised {
+            id,
             host: advertised::host(host, ctx.local.ip),
             port: i32::from(port),
             rack: None,
             fenced: false,
-        }
+        })
     });
-    voters.collect()
+    controllers.collect()
 }
 
 #[cfg(test)]

@@ -1,4 +1,4 @@
-//! Vote, BeginQuorumEpoch, EndQuorumEpoch and FetchSnapshot, which the raft state machine answers.
+//! Vote, BeginQuorumEpoch, EndQuorumEpoch, FetchSnapshot and UpdateRaftVoter, which the raft state machine answers.
 
 use kr_wire::message::RequestKind;
 

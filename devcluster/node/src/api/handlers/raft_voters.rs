@@ -1,27 +1,82 @@
-//! AddRaftVoter and RemoveRaftVoter: rejected, because the quorum is static.
+//! AddRaftVoter and RemoveRaftVoter: changes of the voters, which the leader of the quorum makes one at a time.
 //!
 //! versions: 0-1 (AddRaftVoter), 0 (RemoveRaftVoter)
-//! behaviours: UNSUPPORTED_VERSION, as from Apache Kafka at kraft.version 0
-//! kips: 853
-//! left out: changes of the quorum, which require kraft.version 1
+//! behaviours: UNSUPPORTED_VERSION at kraft.version 0; a new voter must be registered as a controller with the requested
+//! port, and must catch up after the request has arrived; the response waits for the commit, unless the request declines
+//! that (v1); a leader that removes itself resigns after the commit
+//! kips: 853, 1186
+//! left out: controllers that join automatically (`controller.quorum.auto.join.enable`)
 
-use kr_wire::error_code::ErrorCode;
-use kr_wire::message::RequestKind;
+use std::time::Duration;
 
-use crate::network::refusals;
-use crate::network::request::Answer;
+use kr_metadata::Image;
+use kr_metadata::features::KRAFT_VERSION;
+use kr_raft::{
+    AddVoterRequest, Endpoint, Refusal, RemoveVoterRequest, ReplicaKey, Request, Voter, VoterChangeError,
+};
+use kr_wire::ids::NodeId;
+use kr_wire::messages::{AddRaftVoterRequest, RemoveRaftVoterRequest};
 
-/// Rejects AddRaftVoter.
-pub(crate) fn reject_add(request: &RequestKind) -> Answer {
-    reject(request, "adding")
+use crate::event::CONTROLLER_LISTENER;
+use crate::quorum::raft_messages::{cluster_id, directory};
+
+/// Converts AddRaftVoter for the raft state machine.
+pub(crate) fn add(image: &Image, request: &AddRaftVoterRequest) -> Request {
+    let timeout = u64::try_from(request.timeout_ms).ok().filter(|ms| *ms > 0);
+    Request::AddVoter(AddVoterRequest {
+        cluster_id: cluster_id(request.cluster_id.as_ref()),
+        replica: ReplicaKey {
+            id: NodeId(request.voter_id),
+            directory: directory(request.voter_directory_id),
+        },
+        voter: registered_voter(image, request),
+        timeout: timeout.map(Duration::from_millis),
+        ack_when_committed: request.ack_when_committed,
+    })
 }
 
-/// Rejects RemoveRaftVoter.
-pub(crate) fn reject_remove(request: &RequestKind) -> Answer {
-    reject(request, "removing")
+/// Converts RemoveRaftVoter for the raft state machine.
+pub(crate) fn remove(_: &Image, request: &RemoveRaftVoterRequest) -> Request {
+    Request::RemoveVoter(RemoveVoterRequest {
+        cluster_id: cluster_id(request.cluster_id.as_ref()),
+        replica: ReplicaKey {
+            id: NodeId(request.voter_id),
+            directory: directory(request.voter_directory_id),
+        },
+    })
 }
 
-fn reject(request: &RequestKind, change: &str) -> Answer {
-    let message = format!("Cluster doesn't support {change} voter because the kraft.version feature is 0");
-    refusals::answer(request, ErrorCode::UNSUPPORTED_VERSION, &message)
+/// Returns the new voter as it has registered itself.
+///
+/// Kafka connects to the requested address instead. Here, a node logs in on each connection with the secret of the
+/// cluster, which must not be sent to an address that a client chose.
+fn registered_voter(image: &Image, request: &AddRaftVoterRequest) -> Result<Voter, VoterChangeError> {
+    let id = NodeId(request.voter_id);
+    let Some(requested) =
+        request.listeners.iter().find(|listener| listener.name.as_str() == CONTROLLER_LISTENER)
+    else {
+        let message = format!("the request has no address of the listener {CONTROLLER_LISTENER}");
+        return Err(VoterChangeError::new(Refusal::InvalidRequest, message));
+    };
+    let unreachable = |message: String| VoterChangeError::new(Refusal::RequestTimedOut, message);
+    let registered = image.controller(id).and_then(|controller| {
+        Some((controller, controller.endpoints.iter().find(|endpoint| endpoint.name == CONTROLLER_LISTENER)?))
+    });
+    let (controller, endpoint) =
+        registered.ok_or_else(|| unreachable(format!("node {id} is not running as a controller")))?;
+    if endpoint.port != requested.port {
+        return Err(unreachable(format!(
+            "controller {id} listens on port {}, not {}",
+            endpoint.port, requested.port
+        )));
+    }
+    Ok(Voter {
+        directory: directory(request.voter_directory_id),
+        endpoints: vec![Endpoint {
+            listener: endpoint.name.clone(),
+            host: endpoint.host.clone(),
+            port: endpoint.port,
+        }],
+        kraft_versions: controller.features.get(KRAFT_VERSION).copied().unwrap_or_default(),
+    })
 }
