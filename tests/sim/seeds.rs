@@ -16,11 +16,16 @@ fn run(seed: u64, mode: Mode, mutant: Option<Mutant>) -> Report {
 #[test]
 fn invariants_hold_under_faults() {
     let mut empty = 0;
+    let mut changes = [0; 3];
     for seed in 0..SEEDS {
         let report = run(seed, Mode::Within, None);
         assert_eq!(report.failure, None, "seed {seed}: cargo run -p kr-tests --bin kr-sim -- --seed {seed}");
         empty += u64::from(report.records == 0);
+        changes[0] += report.voter_changes;
+        changes[1] += report.replaced_disks;
+        changes[2] += usize::from(report.has_removed_broker);
     }
+    assert!(!changes.contains(&0), "changes of voters, disks and brokers: {changes:?}");
     // With short retention, all records of a short run can be deleted.
     assert!(empty * 10 < SEEDS, "{empty} of {SEEDS} seeds have no records");
 }

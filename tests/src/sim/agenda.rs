@@ -49,6 +49,8 @@ pub enum Item {
     Client(usize),
     /// A fault may be injected.
     Fault,
+    /// A node may join or leave the cluster, or get an empty disk.
+    Reshape,
     /// A cut in the network ends.
     Heal(u64),
     /// A full disk has free space again.

@@ -18,6 +18,7 @@ use super::machine::DiskFault;
 use super::net::CLIENTS;
 use super::plan::Mode;
 use super::processes::Death;
+use super::shape::has_replicas;
 use super::simulation::Simulation;
 
 /// Kinds of faults, in the order of [`super::plan::FaultPlan::weights`].
@@ -70,7 +71,8 @@ impl Simulation {
     }
 
     fn inject(&mut self, fault: Fault) {
-        let node = self.chance.between(1, self.plan.nodes as u64) as i32;
+        let nodes = self.machines.len() as i32;
+        let node = self.chance.between(1, nodes as u64) as i32;
         let at = self.agenda.now();
         self.trace.line(at, || format!("fault {fault:?} at node {node}"));
         match fault {
@@ -102,7 +104,7 @@ impl Simulation {
                 self.pause(node, span * MS);
             }
             Fault::CutOneWay | Fault::CutBothWays => {
-                let other = self.chance.below(self.plan.nodes as u64 + 1) as i32;
+                let other = self.chance.below(nodes as u64 + 1) as i32;
                 if other != node {
                     let there = (node, other);
                     let back = (other, node);
@@ -115,8 +117,7 @@ impl Simulation {
                     .pick(&[(true, true), (true, true), (true, false), (false, true)])
                     .expect("there are four");
                 let with_clients = self.chance.percent(30);
-                let others =
-                    (CLIENTS..=self.plan.nodes).filter(|o| *o != node && (*o != CLIENTS || with_clients));
+                let others = (CLIENTS..=nodes).filter(|o| *o != node && (*o != CLIENTS || with_clients));
                 let mut directions = Vec::new();
                 for other in others {
                     directions.extend(inward.then_some((other, node)));
@@ -142,7 +143,7 @@ impl Simulation {
     }
 
     /// Returns true if one more process may stop. Keeps a majority of controllers running most of the time.
-    fn may_stop(&mut self, node: i32) -> bool {
+    pub(super) fn may_stop(&mut self, node: i32) -> bool {
         if !self.machines[&node].runs_undisturbed() {
             return false;
         }
@@ -171,8 +172,9 @@ impl Simulation {
     }
 
     /// Returns true if the machine may lose its unflushed data.
-    fn may_lose(&self, node: i32) -> bool {
-        self.plan.mode == Mode::Beyond || (1..=self.plan.nodes).all(|id| id == node || self.has_recovered(id))
+    pub(super) fn may_lose(&self, node: i32) -> bool {
+        self.plan.mode == Mode::Beyond
+            || self.machines.keys().all(|id| *id == node || self.has_recovered(*id))
     }
 
     /// Returns true if a broker is in every ISR again, with its current registration.
@@ -181,9 +183,9 @@ impl Simulation {
         if !machine.config.roles.is_broker() {
             return true;
         }
-        let Some(node) = &machine.node else { return false };
-        let epoch = node.inspect().broker_epoch();
         let (_, image) = self.checks.image();
+        let Some(node) = &machine.node else { return machine.is_absent && !has_replicas(image, id) };
+        let epoch = node.inspect().broker_epoch();
         if image.broker(id.into()).is_none_or(|broker| broker.fenced || Some(broker.epoch) != epoch) {
             return false;
         }

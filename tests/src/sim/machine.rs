@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, VecDeque};
 use std::path::PathBuf;
 
 use kr_log::testing::MemDisk;
-use kr_node::{ConnId, Event, LinkId, Node, NodeConfig, Profile, Roles, Voter};
-use kr_wire::ids::NodeId;
+use kr_node::{ConnId, Event, LinkId, Node, NodeConfig, Profile, QuorumMode, Roles, Voter};
+use kr_wire::ids::{DirectoryId, NodeId, Uuid};
 use kr_wire::time::{Mono, Now};
 
 use super::agenda::MS;
@@ -30,6 +30,10 @@ pub struct Machine {
     pub config: NodeConfig,
     /// Data that survives crashes.
     pub disk: MemDisk,
+    /// Id of the log directory on the disk.
+    pub directory: DirectoryId,
+    /// True if the node has not joined the cluster yet, or has left it. Its process is not started.
+    pub is_absent: bool,
     /// Running process, if any.
     pub node: Option<Node>,
     /// Number of processes started so far.
@@ -64,6 +68,8 @@ impl Machine {
         Self {
             config: config(id, plan),
             disk: MemDisk::new(plan.seed.wrapping_mul(31).wrapping_add(id as u64)),
+            directory: first_directory(id),
+            is_absent: id > plan.nodes,
             node: None,
             life: 0,
             is_on: true,
@@ -79,6 +85,13 @@ impl Machine {
             next_conn: 0,
             skew_ms,
         }
+    }
+
+    /// Gives the machine an empty disk with a new directory id. Its process must have ended.
+    pub fn replace_disk(&mut self, seed: u64) {
+        self.disk = MemDisk::new(seed);
+        self.directory = DirectoryId(Uuid::from_u128(self.directory.0.as_u128() + 0x1000));
+        self.config.quorum = QuorumMode::Dynamic { initial_voters: BTreeMap::new() };
     }
 
     /// Returns the time according to the clocks of this machine.
@@ -123,13 +136,20 @@ pub fn node_of_port(port: u16) -> i32 {
     i32::from(port % 500)
 }
 
+fn first_directory(id: i32) -> DirectoryId {
+    DirectoryId(Uuid::from_u128(0x1000 + id as u128))
+}
+
 fn config(id: i32, plan: &Plan) -> NodeConfig {
+    let is_spare_controller = plan.spare_nodes().is_some_and(|(controller, _)| id == controller);
     let roles = match (id <= plan.controllers, plan.combined) {
+        _ if is_spare_controller => Roles::Controller,
         (true, true) => Roles::Combined,
         (true, false) => Roles::Controller,
         (false, _) => Roles::Broker,
     };
     let voters = (1..=plan.controllers)
+        .chain(is_spare_controller.then_some(id))
         .map(|id| Voter { id: NodeId(id), host: "127.0.0.1".to_owned(), port: controller_port(id) })
         .collect();
     let mut config =
@@ -138,6 +158,11 @@ fn config(id: i32, plan: &Plan) -> NodeConfig {
     config.broker_port = broker_port(id);
     config.controller_port = controller_port(id);
     config.voters = voters;
+    if id > plan.nodes || plan.starts_dynamic {
+        let initial = (1..=plan.controllers).filter(|_| id <= plan.controllers);
+        let initial_voters = initial.map(|id| (NodeId(id), first_directory(id))).collect();
+        config.quorum = QuorumMode::Dynamic { initial_voters };
+    }
     config.profile = if plan.uses_timeouts_only { Profile::Real } else { Profile::Fast };
     config.properties = properties(plan);
     if let Some(mutant) = plan.mutant {

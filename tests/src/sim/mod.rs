@@ -24,6 +24,7 @@ pub mod mutant;
 pub mod net;
 pub mod plan;
 mod processes;
+pub mod shape;
 pub mod share_groups;
 pub mod simulation;
 pub mod streams_groups;
@@ -49,6 +50,12 @@ pub struct Report {
     pub virtual_us: u64,
     /// Number of committed records in the topics of the clients.
     pub records: i64,
+    /// Number of committed additions and removals of voters.
+    pub voter_changes: usize,
+    /// Number of replaced disks.
+    pub replaced_disks: usize,
+    /// True if a broker was added and removed again.
+    pub has_removed_broker: bool,
     /// Description of the failure, if there is one.
     pub failure: Option<String>,
     /// Last events as text, if requested.

@@ -57,11 +57,25 @@ pub enum Mutant {
     LastValueCleaned,
     /// A compacted segment replaces others before it is durable.
     CleanedSegmentNotSynced,
+    /// The leader changes the voters while the previous change is not committed.
+    VoterChangesOverlap,
+    /// A node keeps the voters of records that it has truncated.
+    TruncationKeepsVoters,
+    /// A node keeps its voters when it loads a snapshot from the leader.
+    SnapshotKeepsVoters,
+    /// A controller with a new disk votes in place of the voter that had its id.
+    VotesIgnoreDirectory,
+    /// The fetches of a controller with a new disk count for the voter that had its id.
+    FetchesIgnoreDirectory,
+    /// A leader that has removed itself counts its own log for the high watermark.
+    RemovedLeaderCountsItself,
+    /// A leader does not resign after its removal is committed.
+    RemovedLeaderStays,
 }
 
 impl Mutant {
     /// All planted bugs.
-    pub const ALL: [Self; 24] = [
+    pub const ALL: [Self; 31] = [
         Self::HighWatermarkIgnoresOwnEpoch,
         Self::TruncateToHighWatermark,
         Self::AlterPartitionIgnoresEpochs,
@@ -86,6 +100,13 @@ impl Mutant {
         Self::TimeoutCommits,
         Self::LastValueCleaned,
         Self::CleanedSegmentNotSynced,
+        Self::VoterChangesOverlap,
+        Self::TruncationKeepsVoters,
+        Self::SnapshotKeepsVoters,
+        Self::VotesIgnoreDirectory,
+        Self::FetchesIgnoreDirectory,
+        Self::RemovedLeaderCountsItself,
+        Self::RemovedLeaderStays,
     ];
 
     /// Returns the name for the command line.
@@ -115,6 +136,13 @@ impl Mutant {
             Self::TimeoutCommits => "timeout-commits",
             Self::LastValueCleaned => "last-value-cleaned",
             Self::CleanedSegmentNotSynced => "cleaned-segment-not-synced",
+            Self::VoterChangesOverlap => "voter-changes-overlap",
+            Self::TruncationKeepsVoters => "truncation-keeps-voters",
+            Self::SnapshotKeepsVoters => "snapshot-keeps-voters",
+            Self::VotesIgnoreDirectory => "votes-ignore-directory",
+            Self::FetchesIgnoreDirectory => "fetches-ignore-directory",
+            Self::RemovedLeaderCountsItself => "removed-leader-counts-itself",
+            Self::RemovedLeaderStays => "removed-leader-stays",
         }
     }
 
@@ -152,6 +180,13 @@ impl Mutant {
             Self::TimeoutCommits => mutants.transactions.timeout_commits = true,
             Self::LastValueCleaned => mutants.log = Some(LogMutant::LastValueCleaned),
             Self::CleanedSegmentNotSynced => mutants.log = Some(LogMutant::CleanedSegmentNotSynced),
+            Self::VoterChangesOverlap => mutants.raft.voter_changes_overlap = true,
+            Self::TruncationKeepsVoters => mutants.raft.truncation_keeps_voters = true,
+            Self::SnapshotKeepsVoters => mutants.raft.snapshot_keeps_voters = true,
+            Self::VotesIgnoreDirectory => mutants.raft.votes_ignore_directory = true,
+            Self::FetchesIgnoreDirectory => mutants.raft.fetches_ignore_directory = true,
+            Self::RemovedLeaderCountsItself => mutants.raft.removed_leader_counts_itself = true,
+            Self::RemovedLeaderStays => mutants.raft.removed_leader_stays = true,
         }
     }
 

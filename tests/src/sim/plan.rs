@@ -17,6 +17,21 @@ pub enum Mode {
     Beyond,
 }
 
+/// Changes of the cluster's shape during the faults. With any of them, a controller and a broker join the cluster, and
+/// the broker leaves it again.
+///
+/// A delayed request can remove a voter at any time, so no run both removes running voters and replaces disks. Together,
+/// they could leave the quorum without a majority for good.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ShapePlan {
+    /// Nodes and voters stay the same.
+    Fixed,
+    /// Running controllers are added to the voters and removed from them, including the leader.
+    ChangeVoters,
+    /// Nodes get empty disks. Their old voters are then removed, and the new ones added.
+    ReplaceDisks,
+}
+
 /// Topic that the clients write to.
 #[derive(Clone, Debug)]
 pub struct TopicPlan {
@@ -79,7 +94,7 @@ pub struct Plan {
     pub seed: u64,
     /// Strength of the faults.
     pub mode: Mode,
-    /// Number of machines. The first [`Plan::controllers`] of them are controllers.
+    /// Number of machines at the start. The first [`Plan::controllers`] of them are controllers.
     pub nodes: i32,
     /// Number of controllers.
     pub controllers: i32,
@@ -131,6 +146,10 @@ pub struct Plan {
     pub trims: bool,
     /// Number of transactional producers.
     pub transactors: usize,
+    /// Changes of the cluster's shape.
+    pub shape: ShapePlan,
+    /// True if the quorum is dynamic from the start. Otherwise it is upgraded, unless the shape is fixed.
+    pub starts_dynamic: bool,
     /// Planted bug, if any.
     pub mutant: Option<Mutant>,
 }
@@ -139,8 +158,14 @@ impl Plan {
     /// Returns the smallest number of replicas that the administrator moves a partition to. A single replica keeps its
     /// records only if no machine loses unflushed data.
     pub fn min_replicas(&self) -> u64 {
-        let may_lose_data = self.faults.power > 0 || self.faults.disk_error > 0;
+        let may_lose_data =
+            self.faults.power > 0 || self.faults.disk_error > 0 || self.shape == ShapePlan::ReplaceDisks;
         if self.mode == Mode::Within && may_lose_data { 2 } else { 1 }
+    }
+
+    /// Returns the ids of the controller and the broker that join the cluster later.
+    pub fn spare_nodes(&self) -> Option<(i32, i32)> {
+        (self.shape != ShapePlan::Fixed).then_some((self.nodes + 1, self.nodes + 2))
     }
 
     /// Draws the parameters for a seed.
@@ -152,27 +177,7 @@ impl Plan {
             8 => (5, 3, true),
             _ => (6, 3, false),
         };
-        let mut weight = |most: u64| if chance.percent(50) { chance.between(1, most) } else { 0 };
-        let mut faults = FaultPlan {
-            kill: weight(8),
-            power: weight(8),
-            die_in_write: weight(4),
-            stop: weight(4),
-            pause: weight(6),
-            cut_one_way: weight(4),
-            cut_both_ways: weight(4),
-            isolate: weight(6),
-            reset: weight(6),
-            slow_disk: weight(3),
-            disk_error: weight(3),
-            disk_full: weight(3),
-            blackout: 0,
-        };
-        match mode {
-            Mode::Within if faults.sum() == 0 => faults.kill = 1,
-            Mode::Within => {}
-            Mode::Beyond => (faults.power, faults.blackout) = (faults.power + 6, chance.between(1, 6)),
-        }
+        let faults = FaultPlan::draw(mode, chance);
         let uses_timeouts_only = chance.percent(25);
         let mut topics = vec![
             TopicPlan { name: "orders", partitions: 2, is_compacted: false },
@@ -216,12 +221,49 @@ impl Plan {
             record_lock: chance.between(300, 3000) * MS,
             delivery_limit: *chance.pick(&[3, 5, 10, 100]).expect("there are four"),
             streams_members: if chance.percent(50) { chance.between(2, 3) as usize } else { 0 },
+            shape: ShapePlan::draw(mode, chance),
+            starts_dynamic: chance.percent(50),
             mutant,
         }
     }
 }
 
+impl ShapePlan {
+    fn draw(mode: Mode, chance: &mut Chance) -> Self {
+        match (mode, chance.below(4)) {
+            (Mode::Within, 0) => Self::ChangeVoters,
+            (Mode::Within, 1) => Self::ReplaceDisks,
+            _ => Self::Fixed,
+        }
+    }
+}
+
 impl FaultPlan {
+    fn draw(mode: Mode, chance: &mut Chance) -> Self {
+        let mut weight = |most: u64| if chance.percent(50) { chance.between(1, most) } else { 0 };
+        let mut faults = FaultPlan {
+            kill: weight(8),
+            power: weight(8),
+            die_in_write: weight(4),
+            stop: weight(4),
+            pause: weight(6),
+            cut_one_way: weight(4),
+            cut_both_ways: weight(4),
+            isolate: weight(6),
+            reset: weight(6),
+            slow_disk: weight(3),
+            disk_error: weight(3),
+            disk_full: weight(3),
+            blackout: 0,
+        };
+        match mode {
+            Mode::Within if faults.sum() == 0 => faults.kill = 1,
+            Mode::Within => {}
+            Mode::Beyond => (faults.power, faults.blackout) = (faults.power + 6, chance.between(1, 6)),
+        }
+        faults
+    }
+
     /// Returns the sum of all weights.
     pub fn sum(&self) -> u64 {
         self.weights().iter().sum()

@@ -7,7 +7,6 @@ use kr_log::testing::Crash;
 use kr_log::{Cleaning, CleaningStep, Piece};
 use kr_node::{CleaningToken, Event, Listener, Node, Output};
 use kr_wire::frame::Frame;
-use kr_wire::ids::{DirectoryId, Uuid};
 
 use super::agenda::{Item, MS};
 use super::checks::End;
@@ -38,7 +37,7 @@ impl Simulation {
         let seed = self.chance.any();
         let at = self.agenda.now();
         let machine = self.machines.get_mut(&id).expect("only machines that exist are started");
-        if machine.node.is_some() {
+        if machine.node.is_some() || machine.is_absent {
             return;
         }
         machine.is_on = true;
@@ -46,10 +45,9 @@ impl Simulation {
         let life = machine.life;
         self.trace.note(&[at, 1, id as u64]);
         self.trace.line(at, || format!("node {id} starts, life {life}"));
-        let directory = DirectoryId(Uuid::from_u128(0x1000 + id as u128));
         let now = machine.now(at);
         let disk = Arc::new(machine.disk.clone());
-        let started = kr_node::format(&machine.config, &*disk, directory)
+        let started = kr_node::format(&machine.config, &*disk, machine.directory)
             .and_then(|()| Node::start(machine.config.clone(), disk, seed, now));
         match started {
             Ok(node) => {

@@ -10,13 +10,14 @@ use super::agenda::{Agenda, Item, MS};
 use super::chance::Chance;
 use super::checks::Checks;
 use super::clients::{
-    Admin, Client, CommittedReader, Committer, Consumer, Context, Member, Producer, ReconcilingMember,
-    ShareMember, StreamsMember, Transactor, VERSIONS,
+    Admin, Client, CommittedReader, Committer, Consumer, Context, Member, Operator, Producer,
+    ReconcilingMember, ShareMember, StreamsMember, Transactor, VERSIONS,
 };
 use super::machine::Machine;
 use super::net::Network;
-use super::plan::{Mode, Plan};
+use super::plan::{Mode, Plan, ShapePlan};
 use super::processes::Death;
+use super::shape::Shape;
 use super::trace::Trace;
 
 /// Complete state of a run.
@@ -31,6 +32,7 @@ pub struct Simulation {
     pub(super) trace: Trace,
     /// Machine that has lost data and may not have recovered yet.
     pub(super) has_lost: Option<i32>,
+    pub(super) shape: Shape,
     pub(super) phase: Phase,
     failure: Option<String>,
 }
@@ -68,7 +70,7 @@ impl Simulation {
     pub fn new(plan: Plan, with_log: bool) -> Self {
         let mut chance = Chance::new(plan.seed);
         let mut agenda = Agenda::default();
-        let machines: BTreeMap<i32, Machine> = (1..=plan.nodes)
+        let machines: BTreeMap<i32, Machine> = (1..=plan.spare_nodes().map_or(plan.nodes, |(_, last)| last))
             .map(|id| {
                 let skew = if plan.skewed { chance.between(0, 60_000) as i64 - 30_000 } else { 0 };
                 agenda.at(chance.below(50 * MS), Item::Start(id));
@@ -80,7 +82,11 @@ impl Simulation {
             agenda.at(chance.below(CLIENT_PERIOD), Item::Client(index));
         }
         agenda.at(300 * MS + chance.below(plan.fault_interval), Item::Fault);
+        if plan.shape != ShapePlan::Fixed {
+            agenda.at(300 * MS, Item::Reshape);
+        }
         Self {
+            shape: Shape::new(&machines),
             net: Network::new(plan.net.clone()),
             checks: Checks::new(&plan),
             trace: Trace::new(with_log),
@@ -122,6 +128,9 @@ impl Simulation {
             events: self.trace.events(),
             virtual_us: self.agenda.now(),
             records,
+            voter_changes: self.checks.voters.changes(),
+            replaced_disks: self.shape.replaced_disks,
+            has_removed_broker: self.shape.has_removed_broker(),
             failure: self.failure,
             lines: self.trace.into_lines(),
         }
@@ -159,7 +168,8 @@ impl Simulation {
         let limit = self.agenda.now() + RECOVERY_TIMEOUT;
         while self.should_continue(steps) {
             self.run_until(self.agenda.now() + HEALTH_CHECK_PERIOD, steps);
-            let of_clients = || self.clients.iter().find_map(|c| c.unfinished(&self.checks, &self.plan));
+            let of_clients =
+                || self.clients.iter().find_map(|c| c.unfinished(&self.checks, &self.plan, &self.shape));
             let missing = self.health_problem().or_else(|| of_clients().filter(|_| with_clients));
             match missing {
                 None => return,
@@ -210,18 +220,18 @@ impl Simulation {
     /// Describes a condition that prevents the cluster from being healthy, or returns `None`.
     fn health_problem(&self) -> Option<String> {
         let (offset, image) = self.checks.image();
-        for (id, machine) in &self.machines {
+        for (id, machine) in self.machines.iter().filter(|(_, machine)| !machine.is_absent) {
             let Some(node) = &machine.node else { return Some(format!("node {id} is not up")) };
             let inside = node.inspect();
+            if inside.applied() < offset && inside.image() != image {
+                return Some(format!("node {id} has applied {} of {offset}", inside.applied()));
+            }
             if !machine.config.roles.is_broker() {
                 continue;
             }
             let broker = image.broker((*id).into()).filter(|broker| !broker.fenced);
             if broker.is_none_or(|broker| Some(broker.epoch) != inside.broker_epoch()) {
                 return Some(format!("broker {id} is fenced, or not registered since it started"));
-            }
-            if inside.applied() < offset && inside.image() != image {
-                return Some(format!("node {id} has applied {} of {offset}", inside.applied()));
             }
         }
         for topic in image.topics() {
@@ -285,6 +295,7 @@ impl Simulation {
                     self.fault();
                 }
             }
+            Item::Reshape => self.reshape(),
             Item::Heal(cut) => {
                 let at = self.agenda.now();
                 self.trace.line(at, || format!("cut {cut} heals"));
@@ -319,6 +330,7 @@ impl Simulation {
             chance: &mut self.chance,
             checks: &mut self.checks,
             plan: &self.plan,
+            shape: &self.shape,
             is_busy: matches!(self.phase, Phase::Chaos | Phase::FaultFree),
             trace: &mut self.trace,
         };
@@ -374,6 +386,9 @@ fn clients(plan: &Plan, first: u16, chance: &mut Chance) -> Vec<Client> {
     }
     if plan.transactors > 0 {
         clients.push(Client::CommittedReader(CommittedReader::default()));
+    }
+    if plan.shape != ShapePlan::Fixed {
+        clients.push(Client::Operator(Operator::default()));
     }
     clients
 }

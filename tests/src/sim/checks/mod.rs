@@ -7,6 +7,7 @@ mod groups;
 mod image;
 mod quorum;
 mod replicas;
+mod voters;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -24,6 +25,7 @@ use super::truth::{CommittedLog, CommittedPartition, split};
 use quorum::QuorumMemo;
 pub use replicas::Leadership;
 use replicas::ReplicaMemo;
+use voters::CommittedVoters;
 
 /// Partition by topic id and index.
 pub type PartitionName = (TopicId, i32);
@@ -31,7 +33,10 @@ pub type PartitionName = (TopicId, i32);
 /// Expected state of the cluster, collected from all nodes.
 #[derive(Debug)]
 pub struct Checks {
-    voters: i32,
+    /// Committed voters of a dynamic quorum.
+    pub voters: CommittedVoters,
+    /// Last state of the metadata logs on replaced disks. Acknowledgements that they sent still count.
+    replaced: Vec<QuorumMemo>,
     topics: Vec<&'static str>,
     /// True if retention or an administrator may delete records of these topics.
     may_delete: bool,
@@ -86,7 +91,8 @@ impl Checks {
     /// Creates the checks for a new cluster.
     pub fn new(plan: &Plan) -> Self {
         Self {
-            voters: plan.controllers,
+            voters: CommittedVoters::default(),
+            replaced: Vec::new(),
             topics: plan.topics.iter().map(|topic| topic.name).collect(),
             may_delete: plan.retains || plan.trims,
             nodes: BTreeMap::new(),
@@ -173,6 +179,12 @@ impl Checks {
         memo.has_lost |= how == End::Lossy;
         memo.replicas.clear();
         memo.quorum.ended(how);
+    }
+
+    /// Handles the loss of a node's disk, after its process has ended.
+    pub fn disk_replaced(&mut self, id: i32) {
+        self.replaced.push(std::mem::take(&mut self.nodes.entry(id).or_default().quorum));
+        self.votes.retain(|(voter, _), _| *voter != id);
     }
 
     /// Returns the latest metadata image and its end offset.

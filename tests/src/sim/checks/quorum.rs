@@ -7,16 +7,20 @@ use std::path::Path;
 use kr_log::Disk;
 use kr_log::testing::MemDisk;
 use kr_node::Inspection;
-use kr_raft::Role;
+use kr_raft::{ReplicaKey, Role};
 use kr_wire::ids::Offset;
 use kr_wire::quorum_state::QuorumState;
 
-use super::{Checks, End, Memo};
+use super::voters::{VoterKeys, check_vote};
+use super::{Checks, End};
 
 /// Last observed state of a node's replica of the metadata log.
 #[derive(Debug, Default)]
 pub(super) struct QuorumMemo {
     life: u64,
+    key: Option<ReplicaKey>,
+    /// Voters that the node uses.
+    voters: VoterKeys,
     epoch: i32,
     is_leader: bool,
     leader: Option<i32>,
@@ -63,13 +67,25 @@ impl Checks {
         let was_leader = is_leader && !is_new_leader;
         let is_new = epoch != memo.epoch || leader != memo.leader || voted != memo.voted;
         (memo.epoch, memo.is_leader, memo.leader, memo.voted) = (epoch, is_leader, leader, voted);
+        memo.key = Some(node.replica_key());
+        let earlier_voters = (!node.voters().keys().eq(memo.voters.iter().copied()))
+            .then(|| std::mem::replace(&mut memo.voters, node.voters().keys().collect()));
         if is_new {
             self.check_election(id, epoch, leader, voted, disk)?;
+            let candidate = voted.filter(|voted| *voted != id).and_then(|voted| self.nodes.get(&voted));
+            if let Some(candidate) = candidate.filter(|candidate| candidate.quorum.epoch == epoch) {
+                check_vote(node.replica_key(), &candidate.quorum.voters)?;
+            }
         }
         if was_leader {
             self.check_own_epoch(id, epoch, node)?;
         }
+        let known = self.metadata.end();
         self.check_metadata_log(id, life, node, disk)?;
+        if self.metadata.end() > known {
+            self.check_durable_on_majority(id, earlier_voters.as_ref())?;
+        }
+        self.check_voters(node, earlier_voters.as_ref().filter(|_| was_leader))?;
         // A node may learn late that it was elected. If it has been replaced since, it need not have all committed
         // records.
         let is_newest = self.quorum_leaders.last_key_value().is_none_or(|(newest, _)| *newest <= epoch);
@@ -178,28 +194,37 @@ impl Checks {
         let from = memo.verified.max(start);
         let to = committed.min(end);
         if to > from {
-            let known = self.metadata.end();
             self.metadata
-                .compare_and_extend(log, from, to, |_| Ok(()))
-                .map_err(|what| format!("I4: metadata: {what}"))?;
+                .compare_and_extend(log, from, to, |batch| self.voters.learn(batch))
+                .map_err(|what| if what.starts_with('I') { what } else { format!("I4: metadata: {what}") })?;
             self.nodes.entry(id).or_default().quorum.verified = to;
-            if self.metadata.end() > known {
-                self.check_durable_on_majority()?;
-            }
         }
         Ok(())
     }
 
-    fn check_durable_on_majority(&self) -> Result<(), String> {
+    /// Checks the records that a node has just committed. It may have changed the voters in the same event, from
+    /// `earlier`, or report the commit only after a restart.
+    fn check_durable_on_majority(&self, id: i32, earlier: Option<&VoterKeys>) -> Result<(), String> {
         let end = self.metadata.end();
+        let disks = || self.nodes.values().map(|memo| &memo.quorum).chain(&self.replaced);
         // A process that ended during an event may have flushed more than was observed.
-        let may_hold = |memo: &Memo| memo.quorum.durable >= end || memo.quorum.is_unsure;
-        let holders = (1..=self.voters).filter(|id| self.nodes.get(id).is_some_and(may_hold));
-        let count = holders.count() as i32;
-        if count > self.voters / 2 {
+        let may_hold = |voter: &&ReplicaKey| {
+            disks().any(|disk| {
+                disk.key.is_some_and(|key| key.matches(**voter)) && (disk.durable >= end || disk.is_unsure)
+            })
+        };
+        let holders = |voters: &VoterKeys| voters.iter().filter(may_hold).count();
+        let memo = &self.nodes[&id].quorum;
+        let committed = self.voters.latest().filter(|_| !memo.is_leader);
+        if [Some(&memo.voters), earlier, committed]
+            .into_iter()
+            .flatten()
+            .any(|set| holders(set) > set.len() / 2)
+        {
             return Ok(());
         }
-        Err(format!("I3: {end} is committed, but durable on only {count} of {} voters", self.voters))
+        let (count, of) = (holders(&memo.voters), memo.voters.len());
+        Err(format!("I3: {end} is committed, but durable on only {count} of {of} voters"))
     }
 }
 

@@ -284,12 +284,12 @@ fn trim(topic: &'static str, index: i32, offset: i64) -> DeleteRecordsRequest {
     request
 }
 
-fn reassign(topic: &'static str, index: i32, replicas: &[i32]) -> AlterPartitionReassignmentsRequest {
+pub(super) fn reassign(topic: &str, index: i32, replicas: &[i32]) -> AlterPartitionReassignmentsRequest {
     let mut partition = ReassignablePartition::default();
     partition.partition_index = index;
     partition.replicas = Some(replicas.iter().map(|id| (*id).into()).collect());
     let mut topics = ReassignableTopic::default();
-    topics.name = TopicName(StrBytes::from_static_str(topic));
+    topics.name = TopicName(StrBytes::from_string(topic.to_owned()));
     topics.partitions = vec![partition];
     let mut request = AlterPartitionReassignmentsRequest::default();
     request.topics = vec![topics];

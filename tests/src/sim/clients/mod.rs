@@ -10,6 +10,7 @@ mod committer;
 mod consumer;
 mod coordination;
 mod member;
+mod operator;
 mod producer;
 mod reconciling_member;
 mod routes;
@@ -23,6 +24,7 @@ use super::chance::Chance;
 use super::checks::Checks;
 use super::net::{ConnectionId, Network, Parcel};
 use super::plan::Plan;
+use super::shape::Shape;
 use super::trace::Trace;
 
 pub use admin::Admin;
@@ -31,6 +33,7 @@ pub use calls::{Calls, Outcome, strip};
 pub use committer::Committer;
 pub use consumer::Consumer;
 pub use member::{Member, VERSIONS};
+pub use operator::Operator;
 pub use producer::Producer;
 pub use reconciling_member::ReconcilingMember;
 pub use share_member::ShareMember;
@@ -51,6 +54,8 @@ pub struct Context<'a> {
     pub checks: &'a mut Checks,
     /// Parameters drawn from the seed.
     pub plan: &'a Plan,
+    /// Nodes that belong to the cluster.
+    pub shape: &'a Shape,
     /// True if clients should start new work.
     pub is_busy: bool,
     /// Log of the run.
@@ -65,6 +70,8 @@ pub enum Client {
     Consumer(Consumer),
     /// Administrator.
     Admin(Admin),
+    /// Operator who changes the voters and the brokers.
+    Operator(Operator),
     /// Client that commits offsets without being a member.
     Committer(Committer),
     /// Member of a classic group.
@@ -105,6 +112,7 @@ impl Client {
             Self::Producer(client) => client.run(ctx),
             Self::Consumer(client) => client.run(ctx),
             Self::Admin(client) => client.run(ctx),
+            Self::Operator(client) => client.run(ctx),
             Self::Committer(client) => client.run(ctx),
             Self::Member(client) => client.run(ctx),
             Self::ReconcilingMember(client) => {
@@ -123,11 +131,12 @@ impl Client {
     }
 
     /// Describes unfinished work, or returns `None` if there is none.
-    pub fn unfinished(&self, checks: &Checks, plan: &Plan) -> Option<String> {
+    pub fn unfinished(&self, checks: &Checks, plan: &Plan, shape: &Shape) -> Option<String> {
         match self {
             Self::Producer(client) => client.unfinished(),
             Self::Consumer(client) => client.unfinished(checks, plan),
             Self::Admin(client) => client.unfinished(),
+            Self::Operator(_) => Operator::unfinished(checks, plan, shape),
             Self::Committer(client) => client.unfinished(),
             Self::Member(client) => client.unfinished(checks),
             Self::ReconcilingMember(client) => client.unfinished(checks),
@@ -143,6 +152,7 @@ impl Client {
             Self::Producer(client) => &mut client.calls,
             Self::Consumer(client) => &mut client.calls,
             Self::Admin(client) => &mut client.calls,
+            Self::Operator(client) => &mut client.calls,
             Self::Committer(client) => client.calls(),
             Self::Member(client) => client.calls(),
             Self::ReconcilingMember(client) => client.calls(),
@@ -158,6 +168,7 @@ impl Client {
             Self::Producer(client) => client.handle_outcome(tag, outcome, ctx),
             Self::Consumer(client) => client.handle_outcome(tag, outcome, ctx),
             Self::Admin(client) => client.handle_outcome(tag, outcome, ctx),
+            Self::Operator(client) => client.handle_outcome(tag, outcome, ctx),
             Self::Committer(client) => client.handle_outcome(tag, outcome, ctx),
             Self::Member(client) => client.handle_outcome(tag, outcome, ctx),
             Self::ReconcilingMember(client) => client.handle_outcome(tag, outcome, ctx),

@@ -1,0 +1,139 @@
+//! Changes of the machines: nodes join the cluster, leave it, or get an empty disk.
+//!
+//! The client `Operator` sends the requests that these changes need. An empty disk counts as a loss of power for the
+//! guarantees in `faults`, and at most one voter at a time lacks its disk.
+
+use std::collections::BTreeMap;
+
+use kr_metadata::Image;
+use kr_raft::ReplicaKey;
+use kr_wire::ids::NodeId;
+
+use super::agenda::{Item, MS};
+use super::machine::Machine;
+use super::plan::ShapePlan;
+use super::processes::Death;
+use super::simulation::{Phase, Simulation};
+
+/// Stage of the broker that joins the cluster and leaves it again.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum SpareBroker {
+    /// It has not started yet.
+    Unused,
+    /// It runs and gets replicas.
+    Serving,
+    /// Its replicas are moved to other brokers.
+    Draining,
+    /// It has stopped for good, and must be unregistered.
+    Stopped,
+}
+
+/// Nodes that belong to the cluster, as its operator knows them.
+#[derive(Debug)]
+pub struct Shape {
+    /// Controllers with their current directories, by id.
+    pub controllers: BTreeMap<i32, ReplicaKey>,
+    /// Stage of the spare broker.
+    pub spare_broker: SpareBroker,
+    /// Number of disks replaced so far.
+    pub replaced_disks: usize,
+}
+
+impl Shape {
+    /// Creates the shape at the start of a run.
+    pub fn new(machines: &BTreeMap<i32, Machine>) -> Self {
+        let mut shape =
+            Self { controllers: BTreeMap::new(), spare_broker: SpareBroker::Unused, replaced_disks: 0 };
+        machines.values().for_each(|machine| shape.note_directory(machine));
+        shape
+    }
+
+    /// Returns true if the voter has lost its disk.
+    pub fn is_lost(&self, voter: ReplicaKey) -> bool {
+        self.controllers.get(&voter.id.0) != Some(&voter)
+    }
+
+    /// Returns true if the spare broker has joined and left.
+    pub fn has_removed_broker(&self) -> bool {
+        self.spare_broker == SpareBroker::Stopped
+    }
+
+    fn note_directory(&mut self, machine: &Machine) {
+        if machine.config.roles.is_controller() && !machine.is_absent {
+            let id = machine.config.node_id;
+            self.controllers.insert(id.0, ReplicaKey { id, directory: Some(machine.directory) });
+        }
+    }
+}
+
+/// Returns true if any partition has a replica on the broker.
+pub fn has_replicas(image: &Image, broker: i32) -> bool {
+    image.topics().flat_map(|topic| topic.partitions.values()).any(|p| p.is_replica(NodeId(broker)))
+}
+
+impl Simulation {
+    /// Makes a random change, and schedules the next one. After the faults, only a draining broker is stopped.
+    pub(super) fn reshape(&mut self) {
+        let next = self.chance.between(100, 600) * MS;
+        self.agenda.after(next, Item::Reshape);
+        let Some((controller, broker)) = self.plan.spare_nodes() else { return };
+        self.stop_drained_broker(broker);
+        if self.phase != Phase::Chaos {
+            return;
+        }
+        match (self.chance.below(6), self.shape.spare_broker) {
+            (0, _) if self.machines[&controller].is_absent => self.join(controller),
+            (1 | 2, SpareBroker::Unused) => {
+                self.shape.spare_broker = SpareBroker::Serving;
+                self.join(broker);
+            }
+            (1, SpareBroker::Serving) => self.shape.spare_broker = SpareBroker::Draining,
+            (3.., _) if self.plan.shape == ShapePlan::ReplaceDisks => self.replace_disk(),
+            _ => {}
+        }
+    }
+
+    fn join(&mut self, id: i32) {
+        let machine = self.machines.get_mut(&id).expect("spare nodes have machines");
+        machine.is_absent = false;
+        self.shape.note_directory(machine);
+        self.start(id);
+    }
+
+    fn stop_drained_broker(&mut self, id: i32) {
+        if self.shape.spare_broker != SpareBroker::Draining {
+            return;
+        }
+        let is_drained = !has_replicas(self.checks.image().1, id);
+        let machine = self.machines.get_mut(&id).expect("spare nodes have machines");
+        if machine.is_absent && machine.node.is_none() {
+            self.shape.spare_broker = SpareBroker::Stopped;
+        } else if is_drained && machine.runs_undisturbed() {
+            machine.is_absent = true;
+            self.stop(id);
+        }
+    }
+
+    fn replace_disk(&mut self) {
+        let id = self.chance.between(1, self.machines.len() as u64) as i32;
+        let voters = self.checks.voters.latest();
+        let is_quorum_intact = voters.is_some_and(|voters| {
+            voters.len() >= 3 && !voters.iter().any(|voter| self.shape.is_lost(*voter))
+        });
+        // An observer may be in a change that is not committed yet, so a controller keeps its disk until it is a voter.
+        let is_joining =
+            self.shape.controllers.get(&id).is_some_and(|key| voters.is_none_or(|set| !set.contains(key)));
+        if !is_quorum_intact || is_joining || !self.may_stop(id) || !self.may_lose(id) {
+            return;
+        }
+        let at = self.agenda.now();
+        self.trace.line(at, || format!("node {id} gets an empty disk"));
+        self.has_lost = Some(id);
+        self.die(id, Death::Power);
+        self.checks.disk_replaced(id);
+        let machine = self.machines.get_mut(&id).expect("the node was selected from the existing ones");
+        machine.replace_disk(self.chance.any());
+        self.shape.note_directory(machine);
+        self.shape.replaced_disks += 1;
+    }
+}
