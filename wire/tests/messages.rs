@@ -4,6 +4,7 @@ use std::io::Read;
 
 use bytes::Bytes;
 use flate2::read::GzDecoder;
+use kr_wire::display_value::DisplayValue;
 use kr_wire::error_code::ErrorCode;
 use kr_wire::fetch::{FetchRequest, FetchResponse};
 use kr_wire::header::{self, RequestHeader};
@@ -135,5 +136,55 @@ fn trailing_bytes_are_ignored_in_requests_and_rejected_in_responses() {
             header::decode_response_header(key, version, &frame).expect("Kafka writes valid headers");
         let longer = Bytes::from([&frame[length..], &[0]].concat());
         assert!(message::decode_response(key, version, longer).is_err(), "{}", label(key, version));
+    }
+}
+
+/// Collects the values of the fields whose names end in `error_code`.
+fn codes_in(tree: &DisplayValue, codes: &mut Vec<i64>) {
+    match tree {
+        DisplayValue::List(values) => values.iter().for_each(|value| codes_in(value, codes)),
+        DisplayValue::Struct(fields) => fields.iter().for_each(|field| match field {
+            (name, DisplayValue::Integer(code)) if name.ends_with("error_code") => codes.push(*code),
+            (_, value) => codes_in(value, codes),
+        }),
+        _ => {}
+    }
+}
+
+#[test]
+fn errors_of_a_response_are_those_in_its_tree() {
+    let mut total = 0;
+    for (key, version, frame) in frames("response") {
+        let (_, length) = header::decode_response_header(key, version, &frame).expect("valid");
+        let response = message::decode_response(key, version, frame.slice(length..)).expect("valid");
+        let (mut found, mut in_tree) = (Vec::new(), Vec::new());
+        response.errors(version, |code| found.push(i64::from(code.0)));
+        codes_in(&response.tree(version), &mut in_tree);
+        in_tree.retain(|code| *code != 0);
+        assert_eq!(found, in_tree, "{}", label(key, version));
+        total += found.len();
+    }
+    assert!(total > 100, "{total}");
+}
+
+#[test]
+fn outline_of_a_fetch_response_lacks_only_large_records() {
+    for (_, version, frame) in frames("response").into_iter().filter(|(key, ..)| *key == 1) {
+        let (_, length) = header::decode_response_header(1, version, &frame).expect("valid");
+        let with_records = |size: usize| {
+            let mut response = FetchResponse::decode(version, &frame.slice(length..)).expect("valid");
+            for partition in response.topics.iter_mut().flat_map(|topic| &mut topic.partitions) {
+                partition.records = Some(vec![7; size].into());
+            }
+            response
+        };
+        for (size, kept) in [(10, 10), (600, 0), (70_000, 0)] {
+            let encoded = with_records(size).encode(1, version).expect("valid");
+            assert_eq!(
+                FetchResponse::decode_outline(version, &encoded),
+                Some(with_records(kept)),
+                "v{version}"
+            );
+        }
     }
 }

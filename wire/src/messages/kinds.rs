@@ -53,6 +53,16 @@ macro_rules! kind {
                 }
             }
 
+            /// Returns the message as a tree, with the fields that a version has. The tree contains any credentials.
+            pub fn tree(&self, version: i16) -> $crate::display_value::DisplayValue {
+                schema::struct_tree(self.message(), version)
+            }
+
+            /// Passes every error code of the message and of its items to `found`, except those for success.
+            pub fn errors(&self, version: i16, mut found: impl FnMut($crate::error_code::ErrorCode)) {
+                schema::struct_errors(self.message(), version, &mut found);
+            }
+
             /// Returns an empty message of an API, which can then be decoded.
             pub(crate) fn blank(key: ApiKey) -> Self {
                 match key {

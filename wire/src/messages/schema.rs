@@ -13,6 +13,9 @@ use bytes::Bytes;
 use uuid::Uuid;
 
 use super::{BrokerId, GroupId, ProducerId, TopicName, TransactionalId};
+use crate::display_value::DisplayValue;
+use crate::error_code::ErrorCode;
+use crate::ids::uuid_text;
 use crate::primitives::{DecodeError, Decoded, Reader, Writer};
 use crate::text::{StrBytes, shared_text};
 
@@ -99,6 +102,12 @@ pub trait Field {
     /// Returns a number that identifies the default value: the value of a number, `None` for null, 0 for other empty
     /// values, and another number for everything else.
     fn number(&self) -> Option<i64>;
+
+    /// Returns the value as a tree, with the fields that the version has.
+    fn tree(&self, version: i16) -> DisplayValue;
+
+    /// Passes the error codes in nested structs to `found`.
+    fn errors(&self, _version: i16, _found: &mut dyn FnMut(ErrorCode)) {}
 }
 
 /// Types that can be null: text, bytes, arrays and structs.
@@ -108,7 +117,7 @@ pub trait Value: Default {
     fn is_blank(&self) -> bool;
 }
 
-impl<T: Value> Field for Option<T> {
+impl<T: Value + Field> Field for Option<T> {
     fn read(&mut self, input: &mut Input<'_, '_>) -> Decoded<()> {
         *self = T::read_nullable(input)?;
         Ok(())
@@ -121,11 +130,19 @@ impl<T: Value> Field for Option<T> {
     fn number(&self) -> Option<i64> {
         self.as_ref().map(|value| i64::from(!value.is_blank()))
     }
+
+    fn tree(&self, version: i16) -> DisplayValue {
+        self.as_ref().map_or(DisplayValue::Null, |value| value.tree(version))
+    }
+
+    fn errors(&self, version: i16, found: &mut dyn FnMut(ErrorCode)) {
+        self.iter().for_each(|value| value.errors(version, found));
+    }
 }
 
 /// Implements [`Field`] for numbers with the methods of the reader and writer.
 macro_rules! numbers {
-    ($($type:ty => $method:ident, $value:ident: $number:expr, $first:ident: $from:expr;)*) => {$(
+    ($($type:ty => $method:ident, $value:ident: $number:expr, $first:ident: $from:expr, $tree:expr;)*) => {$(
         impl Field for $type {
             fn read(&mut self, input: &mut Input<'_, '_>) -> Decoded<()> {
                 *self = input.reader.$method()?.into();
@@ -140,6 +157,11 @@ macro_rules! numbers {
                 let $value = *self;
                 Some($number)
             }
+
+            fn tree(&self, _: i16) -> DisplayValue {
+                let $value = *self;
+                $tree
+            }
         }
 
         impl DefaultValue for $type {
@@ -152,21 +174,21 @@ macro_rules! numbers {
 }
 
 numbers! {
-    bool => bool, value: i64::from(value), first: first != 0;
-    i8 => i8, value: i64::from(value), first: first as Self;
-    i16 => i16, value: i64::from(value), first: first as Self;
-    u16 => u16, value: i64::from(value), first: first as Self;
-    i32 => i32, value: i64::from(value), first: first as Self;
-    i64 => i64, value: value, first: first;
-    f64 => f64, value: value.to_bits().cast_signed(), first: first as Self;
-    Uuid => uuid, value: i64::from(!value.is_nil()), _first: Self::nil();
-    BrokerId => i32, value: i64::from(value.0), first: Self(first as i32);
-    ProducerId => i64, value: value.0, first: Self(first);
+    bool => bool, value: i64::from(value), first: first != 0, DisplayValue::Bool(value);
+    i8 => i8, value: i64::from(value), first: first as Self, DisplayValue::Integer(value.into());
+    i16 => i16, value: i64::from(value), first: first as Self, DisplayValue::Integer(value.into());
+    u16 => u16, value: i64::from(value), first: first as Self, DisplayValue::Integer(value.into());
+    i32 => i32, value: i64::from(value), first: first as Self, DisplayValue::Integer(value.into());
+    i64 => i64, value: value, first: first, DisplayValue::Integer(value);
+    f64 => f64, value: value.to_bits().cast_signed(), first: first as Self, DisplayValue::Float(value);
+    Uuid => uuid, value: i64::from(!value.is_nil()), _first: Self::nil(), DisplayValue::Text(uuid_text(value));
+    BrokerId => i32, value: i64::from(value.0), first: Self(first as i32), DisplayValue::Integer(value.0.into());
+    ProducerId => i64, value: value.0, first: Self(first), DisplayValue::Integer(value.0);
 }
 
 /// Implements [`Field`] for nullable types in fields that may not be null.
 macro_rules! required {
-    ($([$($generics:tt)*] $type:ty;)*) => {$(
+    ($([$($generics:tt)*] $type:ty { $($method:item)* })*) => {$(
         impl<$($generics)*> Field for $type {
             fn read(&mut self, input: &mut Input<'_, '_>) -> Decoded<()> {
                 *self = Value::read_nullable(input)?.ok_or(DecodeError::Null { at: input.reader.position() })?;
@@ -180,17 +202,27 @@ macro_rules! required {
             fn number(&self) -> Option<i64> {
                 Some(i64::from(!self.is_blank()))
             }
+
+            $($method)*
         }
     )*};
 }
 
 required! {
-    [] StrBytes;
-    [] GroupId;
-    [] TopicName;
-    [] TransactionalId;
-    [] Bytes;
-    [T: Field + Default] Vec<T>;
+    [] StrBytes { fn tree(&self, _: i16) -> DisplayValue { DisplayValue::Text(self.as_str().to_owned()) } }
+    [] GroupId { fn tree(&self, version: i16) -> DisplayValue { self.0.tree(version) } }
+    [] TopicName { fn tree(&self, version: i16) -> DisplayValue { self.0.tree(version) } }
+    [] TransactionalId { fn tree(&self, version: i16) -> DisplayValue { self.0.tree(version) } }
+    [] Bytes { fn tree(&self, _: i16) -> DisplayValue { DisplayValue::Bytes(self.clone()) } }
+    [T: Field + Default] Vec<T> {
+        fn tree(&self, version: i16) -> DisplayValue {
+            DisplayValue::List(self.iter().map(|element| element.tree(version)).collect())
+        }
+
+        fn errors(&self, version: i16, found: &mut dyn FnMut(ErrorCode)) {
+            self.iter().for_each(|element| element.errors(version, found));
+        }
+    }
 }
 
 impl Value for StrBytes {
@@ -299,6 +331,14 @@ impl<T: Struct> Field for T {
     fn number(&self) -> Option<i64> {
         Some(i64::from(!is_initial(self)))
     }
+
+    fn tree(&self, version: i16) -> DisplayValue {
+        struct_tree(self, version)
+    }
+
+    fn errors(&self, version: i16, found: &mut dyn FnMut(ErrorCode)) {
+        struct_errors(self, version, found);
+    }
 }
 
 impl<T: Struct + Default> Value for T {
@@ -402,6 +442,32 @@ fn write_fields(rows: &[FieldSpec], fields: &Fields<'_>, output: &mut Output) {
             output.writer.raw(body.writer.as_slice());
         }
     }
+}
+
+/// Returns the fields that a version has. Tagged fields with their default are left out, as in the encoding.
+pub(crate) fn struct_tree(value: &dyn Struct, version: i16) -> DisplayValue {
+    let mut shown = Vec::new();
+    value.show(&mut |rows, fields| {
+        for (row, field) in rows.iter().zip(fields) {
+            if row.is_in(version) && (row.tag.is_none() || field.number() != row.initial) {
+                shown.push((row.name, field.tree(version)));
+            }
+        }
+    });
+    DisplayValue::Struct(shown)
+}
+
+/// Passes the error codes of a struct and of all structs in it to `found`, except those for success.
+pub(crate) fn struct_errors(value: &dyn Struct, version: i16, found: &mut dyn FnMut(ErrorCode)) {
+    value.show(&mut |rows, fields| {
+        for (row, field) in rows.iter().zip(fields).filter(|(row, _)| row.is_in(version)) {
+            if !row.name.ends_with("error_code") {
+                field.errors(version, found);
+            } else if let Some(code) = field.number().filter(|code| *code != 0) {
+                found(ErrorCode(code as i16));
+            }
+        }
+    });
 }
 
 fn is_initial(value: &dyn Struct) -> bool {

@@ -1,4 +1,4 @@
-//! Kafka's internal records as trees of named values, for display.
+//! Kafka's internal records and its messages as trees of named values, for display.
 //!
 //! The names are those of the struct fields. Absent values are [`DisplayValue::Null`]. Trees cannot be converted back
 //! to records.
