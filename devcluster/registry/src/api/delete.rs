@@ -1,0 +1,90 @@
+//! Requests that delete versions and subjects: softly at first, and then permanently.
+
+use super::call::{Call, Decided, Decision};
+use crate::error::{ApiError, Code};
+use crate::record::{Record, SchemaRecord};
+use crate::state::{State, Version};
+
+/// `DELETE /subjects/{subject}/versions/{version}`
+pub(super) fn version(call: &Call<'_>) -> Decided {
+    let (state, version, is_permanent) = (call.state, call.version(true)?, call.flag("permanent"));
+    let (subject, number) = (version.record.subject.as_str(), version.record.version);
+    let name = format!("version {number} of subject {subject:?}");
+    if !is_permanent && !version.is_live() {
+        return Err(already_deleted(Code::VERSION_SOFT_DELETED, &name));
+    }
+    call.require_writable(Some(subject))?;
+    require_unreferenced(state, &[version])?;
+    if is_permanent && version.is_live() {
+        return Err(not_yet_deleted(Code::VERSION_NOT_SOFT_DELETED, &name));
+    }
+    if is_permanent {
+        return Decision::change(vec![version.removal()], number);
+    }
+    let mut records =
+        vec![Record::Schema(Box::new(SchemaRecord { is_deleted: true, ..version.record.clone() }))];
+    if state.versions(subject).filter(|other| other.is_live()).count() == 1 {
+        records.extend(without_settings(state, subject));
+    }
+    Decision::change(records, number)
+}
+
+/// `DELETE /subjects/{subject}`
+pub(super) fn subject(call: &Call<'_>) -> Decided {
+    let (state, subject, is_permanent) = (call.state, call.subject()?, call.flag("permanent"));
+    if state.versions(subject).next().is_none() {
+        return Err(ApiError::subject_not_found(subject));
+    }
+    let (name, latest) = (format!("subject {subject:?}"), state.latest(subject));
+    if !is_permanent && latest.is_none() {
+        return Err(already_deleted(Code::SUBJECT_SOFT_DELETED, &name));
+    }
+    call.require_writable(Some(subject))?;
+    let versions: Vec<_> =
+        state.versions(subject).filter(|version| is_permanent || version.is_live()).collect();
+    require_unreferenced(state, &versions)?;
+    let records = match latest {
+        Some(_) if is_permanent => return Err(not_yet_deleted(Code::SUBJECT_NOT_SOFT_DELETED, &name)),
+        Some(latest) => {
+            let deletion =
+                Record::DeleteSubject { subject: subject.to_owned(), version: latest.record.version };
+            [deletion].into_iter().chain(without_settings(state, subject)).collect()
+        }
+        None => versions.iter().map(|version| version.removal()).collect(),
+    };
+    Decision::change(records, versions.iter().map(|version| version.record.version).collect::<Vec<_>>())
+}
+
+fn already_deleted(code: Code, name: &str) -> ApiError {
+    code.because(format!("{name} is already soft-deleted; add permanent=true to delete it permanently"))
+}
+
+fn not_yet_deleted(code: Code, name: &str) -> ApiError {
+    code.because(format!("{name} must be soft-deleted before it can be deleted permanently"))
+}
+
+/// Fails if a live version refers to one of these versions, unless it is deleted together with them.
+fn require_unreferenced(state: &State, versions: &[&Version]) -> Result<(), ApiError> {
+    let stays = |other: &&Version| other.is_live() && !versions.iter().any(|own| std::ptr::eq(*own, *other));
+    let name = |version: &Version| {
+        format!("version {} of subject {:?}", version.record.version, version.record.subject)
+    };
+    for version in versions {
+        if let Some(other) = state.referrers(version).find(stays) {
+            return Err(Code::STILL_REFERENCED.because(format!(
+                "{} is referenced by {}",
+                name(version),
+                name(other)
+            )));
+        }
+    }
+    Ok(())
+}
+
+/// Returns the records that remove the mode and the config of a subject, which end with its last live version.
+fn without_settings(state: &State, subject: &str) -> impl Iterator<Item = Record> {
+    let owned = || Some(subject.to_owned());
+    let mode = state.own_mode(Some(subject)).map(|_| Record::Mode { subject: owned(), mode: None });
+    let config = state.own_config(Some(subject)).map(|_| Record::Config { subject: owned(), config: None });
+    mode.into_iter().chain(config)
+}

@@ -1,0 +1,70 @@
+//! Errors of the REST API, with the codes of Confluent's registry.
+
+use serde_json::json;
+
+/// Value of `error_code`. Its first three digits are the HTTP status.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Code(pub(crate) u16);
+
+impl Code {
+    pub(crate) const BAD_REQUEST: Self = Self(400);
+    pub(crate) const UNAUTHORIZED: Self = Self(401);
+    pub(crate) const UNKNOWN_PATH: Self = Self(404);
+    pub(crate) const WRONG_METHOD: Self = Self(405);
+    pub(crate) const INCOMPATIBLE: Self = Self(409);
+    pub(crate) const WRONG_MEDIA_TYPE: Self = Self(415);
+    pub(crate) const INTERNAL: Self = Self(500);
+    pub(crate) const UNAVAILABLE: Self = Self(503);
+    pub(crate) const SUBJECT_NOT_FOUND: Self = Self(40401);
+    pub(crate) const VERSION_NOT_FOUND: Self = Self(40402);
+    pub(crate) const SCHEMA_NOT_FOUND: Self = Self(40403);
+    pub(crate) const SUBJECT_SOFT_DELETED: Self = Self(40404);
+    pub(crate) const SUBJECT_NOT_SOFT_DELETED: Self = Self(40405);
+    pub(crate) const VERSION_SOFT_DELETED: Self = Self(40406);
+    pub(crate) const VERSION_NOT_SOFT_DELETED: Self = Self(40407);
+    pub(crate) const NO_SUBJECT_LEVEL: Self = Self(40408);
+    pub(crate) const NO_SUBJECT_MODE: Self = Self(40409);
+    pub(crate) const INVALID_SCHEMA: Self = Self(42201);
+    pub(crate) const INVALID_VERSION: Self = Self(42202);
+    pub(crate) const INVALID_LEVEL: Self = Self(42203);
+    pub(crate) const INVALID_MODE: Self = Self(42204);
+    pub(crate) const NOT_PERMITTED: Self = Self(42205);
+    pub(crate) const STILL_REFERENCED: Self = Self(42206);
+    pub(crate) const INVALID_SUBJECT: Self = Self(42208);
+    pub(crate) const TOO_LARGE: Self = Self(42209);
+    pub(crate) const STORE_FAILED: Self = Self(50001);
+    pub(crate) const STORE_TIMED_OUT: Self = Self(50002);
+
+    /// Returns the HTTP status.
+    pub(crate) fn status(self) -> u16 {
+        if self.0 < 1000 { self.0 } else { self.0 / 100 }
+    }
+
+    /// Creates an error with this code.
+    pub(crate) fn because(self, message: impl Into<String>) -> ApiError {
+        ApiError { code: self, message: message.into() }
+    }
+}
+
+/// Reason why a request failed.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct ApiError {
+    pub(crate) code: Code,
+    pub(crate) message: String,
+}
+
+impl ApiError {
+    /// Creates the error for a feature of Confluent's registry that this one lacks.
+    pub(crate) fn unsupported(feature: &str) -> Self {
+        Code::NOT_PERMITTED.because(format!("the schema registry of `kr dev` does not support {feature}"))
+    }
+
+    pub(crate) fn subject_not_found(subject: &str) -> Self {
+        Code::SUBJECT_NOT_FOUND.because(format!("subject {subject:?} not found"))
+    }
+
+    /// Returns the body of the response.
+    pub(crate) fn body(&self) -> String {
+        json!({ "error_code": self.code.0, "message": self.message }).to_string()
+    }
+}

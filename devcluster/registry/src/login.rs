@@ -1,0 +1,98 @@
+//! Checks the credentials of a request by logging in to a broker with them. The registry has no users of its own.
+
+use std::sync::{Mutex, PoisonError};
+use std::time::{Duration, Instant};
+
+use hyper::header::{AUTHORIZATION, HeaderValue};
+use kr_client::options::security::Protocol;
+use kr_client::options::{Secret, Security};
+use kr_client::{Client, ErrorClass, Options};
+
+use crate::error::{ApiError, Code};
+use crate::http::{HeaderMap, authorization, basic_credentials};
+
+const OAUTHBEARER: &str = "OAUTHBEARER";
+
+/// Time for which a connection may repeat accepted credentials without another check.
+const SESSION_LIFETIME: Duration = Duration::from_secs(60);
+
+/// SASL listener of the brokers, whose users are those of the registry.
+#[derive(Clone, Debug)]
+pub struct Login {
+    /// Protocol of the listener.
+    pub protocol: Protocol,
+    /// Names of its mechanisms.
+    pub mechanisms: Vec<&'static str>,
+    /// Endpoint that exchanges a user and a password for a token, for clients that have only HTTP basic authentication.
+    pub token_url: Option<String>,
+}
+
+/// Credentials that were last accepted on a connection, with the time.
+#[derive(Default)]
+pub(crate) struct Session(Mutex<Option<(HeaderValue, Instant)>>);
+
+impl Login {
+    /// Succeeds if the brokers in `options` accept the credentials in the headers.
+    pub(crate) async fn check(
+        &self,
+        session: &Session,
+        headers: &HeaderMap,
+        options: impl FnOnce() -> Options,
+    ) -> Result<(), ApiError> {
+        let accepted = || session.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let offered = headers.get(AUTHORIZATION);
+        if accepted()
+            .as_ref()
+            .is_some_and(|(known, at)| Some(known) == offered && at.elapsed() < SESSION_LIFETIME)
+        {
+            return Ok(());
+        }
+        let options = options();
+        let mut error =
+            Code::UNAUTHORIZED.because("the schema registry needs the credentials of a user of the cluster");
+        for security in self.attempts(headers) {
+            match Client::connect(Options { security, node_login: None, ..options.clone() }).await {
+                Ok(_) => {
+                    *accepted() = offered.map(|header| (header.clone(), Instant::now()));
+                    return Ok(());
+                }
+                Err(cause) if matches!(cause.class(), ErrorClass::Denied | ErrorClass::Caller) => {
+                    error = Code::UNAUTHORIZED.because("the cluster does not accept these credentials");
+                }
+                Err(cause) => {
+                    return Err(Code::UNAVAILABLE
+                        .because(format!("cannot check the credentials: {}", cause.with_causes())));
+                }
+            }
+        }
+        Err(error)
+    }
+
+    /// Returns the settings for each mechanism that can use the credentials.
+    fn attempts(&self, headers: &HeaderMap) -> Vec<Security> {
+        let attempt = |mechanism: &&str| {
+            let mut security = Security::default();
+            security.set_protocol(self.protocol);
+            // The certificate may be wrong on purpose. The cluster holds these loopback ports even while a node is down.
+            security.tls_mut().verify_certificate = false;
+            let sasl = security.sasl_mut();
+            sasl.mechanism = Some((*mechanism).to_owned());
+            match (*mechanism, basic_credentials(headers)) {
+                (OAUTHBEARER, None) => {
+                    sasl.oauth.token = Some(Secret::new(authorization(headers, "bearer")?))
+                }
+                (OAUTHBEARER, Some((user, password))) => {
+                    sasl.oauth.endpoint = Some(self.token_url.clone()?);
+                    (sasl.oauth.client_id, sasl.oauth.client_secret) =
+                        (Some(user), Some(Secret::new(password)));
+                }
+                (_, Some((user, password))) => {
+                    (sasl.username, sasl.password) = (Some(user), Some(Secret::new(password)))
+                }
+                (_, None) => return None,
+            }
+            Some(security)
+        };
+        self.mechanisms.iter().filter_map(attempt).collect()
+    }
+}
