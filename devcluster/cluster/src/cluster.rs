@@ -62,6 +62,7 @@ pub(crate) struct Inner {
     pub(crate) started: Instant,
     /// Secret with which nodes log in, if the cluster is secured.
     pub(crate) node_secret: Option<NodeSecret>,
+    pub(crate) registry: Option<kr_registry_server::Registry>,
     pub(crate) lock: Mutex<Option<ClusterLock>>,
     pub(crate) ended: watch::Sender<Option<End>>,
 }
@@ -119,13 +120,21 @@ impl Cluster {
             let seen = readiness::with_quorum(seen, &voters)
                 .map_err(|reason| UpError::NoQuorum { name: name.clone(), reason })?;
             let missing = readiness::missing(&seen).or_else(|| readiness::pending_elections(&seen, &own));
-            let Some(reason) = missing else { return Ok(()) };
+            let Some(reason) = missing else {
+                return self.load_registry(timeout.saturating_sub(began.elapsed())).await;
+            };
             if began.elapsed() >= timeout {
                 return Err(UpError::NotReady { name: name.clone(), waited: timeout, reason });
             }
             let pause = began.elapsed() / READY_POLL_DIVISOR;
             tokio::time::sleep(pause.clamp(READY_POLL, READY_POLL_MAX)).await;
         }
+    }
+
+    /// Waits until the schema registry has read its topic. Returns immediately after the first success.
+    async fn load_registry(&self, timeout: Duration) -> Result<(), UpError> {
+        let Some(registry) = &self.inner.registry else { return Ok(()) };
+        registry.load(timeout).await.map_err(|reason| UpError::Registry { reason })
     }
 
     /// Creates the topics that do not exist yet and waits until every broker knows them.
@@ -218,6 +227,9 @@ impl Cluster {
     }
 
     async fn kill_and_clean_up(&self, end: End) {
+        if let Some(registry) = &self.inner.registry {
+            registry.stop().await;
+        }
         self.act_on_all(Action::Kill).await;
         let _ = self.ask(Command::End).await;
         let lock = self.inner.lock.lock().unwrap_or_else(PoisonError::into_inner).take();

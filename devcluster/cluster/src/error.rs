@@ -20,6 +20,15 @@ pub enum UpError {
     /// A port is not available.
     #[error(transparent)]
     Port(#[from] PortError),
+    /// The port of the schema registry is not available.
+    #[error("cannot start the schema registry: {0}")]
+    RegistryPort(PortError),
+    /// The schema registry cannot use its topic.
+    #[error("cannot start the schema registry: {reason}")]
+    Registry {
+        /// Reason for the failure.
+        reason: String,
+    },
     /// The cluster is already running with other options.
     #[error(transparent)]
     Running(#[from] OptionRefused),
@@ -151,6 +160,10 @@ impl UpError {
             Self::Port(PortError::Refused { .. }) => "choose another first port with --port N",
             Self::Port(PortError::NoSuchAddress(_)) => {
                 "use an address that `ip address` lists, or 0.0.0.0 for all of them"
+            }
+            Self::RegistryPort(_) => "choose another port with --schema-registry=PORT",
+            Self::Registry { .. } => {
+                "start the cluster with --no-schema-registry, and check the topic _schemas"
             }
             Self::Running(OptionRefused { name, .. }) => {
                 return Some(format!("run `kr dev down --name {name}` first, or choose another --name"));

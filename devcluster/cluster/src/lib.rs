@@ -29,6 +29,7 @@ mod plan_error;
 mod ports;
 mod properties;
 mod readiness;
+mod registry;
 mod reservation;
 mod running;
 mod secure;
@@ -59,6 +60,7 @@ pub use crate::plan::check;
 pub use crate::plan_error::PlanError;
 pub use crate::ports::PortError;
 pub use crate::properties::without_effect;
+pub use crate::registry::registry_variables;
 pub use crate::running::OptionRefused;
 pub use crate::secure::{Authority, CertificateSubject, CertifiedKey};
 pub use crate::secure::{
@@ -66,7 +68,7 @@ pub use crate::secure::{
     write_login,
 };
 pub use crate::secure_mode::{ADMIN, CertificateDefect, SecureMode};
-pub use crate::spec::{BadTopic, Layout, MAX_NODES, Spec, TopicSpec, is_valid_name};
+pub use crate::spec::{BadTopic, Layout, MAX_NODES, RegistryChoice, Spec, TopicSpec, is_valid_name};
 pub use crate::state_file::{NodeState, State, StateError};
 pub use crate::status::{Action, ActiveFault, ClusterStatus, NodeReport, NodeView, profile_name};
 pub use crate::targets::{Partition, Target, TargetError};

@@ -129,6 +129,9 @@ pub fn plan(
     plan.state.advertise = spec.advertise.clone();
     plan.state.wrong_certificate = spec.wrong_certificate;
     plan.state.learns_acls = spec.learn_acls;
+    if let Some(choice) = spec.registry {
+        plan.state.registry_port = choice.port(plan.state.registry_port);
+    }
     let brokers = plan.nodes.iter().filter(|planned| planned.node.roles.is_broker()).count() as u16;
     match spec.advertise.as_ref().and_then(|advertise| advertise.port) {
         Some(first) if first.checked_add(brokers - 1).is_none() => {

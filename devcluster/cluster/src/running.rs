@@ -9,7 +9,7 @@ use kr_node::Roles;
 
 use crate::listen::is_localhost;
 use crate::secure_mode::describe_mode;
-use crate::spec::{Layout, Spec};
+use crate::spec::{Layout, RegistryChoice, Spec};
 use crate::state_file::State;
 use crate::status::profile_name;
 
@@ -77,6 +77,17 @@ pub(crate) fn check(spec: &Spec, state: &State) -> Result<(), OptionRefused> {
             let has = has.map_or_else(|| " without it".to_owned(), |has| format!(" with {name}={has}"));
             return refuse(format!("--set {name}={value}"), has);
         }
+    }
+    if let Some(choice) =
+        spec.registry.filter(|choice| choice.port(state.registry_port) != state.registry_port)
+    {
+        let has = state.registry_port.map(|port| format!(" with a schema registry on port {port}"));
+        let option = match choice {
+            RegistryChoice::Off => "--no-schema-registry".to_owned(),
+            RegistryChoice::On => "--schema-registry".to_owned(),
+            RegistryChoice::OnPort(port) => format!("--schema-registry={port}"),
+        };
+        return refuse(option, has.unwrap_or_else(|| " without it".to_owned()));
     }
     let beyond_localhost = |listen: Option<IpAddr>| listen.filter(|address| !is_localhost(*address));
     if let Some(listen) =
@@ -174,6 +185,7 @@ mod tests {
             (Spec { ephemeral: true, ..spec() }, "--ephemeral"),
             (Spec { controllers: Some(1), ..spec() }, "--controllers 1"),
             (Spec { layout: Some(Layout::Separate), ..spec() }, "--roles separate"),
+            (Spec { registry: Some(RegistryChoice::On), ..spec() }, "--schema-registry"),
             (Spec { port: Some(7000), ..spec() }, "--port 7000"),
             (Spec { racks: vec!["a".to_owned()], ..spec() }, "--racks a"),
             (Spec { profile: Some(Profile::Real), ..spec() }, "--profile real"),

@@ -26,6 +26,28 @@ pub enum Layout {
     Separate,
 }
 
+/// Request to run a cluster with or without a schema registry.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum RegistryChoice {
+    /// No registry.
+    Off,
+    /// A registry on the port that it has, or on a free one.
+    On,
+    /// A registry on this port.
+    OnPort(u16),
+}
+
+impl RegistryChoice {
+    /// Returns the new value of [`State::registry_port`](crate::State::registry_port).
+    pub(crate) fn port(self, before: Option<u16>) -> Option<u16> {
+        match self {
+            Self::Off => None,
+            Self::On => before.or(Some(0)),
+            Self::OnPort(port) => Some(port),
+        }
+    }
+}
+
 /// Cluster that a user requests.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct Spec {
@@ -58,6 +80,8 @@ pub struct Spec {
     pub wrong_certificate: Option<CertificateDefect>,
     /// True if the nodes allow everything and record the ACLs that it needs. Applies to this run only.
     pub learn_acls: bool,
+    /// Schema registry.
+    pub registry: Option<RegistryChoice>,
     /// True if the data is deleted when the cluster ends.
     pub ephemeral: bool,
     /// True if existing data is deleted before the start.

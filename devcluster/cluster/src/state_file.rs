@@ -9,11 +9,12 @@ use std::net::IpAddr;
 use std::path::Path;
 
 use kr_client::private_file::write_private_unsynced;
-use kr_node::{Profile, Roles};
+use kr_node::{Listeners, Profile, Roles};
 use serde::{Deserialize, Serialize};
 
 use crate::listen::{AdvertisedAddress, is_localhost, server};
 use crate::secure_mode::{CertificateDefect, SecureMode};
+use crate::secure_properties::planned_properties;
 
 /// Name of the file.
 pub const FILE_NAME: &str = "cluster.json";
@@ -63,6 +64,9 @@ pub struct State {
     /// Port of the token endpoint.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub token_port: Option<u16>,
+    /// Port of the schema registry, if there is one. 0 until a start has chosen it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub registry_port: Option<u16>,
     /// True if the nodes learn ACLs instead of enforcing them.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub learns_acls: bool,
@@ -152,6 +156,7 @@ impl State {
             secure: None,
             wrong_certificate: None,
             token_port: None,
+            registry_port: None,
             learns_acls: false,
         }
     }
@@ -221,9 +226,35 @@ impl State {
         addresses.map(|addresses| addresses.join(","))
     }
 
+    /// Returns the URL of the token endpoint, if there is one.
+    pub(crate) fn token_url(&self) -> Option<String> {
+        self.token_port.map(|port| format!("http://127.0.0.1:{port}/token"))
+    }
+
+    /// Returns the URL of the schema registry for clients on this machine, if there is one.
+    pub fn registry_url(&self) -> Option<String> {
+        self.registry_url_at("127.0.0.1")
+    }
+
+    /// Returns the URL of the schema registry on the host of [`State::advertised_servers`].
+    pub(crate) fn advertised_registry_url(&self) -> Option<String> {
+        let listen = self.listen.filter(|address| !is_localhost(*address))?;
+        match &self.advertise {
+            Some(advertise) => self.registry_url_at(&advertise.host),
+            None => self.registry_url_at(&listen.to_string()).filter(|_| !listen.is_unspecified()),
+        }
+    }
+
+    fn registry_url_at(&self, host: &str) -> Option<String> {
+        let address = server(host, self.registry_port.filter(|port| *port != 0)?);
+        let listeners = Listeners::read(&planned_properties(self.secure, &self.properties));
+        let has_tls = listeners.is_ok_and(|listeners| listeners.brokers[0].protocol.is_tls());
+        Some(format!("{}://{address}", if has_tls { "https" } else { "http" }))
+    }
+
     /// Returns all ports that are reserved for this cluster.
     pub fn ports(&self) -> impl Iterator<Item = u16> {
-        self.nodes.iter().flat_map(NodeState::ports).chain(self.token_port)
+        self.nodes.iter().flat_map(NodeState::ports).chain(self.token_port).chain(self.registry_port)
     }
 }
 

@@ -33,6 +33,9 @@ pub struct ClusterStatus {
     /// address that the client connects to.
     #[serde(default)]
     pub advertised_servers: Option<String>,
+    /// URL of the schema registry; null without `--schema-registry`.
+    #[serde(default)]
+    pub schema_registry_url: Option<String>,
     /// `tls`, `mtls`, `plain`, `scram` or `oauth`; null without `--secure`.
     #[serde(default)]
     pub secure: Option<String>,
@@ -172,6 +175,7 @@ impl ClusterStatus {
             uptime_ms: None,
             bootstrap: state.bootstrap(),
             advertised_servers: state.advertised_servers(),
+            schema_registry_url: state.registry_url(),
             secure: state.secure.map(|mode| mode.name().to_owned()),
             profile: profile_name(state.profile).to_owned(),
             ephemeral: state.ephemeral,

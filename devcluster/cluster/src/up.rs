@@ -24,6 +24,7 @@ use crate::plan::{self, NodePlan, Plan, PortRule};
 use crate::plan_error::PlanError;
 use crate::ports::PortError;
 use crate::properties;
+use crate::registry;
 use crate::reservation::{ports_of_other_clusters, reserve_ports_with_retry, take};
 use crate::running;
 use crate::secure::{self, TokenEndpoint};
@@ -202,6 +203,7 @@ async fn start(
     let hosts = reserve_ports_with_retry(&plan, others).await?;
     let mut state = plan.state;
     state.nodes = hosts.iter().map(|host| host.node.clone()).collect();
+    let registry_sockets = registry::listen(&mut state, &plan.nodes, others)?;
     let (ended, _) = watch::channel(None);
     if state.secure == Some(SecureMode::Oauth) {
         state.token_port = Some(start_token_endpoint(&cluster_dir, &state, others, &ended)?);
@@ -227,12 +229,25 @@ async fn start(
         settings,
     };
     let node_secret = listeners.is_secured.then(|| site.node_secret.clone());
+    let state = watch::Sender::new(Arc::new(state));
+    let start_registry =
+        |sockets| registry::start(sockets, &cluster_dir, state.subscribe(), &listeners, &site.node_secret);
+    let registry = registry_sockets.map(start_registry).transpose()?;
     let mut dispatcher = Dispatcher::new(site, hosts, commands.downgrade(), notices.clone());
     dispatcher.start_all();
     tokio::spawn(dispatcher.run(inbox));
     let lock = Mutex::new(Some(lock));
-    let state = watch::Sender::new(Arc::new(state));
-    let inner = Arc::new(Inner { cluster_dir, state, commands, notices, started, node_secret, lock, ended });
+    let inner = Arc::new(Inner {
+        cluster_dir,
+        state,
+        commands,
+        notices,
+        started,
+        node_secret,
+        registry,
+        lock,
+        ended,
+    });
     tokio::spawn(control::serve(socket, Arc::downgrade(&inner)));
     tokio::spawn(cluster::watch_directory(Arc::downgrade(&inner)));
     #[cfg(all(target_os = "linux", target_env = "gnu"))]
@@ -251,8 +266,8 @@ fn start_token_endpoint(
     let rule = state.token_port.map_or(PortRule::Any, PortRule::From);
     let mut port = take(rule, &addresses(state.listen), &promised, others)?;
     let endpoint = TokenEndpoint::open(cluster_dir)?;
-    let started = port.listen().and_then(|sockets| endpoint.spawn(sockets, ended));
-    started.map_err(|source| PortError::Refused { port: port.number(), source })?;
+    endpoint
+        .spawn(port.listen().map_err(|source| PortError::Refused { port: port.number(), source })?, ended);
     Ok(port.number())
 }
 

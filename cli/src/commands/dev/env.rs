@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use kr_devcluster::{ADMIN, ClusterDir, Login, State, UpError};
+use kr_devcluster::{ADMIN, ClusterDir, Login, State, UpError, registry_variables};
 use kr_text::shell::quoted;
 
 use super::clusters::{NAME_VARIABLE, WhichArgs, existing, name_option, up_error};
@@ -64,6 +64,7 @@ pub(super) fn variables(
         (NAME_VARIABLE, state.name.clone()),
     ]);
     variables.extend(state.advertised_servers().map(|servers| ("KR_ADVERTISED_SERVERS", servers)));
+    variables.extend(registry_variables(cluster_dir, state).map_err(up_error)?);
     match Login::read(cluster_dir, state, user.unwrap_or(ADMIN)).map_err(up_error)? {
         Some(login) => {
             variables.extend(login.variables());

@@ -215,6 +215,7 @@ mod tests {
             uptime_ms: None,
             bootstrap: String::new(),
             advertised_servers: None,
+            schema_registry_url: None,
             secure: None,
             profile: "fast".to_owned(),
             ephemeral: false,

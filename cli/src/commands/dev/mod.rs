@@ -23,6 +23,7 @@ mod partition;
 mod process;
 mod ready;
 mod rebalance;
+mod registry_args;
 mod renew;
 mod run;
 mod security_args;

@@ -19,6 +19,9 @@ pub struct ReadyCluster {
     /// Addresses for clients in containers and on other machines; null if there are none, or if they depend on the
     /// address that the client connects to.
     pub advertised_servers: Option<String>,
+    /// URL of the schema registry; null without `--schema-registry`.
+    #[serde(default)]
+    pub schema_registry_url: Option<String>,
     /// Ids of its nodes.
     pub nodes: Vec<i32>,
     /// Id of the process that runs the cluster.
@@ -57,6 +60,7 @@ impl Item for ReadyCluster {
             if let Some(servers) = &ready.advertised_servers {
                 fields.insert(1, ("advertised", servers.clone()));
             }
+            fields.extend(ready.schema_registry_url.clone().map(|url| ("registry", url)));
             fields.extend(ready.secure.clone().map(|mode| ("secure", mode)));
             fields.extend(ready.users.values().map(|directory| ("user", directory.display().to_string())));
             page.fields(fields);

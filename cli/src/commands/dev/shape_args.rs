@@ -4,6 +4,7 @@ use std::net::IpAddr;
 
 use kr_devcluster::{AdvertisedAddress, Layout, Profile, Spec, TopicSpec, without_effect};
 
+use super::registry_args::RegistryArgs;
 use super::security_args::SecurityArgs;
 use super::set_option::Property;
 use crate::commands::prelude::*;
@@ -55,6 +56,8 @@ pub struct ShapeArgs {
     pub topics: Vec<TopicSpec>,
 
     #[command(flatten)]
+    pub registry: RegistryArgs,
+    #[command(flatten)]
     pub security: SecurityArgs,
 }
 
@@ -97,6 +100,7 @@ impl ShapeArgs {
             }),
             properties: self.set.iter().map(|set| (set.key.clone(), set.value.clone())).collect(),
             topics: self.topics.clone(),
+            registry: self.registry.choice(),
             ..Spec::default()
         };
         self.security.applied_to(spec)

@@ -46,6 +46,7 @@ impl Item for ClusterStatus {
             if let Some(servers) = &status.advertised_servers {
                 fields.insert(3, ("advertised", servers.clone()));
             }
+            fields.extend(status.schema_registry_url.clone().map(|url| ("registry", url)));
             fields.extend(status.secure.clone().map(|mode| ("secure", mode)));
             fields.extend(offline_partitions(status).map(|partitions| ("offline", partitions)));
             page.fields(fields);

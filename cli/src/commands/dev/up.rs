@@ -126,7 +126,8 @@ async fn announce(mut ready: ReadyCluster, args: &UpArgs, context: &mut Context)
     let flag = context.global.config.as_deref();
     let (cluster_dir, state) = existing(context, &ready.name)?;
     let login = Login::read(&cluster_dir, &state, ADMIN).map_err(up_error)?;
-    let properties = login.as_ref().map(Login::context_properties).unwrap_or_default();
+    let mut properties = login.as_ref().map(Login::context_properties).unwrap_or_default();
+    properties.extend(state.registry_url().map(|url| ("schema.registry.url", url)));
     match register_dev_context(&context.environment, flag, &ready.name, &servers, &properties) {
         Ok(registered) => ready.kr_context = Some(registered.context),
         // The cluster works without a context.

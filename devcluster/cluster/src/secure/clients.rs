@@ -20,6 +20,7 @@ const KCAT_FILE: &str = "kcat.conf";
 const SCRAM_MODULE: &str = "org.apache.kafka.common.security.scram.ScramLoginModule";
 const OAUTH_MODULE: &str = "org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule";
 const OAUTH_HANDLER: &str = "org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginCallbackHandler";
+const BASIC_SOURCE: &str = "basic.auth.credentials.source";
 const TOKEN_URL: &str = "sasl.oauthbearer.token.endpoint.url";
 
 /// Names of properties or variables, with their values.
@@ -33,6 +34,7 @@ pub struct Login {
     name: String,
     bootstrap: String,
     token_url: String,
+    registry_url: Option<String>,
     /// Password or client secret, in the modes with SASL.
     pub(super) password: Option<Secret>,
 }
@@ -74,7 +76,8 @@ impl Login {
             mode,
             name: name.to_owned(),
             bootstrap: state.bootstrap(),
-            token_url: format!("http://127.0.0.1:{}/token", state.token_port.unwrap_or_default()),
+            token_url: state.token_url().unwrap_or_default(),
+            registry_url: state.registry_url(),
             password: password.map(Secret::new),
         }
     }
@@ -92,6 +95,14 @@ impl Login {
             properties.push(("ssl.keystore.location", self.file(KEYSTORE)));
         }
         properties.extend(self.credentials(format!("file:{}", text(&self.dir.password(&self.name)))));
+        let source = match self.mode {
+            SecureMode::Tls | SecureMode::Mtls => None,
+            SecureMode::Plain | SecureMode::Scram => Some((BASIC_SOURCE, "SASL_INHERIT".to_owned())),
+            SecureMode::Oauth => {
+                Some(("bearer.auth.credentials.source", "SASL_OAUTHBEARER_INHERIT".to_owned()))
+            }
+        };
+        properties.extend(source.filter(|_| self.registry_url.is_some()));
         properties
     }
 
@@ -119,6 +130,7 @@ impl Login {
                 ("KAFKA_SASL_OAUTHBEARER_CLIENT_SECRET", self.secret()),
             ]),
         }
+        variables.extend(self.registry_user().map(|user| ("SCHEMA_REGISTRY_BASIC_AUTH_USER_INFO", user)));
         variables
     }
 
@@ -136,7 +148,7 @@ impl Login {
         };
         let note =
             self.java_option().map(|option| format!("# Start Java with {option}\n")).unwrap_or_default();
-        let java = note + &content(self.java(), escaped_for_java);
+        let java = note + &content([self.java(), self.java_registry()].concat(), escaped_for_java);
         files::write_private(&self.directory().join(JAVA_FILE), &java)?;
         let librdkafka = content(self.librdkafka(), str::to_owned);
         files::write_private(&self.directory().join(LIBRDKAFKA_FILE), &librdkafka)?;
@@ -164,6 +176,32 @@ impl Login {
         let options = [(user, self.name.clone()), (secret, self.secret())];
         properties.push(("sasl.jaas.config", jaas::write(module, &options)));
         properties
+    }
+
+    /// Returns the properties of Confluent's serializers.
+    fn java_registry(&self) -> Settings {
+        let Some(url) = &self.registry_url else { return Vec::new() };
+        let mut properties = vec![
+            ("schema.registry.url", url.clone()),
+            ("schema.registry.ssl.truststore.type", "PEM".to_owned()),
+            ("schema.registry.ssl.truststore.location", text(&self.dir.authority())),
+        ];
+        if self.has_certificate() {
+            properties.push(("schema.registry.ssl.keystore.type", "PEM".to_owned()));
+            properties.push(("schema.registry.ssl.keystore.location", self.file(KEYSTORE)));
+        }
+        if let Some(user) = self.registry_user() {
+            properties.extend([(BASIC_SOURCE, "USER_INFO".to_owned()), ("basic.auth.user.info", user)]);
+        }
+        properties
+    }
+
+    /// Returns `NAME:PASSWORD` if the cluster has a schema registry that asks for it.
+    fn registry_user(&self) -> Option<String> {
+        self.registry_url
+            .as_ref()
+            .and(self.password.as_ref())
+            .map(|_| format!("{}:{}", self.name, self.secret()))
     }
 
     fn librdkafka(&self) -> Settings {

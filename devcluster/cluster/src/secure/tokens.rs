@@ -3,21 +3,20 @@
 //! `POST /token` exchanges the name and the password of a user for a JWT signed with ES256. `GET /jwks` returns the
 //! public key. Each connection serves one request.
 
-use std::io;
 use std::net::TcpListener;
 use std::sync::Arc;
 use std::time::{Duration, UNIX_EPOCH};
 
 use base64::Engine;
-use base64::engine::general_purpose::{STANDARD, URL_SAFE_NO_PAD};
+use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use kr_node::Level;
+use kr_registry_server::http::header::{AUTHORIZATION, CACHE_CONTROL, CONNECTION, HeaderValue};
+use kr_registry_server::http::{self, Limits, Request, Response, StatusCode};
 use ring::digest::{SHA256, digest};
 use ring::rand::SystemRandom;
 use ring::signature::{ECDSA_P256_SHA256_FIXED_SIGNING, EcdsaKeyPair, KeyPair};
 use serde_json::{Value, json};
-use tokio::io::{AsyncReadExt, AsyncWriteExt};
-use tokio::net::TcpStream;
-use tokio::sync::{Semaphore, watch};
+use tokio::sync::watch;
 
 use super::files::{self, SecurityDir};
 use crate::cluster_dir::ClusterDir;
@@ -28,14 +27,6 @@ use crate::spec::is_valid_name;
 
 const KEY_ID: &str = "kr-dev";
 const TOKEN_LIFETIME: Duration = Duration::from_secs(3600);
-const REQUEST_MAX_BYTES: u64 = 16 << 10;
-const MAX_HEADERS: usize = 64;
-/// Maximum time for one connection.
-const REQUEST_TIMEOUT: Duration = Duration::from_secs(5);
-/// Maximum number of open connections per socket. More wait in the backlog.
-const MAX_CONNECTIONS: usize = 64;
-/// Pause after a failed `accept`, for example without free file descriptors.
-const ACCEPT_PAUSE: Duration = Duration::from_millis(100);
 /// Minimum interval between two log lines with the same text.
 const LOG_INTERVAL: Duration = Duration::from_secs(60);
 /// Maximum number of different log lines in that interval.
@@ -49,17 +40,19 @@ pub(crate) struct TokenEndpoint {
     logged: std::sync::Mutex<Vec<(String, std::time::Instant)>>,
 }
 
-/// Parts of an HTTP request that the endpoint uses.
-#[derive(Debug, Default)]
-struct Request {
-    method: String,
-    path: String,
-    authorization: Option<String>,
-    body: String,
-}
+impl http::Service for TokenEndpoint {
+    const LIMITS: Limits = Limits { body_bytes: 16 << 10, connections: 64, wait: Duration::from_secs(5) };
 
-/// HTTP status line and body.
-type Response = (&'static str, Value);
+    type Session = ();
+
+    async fn answer(&self, (): &(), request: Request) -> Response {
+        response(self.decide(&request))
+    }
+
+    fn refusal(&self, status: StatusCode, _: &str) -> Response {
+        response((status, json!({ "error": "invalid_request" })))
+    }
+}
 
 impl TokenEndpoint {
     /// Reads or creates the signing key, and writes the key set for the brokers. The key is kept, so that tokens stay
@@ -89,76 +82,40 @@ impl TokenEndpoint {
         self,
         sockets: Vec<TcpListener>,
         ended: &watch::Sender<Option<End>>,
-    ) -> io::Result<()> {
+    ) {
         let endpoint = Arc::new(self);
         for socket in sockets {
-            socket.set_nonblocking(true)?;
-            let serving = endpoint.clone().serve(tokio::net::TcpListener::from_std(socket)?);
-            let mut ended = ended.subscribe();
+            let (serving, mut ended) = (http::serve(endpoint.clone(), socket), ended.subscribe());
             tokio::spawn(async move {
                 tokio::select! {
-                    () = serving => {}
+                    _ = serving => {}
                     _ = ended.changed() => {}
                 }
             });
         }
-        Ok(())
     }
 
-    async fn serve(self: Arc<Self>, socket: tokio::net::TcpListener) {
-        let slots = Arc::new(Semaphore::new(MAX_CONNECTIONS));
-        while let Ok(slot) = slots.clone().acquire_owned().await {
-            let Ok((stream, _)) = socket.accept().await else {
-                tokio::time::sleep(ACCEPT_PAUSE).await;
-                continue;
-            };
-            let endpoint = self.clone();
-            tokio::spawn(async move {
-                // A client that is too slow or has left needs no answer.
-                let _ = tokio::time::timeout(REQUEST_TIMEOUT, endpoint.exchange(stream)).await;
-                drop(slot);
-            });
-        }
-    }
-
-    async fn exchange(&self, mut stream: TcpStream) -> io::Result<()> {
-        let mut bytes = Vec::new();
-        let mut limited = (&mut stream).take(REQUEST_MAX_BYTES);
-        let (status, body) = loop {
-            let is_at_end = limited.read_buf(&mut bytes).await? == 0;
-            match parse(&bytes) {
-                Ok(Some(request)) => break self.answer(&request),
-                Ok(None) if !is_at_end => {}
-                _ => break ("400 Bad Request", json!({ "error": "invalid_request" })),
-            }
-        };
-        let body = body.to_string();
-        let head = "Content-Type: application/json\r\nCache-Control: no-store\r\nConnection: close";
-        let response = format!("HTTP/1.1 {status}\r\n{head}\r\nContent-Length: {}\r\n\r\n{body}", body.len());
-        stream.write_all(response.as_bytes()).await
-    }
-
-    fn answer(&self, request: &Request) -> Response {
-        match (request.method.as_str(), request.path.as_str()) {
-            ("GET", "/jwks") => ("200 OK", self.key_set()),
-            ("POST", "/token") if request.field("grant_type") != Some("client_credentials") => {
+    fn decide(&self, request: &Request) -> (StatusCode, Value) {
+        match (request.method().as_str(), request.uri().path()) {
+            ("GET", "/jwks") => (StatusCode::OK, self.key_set()),
+            ("POST", "/token") if field(request, "grant_type") != Some("client_credentials") => {
                 self.log_refusal("grant_type is not client_credentials".to_owned());
-                ("400 Bad Request", json!({ "error": "unsupported_grant_type" }))
+                (StatusCode::BAD_REQUEST, json!({ "error": "unsupported_grant_type" }))
             }
             ("POST", "/token") => match self.authenticate(request) {
                 Ok(user) => self.issue(&user),
                 Err(cause) => {
                     self.log_refusal(cause);
-                    ("401 Unauthorized", json!({ "error": "invalid_client" }))
+                    (StatusCode::UNAUTHORIZED, json!({ "error": "invalid_client" }))
                 }
             },
-            _ => ("404 Not Found", json!({ "error": "use POST /token or GET /jwks" })),
+            _ => (StatusCode::NOT_FOUND, json!({ "error": "use POST /token or GET /jwks" })),
         }
     }
 
     /// Returns the user, or the cause of the refusal.
     fn authenticate(&self, request: &Request) -> Result<String, String> {
-        let (user, secret) = request.credentials().ok_or("the request has no client id and secret")?;
+        let (user, secret) = credentials(request).ok_or("the request has no client id and secret")?;
         // The name becomes part of a path and of a log line.
         if !is_valid_name(&user) {
             return Err("the client id is not a valid user name".to_owned());
@@ -172,17 +129,17 @@ impl TokenEndpoint {
         Ok(user)
     }
 
-    fn issue(&self, user: &str) -> Response {
+    fn issue(&self, user: &str) -> (StatusCode, Value) {
         let (now, lifetime) = (UNIX_EPOCH.elapsed().unwrap_or_default().as_secs(), TOKEN_LIFETIME.as_secs());
         let header = json!({ "alg": "ES256", "typ": "JWT", "kid": KEY_ID });
         let claims =
             json!({ "iss": ISSUER, "aud": AUDIENCE, "sub": user, "iat": now, "exp": now + lifetime });
         let signed = [header, claims].map(|part| URL_SAFE_NO_PAD.encode(part.to_string())).join(".");
         let Ok(signature) = self.key.sign(&SystemRandom::new(), signed.as_bytes()) else {
-            return ("500 Internal Server Error", json!({ "error": "server_error" }));
+            return (StatusCode::INTERNAL_SERVER_ERROR, json!({ "error": "server_error" }));
         };
         let token = format!("{signed}.{}", URL_SAFE_NO_PAD.encode(signature));
-        ("200 OK", json!({ "access_token": token, "token_type": "Bearer", "expires_in": lifetime }))
+        (StatusCode::OK, json!({ "access_token": token, "token_type": "Bearer", "expires_in": lifetime }))
     }
 
     fn key_set(&self) -> Value {
@@ -203,58 +160,30 @@ impl TokenEndpoint {
     }
 }
 
-impl Request {
-    /// Returns a field of the form. Valid names and secrets contain nothing that a client would encode.
-    fn field(&self, name: &str) -> Option<&str> {
-        self.body.trim().split('&').find_map(|pair| pair.strip_prefix(name)?.strip_prefix('='))
-    }
-
-    /// Returns the client id and secret from the header or from the form.
-    fn credentials(&self) -> Option<(String, String)> {
-        let Some(header) = &self.authorization else {
-            return Some((self.field("client_id")?.to_owned(), self.field("client_secret")?.to_owned()));
-        };
-        let (_, encoded) =
-            header.split_once(' ').filter(|(scheme, _)| scheme.eq_ignore_ascii_case("basic"))?;
-        let decoded = String::from_utf8(STANDARD.decode(encoded.trim()).ok()?).ok()?;
-        decoded.split_once(':').map(|(user, secret)| (user.to_owned(), secret.to_owned()))
-    }
+/// Returns a field of the form. Valid names and secrets contain nothing that a client would encode.
+fn field<'a>(request: &'a Request, name: &str) -> Option<&'a str> {
+    let form = std::str::from_utf8(request.body()).ok()?;
+    form.trim().split('&').find_map(|pair| pair.strip_prefix(name)?.strip_prefix('='))
 }
 
-/// Parses a request. Returns `None` if it is incomplete.
-fn parse(bytes: &[u8]) -> Result<Option<Request>, httparse::Error> {
-    let mut headers = [httparse::EMPTY_HEADER; MAX_HEADERS];
-    let mut head = httparse::Request::new(&mut headers);
-    let httparse::Status::Complete(start) = head.parse(bytes)? else { return Ok(None) };
-    let header = |name: &str| {
-        let found = head.headers.iter().find(|header| header.name.eq_ignore_ascii_case(name));
-        found.map(|header| String::from_utf8_lossy(header.value).trim().to_owned())
-    };
-    let length = header("content-length").map_or(Ok(0), |length| length.parse::<usize>());
-    let Some(body) = bytes[start..].get(..length.map_err(|_| httparse::Error::HeaderValue)?) else {
-        return Ok(None);
-    };
-    Ok(Some(Request {
-        method: head.method.unwrap_or_default().to_owned(),
-        path: head.path.unwrap_or_default().to_owned(),
-        authorization: header("authorization"),
-        body: String::from_utf8_lossy(body).into_owned(),
-    }))
+/// Returns the client id and secret from the header or from the form.
+fn credentials(request: &Request) -> Option<(String, String)> {
+    if request.headers().contains_key(AUTHORIZATION) {
+        return http::basic_credentials(request.headers());
+    }
+    Some((field(request, "client_id")?.to_owned(), field(request, "client_secret")?.to_owned()))
+}
+
+fn response((status, body): (StatusCode, Value)) -> Response {
+    let mut response = http::response(status, "application/json", body.to_string());
+    response.headers_mut().insert(CACHE_CONTROL, HeaderValue::from_static("no-store"));
+    response.headers_mut().insert(CONNECTION, HeaderValue::from_static("close"));
+    response
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn request_is_complete_only_with_its_whole_body() {
-        let request = b"POST /token HTTP/1.1\r\nContent-Length: 3\r\n\r\na=b";
-        for end in 0..request.len() {
-            assert!(parse(&request[..end]).expect("a valid start").is_none(), "{end}");
-        }
-        assert_eq!(parse(request).expect("valid").expect("complete").field("a"), Some("b"));
-        assert!(parse(b"POST /token HTTP/1.1\r\nContent-Length: -1\r\n\r\n").is_err());
-    }
 
     #[test]
     fn only_a_user_with_its_password_gets_a_token() {
@@ -265,12 +194,14 @@ mod tests {
         let password = files::secret(&SecurityDir::of(&cluster_dir).password("bob")).expect("written");
         let status = |user: &str, secret: &str| {
             let body = format!("grant_type=client_credentials&client_id={user}&client_secret={secret}");
-            let (method, path) = ("POST".to_owned(), "/token".to_owned());
-            endpoint.answer(&Request { method, path, authorization: None, body }).0
+            let mut request = Request::new(body.into());
+            *request.method_mut() = "POST".parse().expect("a method");
+            *request.uri_mut() = "/token".parse().expect("a path");
+            endpoint.decide(&request).0
         };
-        assert_eq!(status("bob", &password), "200 OK");
+        assert_eq!(status("bob", &password), StatusCode::OK);
         for (user, secret) in [("bob", ""), ("eve", password.as_str()), ("../users/bob", password.as_str())] {
-            assert_eq!(status(user, secret), "401 Unauthorized", "{user}");
+            assert_eq!(status(user, secret), StatusCode::UNAUTHORIZED, "{user}");
         }
     }
 }

@@ -1,0 +1,113 @@
+//! Schema registry of a cluster (`--schema-registry`): its port, its URLs, and its access to the brokers.
+//!
+//! It follows the first listener of the brokers: the same addresses, the same certificate, the same users.
+
+use std::collections::BTreeMap;
+use std::net::TcpListener;
+use std::sync::Arc;
+
+use kr_client::options::NodeLogin;
+use kr_client::options::security::Protocol;
+use kr_client::private_file::write_private_unsynced;
+use kr_client::{Address, Options};
+use kr_node::{Level, ListenerConfig, Listeners, NodeSecret};
+use kr_registry_server::{ClusterAccess, Login, Registry, TlsLoader};
+use tokio::sync::watch;
+
+use crate::cluster_dir::ClusterDir;
+use crate::error::UpError;
+use crate::listen::addresses;
+use crate::logs;
+use crate::plan::{NodePlan, PortRule};
+use crate::ports::PortError;
+use crate::reservation::take;
+use crate::state_file::State;
+
+/// Default port, as in Confluent's registry.
+const PORT: u16 = 8081;
+/// Client file of an open cluster.
+const CLIENT_FILE: &str = "java.properties";
+
+/// Listens on the port of the registry, if the cluster has one. A port that is still 0 is chosen and put into the state.
+pub(crate) fn listen(
+    state: &mut State,
+    nodes: &[NodePlan],
+    others: &BTreeMap<u16, String>,
+) -> Result<Option<Vec<TcpListener>>, UpError> {
+    let rule = match state.registry_port {
+        None => return Ok(None),
+        Some(0) if nodes.iter().any(|node| node.broker_port == Some(PortRule::Any)) => PortRule::Any,
+        Some(0) => PortRule::From(PORT),
+        Some(port) if state.ports().filter(|other| *other == port).count() > 1 => {
+            return Err(UpError::RegistryPort(PortError::Taken {
+                port,
+                by: Some("this cluster".to_owned()),
+            }));
+        }
+        Some(port) => PortRule::Exactly(port),
+    };
+    let promised = others.keys().copied().chain(state.ports()).collect();
+    let mut port = take(rule, &addresses(state.listen), &promised, others).map_err(UpError::RegistryPort)?;
+    state.registry_port = Some(port.number());
+    let sockets = port.listen().map_err(|source| PortError::Refused { port: port.number(), source });
+    sockets.map(Some).map_err(UpError::RegistryPort)
+}
+
+/// Starts the registry. It contacts no broker before [`Registry::load`].
+pub(crate) fn start(
+    sockets: Vec<TcpListener>,
+    cluster_dir: &ClusterDir,
+    state: watch::Receiver<Arc<State>>,
+    listeners: &Listeners,
+    secret: &NodeSecret,
+) -> Result<Registry, UpError> {
+    let listener = &listeners.brokers[0];
+    let login = login(listener, &state.borrow());
+    let node_login = listeners.accepts_node_logins().then(|| NodeLogin(secret.frame().concat()));
+    let options = move || {
+        let state = state.borrow();
+        let brokers = state.nodes.iter().filter(|node| node.roles.is_broker());
+        let bootstrap = brokers.map(|node| Address { host: "127.0.0.1".to_owned(), port: node.broker_port });
+        Options { bootstrap: bootstrap.collect(), node_login: node_login.clone(), ..Options::default() }
+    };
+    // The files are read for each connection, so that `kr dev renew` applies.
+    let tls = listener.tls.clone().map(|tls| Box::new(move || kr_server::tls_config(&tls)) as TlsLoader);
+    let logs = cluster_dir.logs();
+    let log = Box::new(move |line: &str| logs::sink(&logs, logs::SUPERVISOR)(Level::Warn, line));
+    let access = ClusterAccess { options: Box::new(options), tls, login, log };
+    Registry::start(access, sockets).map_err(|error| UpError::Registry { reason: error.to_string() })
+}
+
+/// Returns the SASL login of a listener. If TLS requires a client certificate, that is the login of the registry.
+fn login(listener: &ListenerConfig, state: &State) -> Option<Login> {
+    let needs_certificate =
+        listener.tls.as_ref().is_some_and(|tls| tls.get("ssl.client.auth") == Some("required"));
+    (listener.protocol.is_sasl() && !needs_certificate).then(|| Login {
+        protocol: if listener.protocol.is_tls() { Protocol::SaslSsl } else { Protocol::SaslPlaintext },
+        mechanisms: listener.sasl_mechanisms(),
+        token_url: state.token_url(),
+    })
+}
+
+/// Returns the environment variables that name the registry. An open cluster gets a client file, in which `kr` finds it.
+///
+/// # Errors
+/// Fails if that file cannot be written.
+pub fn registry_variables(
+    cluster_dir: &ClusterDir,
+    state: &State,
+) -> Result<Vec<(&'static str, String)>, UpError> {
+    let Some(url) = state.registry_url() else { return Ok(Vec::new()) };
+    let mut variables = vec![("SCHEMA_REGISTRY_URL", url.clone())];
+    variables.extend(state.advertised_registry_url().map(|url| ("KR_ADVERTISED_SCHEMA_REGISTRY_URL", url)));
+    if state.secure.is_none() {
+        let path = cluster_dir.dir().join(CLIENT_FILE);
+        let content = format!("bootstrap.servers={}\nschema.registry.url={url}\n", state.bootstrap());
+        if std::fs::read_to_string(&path).ok().as_ref() != Some(&content) {
+            write_private_unsynced(&path, &content)
+                .map_err(|source| UpError::disk("write", &path, source))?;
+        }
+        variables.push(("KR_JAVA_CONFIG", path.display().to_string()));
+    }
+    Ok(variables)
+}
