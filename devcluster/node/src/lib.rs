@@ -31,7 +31,7 @@ pub use kr_coordinator::ForcedRebalance;
 pub use kr_metadata::bootstrap::{check_feature_levels, parse_feature_level};
 pub use kr_metadata::snapshot::SnapshotError;
 
-pub use api::table::{served, versions};
+pub use api::table::served;
 pub use config::listeners::{ListenerConfig, Listeners, SecurityProtocol, SocketRules};
 pub use config::login::{ListenerError, TlsSettings};
 pub use config::{

@@ -6,7 +6,7 @@
 use std::fmt::Write as _;
 use std::{env, fs};
 
-use kr_node::{Listener, served, versions};
+use kr_node::{Listener, served};
 use kr_wire::api::{self, ApiRow};
 
 use crate::tree;
@@ -114,7 +114,7 @@ fn mark(is_so: bool) -> &'static str {
 }
 
 fn range(row: &ApiRow) -> String {
-    let (min, max) = versions(row);
+    let ApiRow { min, max, .. } = row;
     if min == max { min.to_string() } else { format!("{min}-{max}") }
 }
 

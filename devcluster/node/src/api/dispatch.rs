@@ -66,8 +66,7 @@ impl Node {
         let Some(row) = api::row(header.api_key).filter(|row| table::serves(row.key, listener)) else {
             return self.refuse_unserved(conn, listener, &header, body);
         };
-        let (min, max) = table::versions(row);
-        if !(min..=max).contains(&header.api_version) {
+        if !row.has_version(header.api_version) {
             return self.refuse_version(conn, header, row);
         }
         let Some(mut ctx) = self.env.conns.request(conn, header) else { return };
@@ -232,8 +231,7 @@ impl Node {
             return;
         }
         let client = self.env.conns.client(conn, header.client_id.as_deref().unwrap_or_default());
-        let (name, version) = (row.name, header.api_version);
-        let (min, max) = table::versions(row);
+        let (ApiRow { name, min, max, .. }, version) = (row, header.api_version);
         let what = format!("{name} requests of version {version}; versions {min} to {max} are served");
         self.close_refused(conn, &client, &what);
     }

@@ -1,11 +1,11 @@
 //! Table of the APIs that a node serves and advertises, with one row per API. [`super::route`] explains the routes, and
 //! [`Rule`] the access rules.
 //!
-//! A row supports all versions that `kr_wire` has, unless it names a `max_version`.
+//! A row supports all versions that `kr_wire` has.
 
 use kr_metadata::controller::{Controller, Outcome};
 use kr_security::acl::AclOperation::{Alter, AlterConfigs, Delete, Describe, DescribeConfigs, Read, Write};
-use kr_wire::api::{ApiKey, ApiRow};
+use kr_wire::api::ApiKey;
 use kr_wire::message::{RequestKind, ResponseKind};
 
 use super::access::Rule::{self, *};
@@ -19,20 +19,15 @@ use crate::event::Listener;
 /// Row of the table.
 struct Api {
     key: ApiKey,
-    max_version: i16,
     on_broker: Option<Route>,
     on_controller: Option<Route>,
     access: &'static [Rule],
 }
 
 macro_rules! table {
-    (@max) => { i16::MAX };
-    (@max $max:literal) => { $max };
-    ($($api:ident $((max_version = $max:literal))? => $b:ident $(($bf:path))?, $c:ident $(($cf:path))?,
-        [$($rule:expr),+];)*) => {
+    ($($api:ident => $b:ident $(($bf:path))?, $c:ident $(($cf:path))?, [$($rule:expr),+];)*) => {
         &[$(Api {
             key: ApiKey::$api,
-            max_version: table!(@max $($max)?),
             on_broker: route!($api, $b $(, $bf)?),
             on_controller: route!($api, $c $(, $cf)?),
             access: &[$($rule),+],
@@ -188,11 +183,6 @@ pub(super) fn serves(api_key: i16, listener: Listener) -> bool {
     route_of(api_key, listener).is_some()
 }
 
-/// Returns the lowest and highest supported version of an API.
-pub fn versions(row: &ApiRow) -> (i16, i16) {
-    (row.min, find(row.key).map_or(row.max, |api| api.max_version.min(row.max)))
-}
-
 /// Returns the keys of all APIs that a listener supports, in ascending order. Used for the protocol documentation.
 pub fn served(listener: Listener) -> Vec<i16> {
     kr_wire::api::rows().iter().map(|row| row.key).filter(|key| serves(*key, listener)).collect()
@@ -200,6 +190,8 @@ pub fn served(listener: Listener) -> Vec<i16> {
 
 #[cfg(test)]
 mod tests {
+    use kr_wire::api::ApiRow;
+
     use super::*;
 
     fn rows() -> impl Iterator<Item = (&'static Api, &'static ApiRow)> {

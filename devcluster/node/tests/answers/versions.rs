@@ -520,8 +520,8 @@ fn send_every_version(mut solo: Solo) {
 #[test]
 fn groups_are_found_in_every_version() {
     let mut solo = prepared();
-    let (min, max) = kr_node::versions(kr_wire::api::row(m::ApiKey::JoinGroup as i16).expect("an API"));
-    for version in min..=max {
+    let row = kr_wire::api::row(m::ApiKey::JoinGroup as i16).expect("an API");
+    for version in row.min..=row.max {
         let protocol = m::join_group_request::JoinGroupRequestProtocol::default().with_name(name("range"));
         let mut request = m::JoinGroupRequest::default()
             .with_group_id(GroupId(StrBytes::from_string(format!("billing-{version}"))))

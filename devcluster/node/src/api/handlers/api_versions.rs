@@ -99,8 +99,7 @@ fn check(config: &NodeConfig, ctx: &Context, request: &ApiVersionsRequest) -> Re
 
 /// Builds the response to an unsupported version. It is encoded in version 0.
 pub(crate) fn unsupported_version(row: &ApiRow) -> ResponseKind {
-    let (min, max) = table::versions(row);
-    let own = ApiVersion::default().with_api_key(row.key).with_min_version(min).with_max_version(max);
+    let own = ApiVersion::default().with_api_key(row.key).with_min_version(row.min).with_max_version(row.max);
     let response = ApiVersionsResponse::default()
         .with_error_code(ErrorCode::UNSUPPORTED_VERSION.0)
         .with_api_keys(vec![own]);
@@ -112,9 +111,8 @@ fn api_keys(listener: Listener) -> Vec<ApiVersion> {
         .iter()
         .filter(|row| table::serves(row.key, listener))
         .map(|row| {
-            let (min, max) = table::versions(row);
-            let min = if row.key == ApiKey::Produce as i16 { 0 } else { min };
-            ApiVersion::default().with_api_key(row.key).with_min_version(min).with_max_version(max)
+            let min = if row.key == ApiKey::Produce as i16 { 0 } else { row.min };
+            ApiVersion::default().with_api_key(row.key).with_min_version(min).with_max_version(row.max)
         })
         .collect()
 }

@@ -47,8 +47,7 @@ pub(crate) fn open(
     let row = api::row(header.api_key)
         .filter(|row| row.forwardable && table::serves(row.key, Listener::Controller));
     let Some(row) = row else { return Err(ErrorCode::INVALID_REQUEST) };
-    let (min, max) = table::versions(row);
-    if header.api_version < min || header.api_version > max {
+    if !row.has_version(header.api_version) {
         return Err(ErrorCode::UNSUPPORTED_VERSION);
     }
     let Ok(inner) = message::decode_request(header.api_key, header.api_version, data.slice(length..)) else {
