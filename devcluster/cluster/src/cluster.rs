@@ -6,7 +6,7 @@ use std::fs;
 use std::sync::{Arc, Mutex, PoisonError, Weak};
 use std::time::{Duration, Instant};
 
-use kr_node::{Level, NodeSecret};
+use kr_node::{Event, FaultRules, Level, NodeSecret};
 use tokio::sync::{broadcast, mpsc, oneshot, watch};
 
 use crate::cluster_dir::{ClusterDir, ClusterLock};
@@ -50,7 +50,7 @@ pub enum End {
 /// killed.
 #[derive(Clone)]
 pub struct Cluster {
-    inner: Arc<Inner>,
+    pub(crate) inner: Arc<Inner>,
 }
 
 pub(crate) struct Inner {
@@ -63,6 +63,7 @@ pub(crate) struct Inner {
     /// Secret with which nodes log in, if the cluster is secured.
     pub(crate) node_secret: Option<NodeSecret>,
     pub(crate) registry: Option<kr_registry_server::Registry>,
+    pub(crate) fault_rules: FaultRules,
     pub(crate) lock: Mutex<Option<ClusterLock>>,
     pub(crate) ended: watch::Sender<Option<End>>,
 }
@@ -198,6 +199,7 @@ impl Cluster {
     pub async fn down(&self) {
         // A node that is frozen or behind a cut link could not transfer its leaderships.
         let _ = self.ask(|reply| Command::Fault(FaultCommand::Clear(reply))).await;
+        self.remove_all_rules().await;
         let stopped = tokio::time::timeout(SHUTDOWN_TIMEOUT, self.stop_all()).await;
         if stopped.is_err() {
             self.log(Level::Warn, "some nodes did not stop in time and are killed");
@@ -255,7 +257,7 @@ impl Cluster {
         });
     }
 
-    fn log(&self, level: Level, message: &str) {
+    pub(crate) fn log(&self, level: Level, message: &str) {
         logs::sink(&self.inner.cluster_dir.logs(), logs::SUPERVISOR)(level, message);
     }
 
@@ -265,6 +267,13 @@ impl Cluster {
 
     pub(crate) async fn act_on(&self, action: Action, nodes: BTreeSet<i32>) -> Vec<NodeReport> {
         self.ask(|reply| Command::Act { action, nodes, duration: None, reply }).await.unwrap_or_default()
+    }
+
+    /// Passes an event to every node that runs or is paused.
+    pub(crate) async fn send_to_nodes(&self, event: impl Fn() -> Event) {
+        for handle in self.snapshots().await.into_iter().filter_map(|snapshot| snapshot.handle) {
+            handle.send(event());
+        }
     }
 
     pub(crate) async fn snapshots(&self) -> Vec<NodeSnapshot> {

@@ -10,6 +10,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Weak;
 use std::time::Duration;
 
+use kr_node::{FaultRule, RuleError, RuleStatus};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
@@ -60,6 +61,19 @@ pub enum Request {
     },
     /// End all faults.
     Heal,
+    /// Return the ids of the nodes that these targets select now.
+    Resolve {
+        /// Targets to look up.
+        targets: Vec<Target>,
+    },
+    /// Add a fault rule.
+    AddRule(Box<FaultRule>),
+    /// Return all fault rules.
+    Rules,
+    /// Remove these fault rules.
+    RemoveRules(Vec<u64>),
+    /// Remove all fault rules.
+    RemoveAllRules,
     /// Reply when the cluster is ready.
     Ready {
         /// Maximum time to wait.
@@ -88,6 +102,10 @@ pub enum Reply {
     Rebalanced(Vec<RebalancedGroup>),
     /// Reply to `Partition`.
     Partition,
+    /// Reply to `Resolve`.
+    Resolved(Vec<i32>),
+    /// Reply to the requests about fault rules: those that were added, listed or removed.
+    Rules(Vec<RuleStatus>),
     /// Reply to `Ready`.
     Ready,
     /// Reply to `Topics`.
@@ -168,6 +186,14 @@ impl Remote {
         }
     }
 
+    /// Returns the ids of the nodes that the targets select now.
+    pub async fn resolve(&self, targets: Vec<Target>) -> Result<Vec<i32>, RemoteError> {
+        match self.call(&Request::Resolve { targets }, self.action_timeout()).await? {
+            Reply::Resolved(nodes) => Ok(nodes),
+            other => Err(invalid_response(&other)),
+        }
+    }
+
     /// Waits until the cluster is ready.
     pub async fn ready(&self, timeout: Duration) -> Result<(), RemoteError> {
         let request = Request::Ready { timeout_ms: timeout.as_millis() as u64 };
@@ -192,6 +218,11 @@ impl Remote {
             Reply::Down => Ok(()),
             other => Err(invalid_response(&other)),
         }
+    }
+
+    /// Returns the time limit of a request that changes the cluster.
+    pub(crate) fn action_timeout(&self) -> Duration {
+        self.timeout.unwrap_or(ACTION_TIMEOUT)
     }
 
     pub(crate) async fn call(&self, request: &Request, timeout: Duration) -> Result<Reply, RemoteError> {
@@ -294,6 +325,14 @@ async fn answer(cluster: &Cluster, request: Request) -> Reply {
             .await
             .map_or_else(|error| fault_failure(&error), Reply::Rebalanced),
         Request::Heal => Reply::Reports(cluster.heal().await),
+        Request::Resolve { targets } => match cluster.resolve(&targets).await {
+            Ok(nodes) => Reply::Resolved(nodes.into_iter().collect()),
+            Err(error) => fault_failure(&error.into()),
+        },
+        Request::AddRule(rule) => rules_reply(cluster.add_rule(*rule).await.map(|added| vec![added])),
+        Request::Rules => Reply::Rules(cluster.rules().await),
+        Request::RemoveRules(ids) => rules_reply(cluster.remove_rules(&ids).await),
+        Request::RemoveAllRules => Reply::Rules(cluster.remove_all_rules().await),
         Request::Ready { timeout_ms } => match cluster.ready(Duration::from_millis(timeout_ms)).await {
             Ok(()) => Reply::Ready,
             Err(error) => failure(error.to_string(), error.hint()),
@@ -319,6 +358,10 @@ fn fault_failure(error: &FaultError) -> Reply {
     failure(error.to_string(), error.hint())
 }
 
-fn failure(message: String, hint: Option<String>) -> Reply {
+fn rules_reply(rules: Result<Vec<RuleStatus>, RuleError>) -> Reply {
+    rules.map_or_else(|error| failure(error.to_string(), error.hint()), Reply::Rules)
+}
+
+pub(crate) fn failure(message: String, hint: Option<String>) -> Reply {
     Reply::Error { message, hint }
 }

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use kr_log::{DirLock, RealDisk};
-use kr_node::{Listener, Node, NodeConfig, NodeSecret, NodeStatus, Seed, Voter};
+use kr_node::{FaultRules, Listener, Node, NodeConfig, NodeSecret, NodeStatus, Seed, Voter};
 use kr_server::{DiskDefect, Exit, FaultyDisk, FlushPool, Limits, LockedNode, NodeHandle, ServerConfig};
 use kr_wire::ids::{DirectoryId, NodeId, Uuid};
 use kr_wire::time::Now;
@@ -35,6 +35,7 @@ pub(crate) struct Site {
     pub(crate) shares: Shares,
     pub(crate) seed: Option<Arc<Seed>>,
     pub(crate) node_secret: NodeSecret,
+    pub(crate) fault_rules: FaultRules,
     pub(crate) settings: NodeSettings,
 }
 
@@ -66,6 +67,7 @@ impl Site {
             seed: self.seed.clone(),
             first_records: self.settings.first_records.clone(),
             node_secret: Some(self.node_secret.clone()),
+            fault_rules: self.fault_rules.clone(),
             check_stores: Some(kr_server::check_tls),
             ..NodeConfig::new(NodeId(node.id), self.state.cluster_id.clone(), node.roles, first)
         }

@@ -12,6 +12,7 @@ mod control;
 mod detach;
 mod dispatcher;
 mod error;
+mod fault_rules;
 mod faults;
 mod handover;
 #[cfg(all(target_os = "linux", target_env = "gnu"))]
@@ -41,7 +42,10 @@ mod status;
 mod targets;
 mod up;
 
-pub use kr_node::Profile;
+pub use kr_node::{
+    Api, Chance, ErrorName, FaultAction, FaultRule, Profile, RuleError, RuleState, RuleStatus, Selector,
+    SelectorError, Source, injectable_errors,
+};
 
 pub use crate::adoption::{AdoptedNode, AdoptedNodes, Adoption};
 pub use crate::cluster::{Cluster, End};
@@ -50,6 +54,7 @@ pub use crate::control::{Remote, RemoteError, Reply, Request};
 pub use crate::detach::{leave_session, release_stdout};
 pub use crate::dispatcher::Notice;
 pub use crate::error::UpError;
+pub use crate::fault_rules::awaited_hits;
 pub use crate::faults::fault::{DiskFault, Fault, FaultError, RebalancedGroup};
 pub use crate::handover::hand_over;
 pub use crate::leftovers::{RUN_PREFIX, RUN_VARIABLE, remove_leftovers};

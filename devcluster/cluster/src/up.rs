@@ -218,6 +218,7 @@ async fn start(
 
     let (commands, inbox) = mpsc::channel(COMMANDS);
     let (notices, _) = broadcast::channel(NOTICES);
+    let fault_rules = kr_node::FaultRules::default();
     let site = Site {
         cluster_dir: cluster_dir.clone(),
         state: state.clone(),
@@ -226,6 +227,7 @@ async fn start(
         shares,
         seed,
         node_secret: random_secret(),
+        fault_rules: fault_rules.clone(),
         settings,
     };
     let node_secret = listeners.is_secured.then(|| site.node_secret.clone());
@@ -245,6 +247,7 @@ async fn start(
         started,
         node_secret,
         registry,
+        fault_rules,
         lock,
         ended,
     });

@@ -19,6 +19,7 @@ use kr_wire::metadata_records::MetadataRecord;
 
 use self::listeners::{ListenerConfig, Listeners};
 use self::login::ListenerError;
+use crate::fault_rules::FaultRules;
 use crate::network::login::node::NodeSecret;
 use crate::quota::meter::Window;
 use crate::seed::Seed;
@@ -143,6 +144,8 @@ pub struct NodeConfig {
     pub node_secret: Option<NodeSecret>,
     /// Check of the key stores that a dynamic config names, before it is accepted.
     pub check_stores: Option<StoreCheck>,
+    /// Fault rules, shared by all nodes of the cluster.
+    pub fault_rules: FaultRules,
     /// Planted bugs, only for the simulator.
     #[cfg(feature = "mutants")]
     pub mutants: crate::Mutants,
@@ -172,6 +175,7 @@ impl NodeConfig {
             first_records: Vec::new(),
             node_secret: None,
             check_stores: None,
+            fault_rules: FaultRules::default(),
             #[cfg(feature = "mutants")]
             mutants: crate::Mutants::default(),
         }

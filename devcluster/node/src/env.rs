@@ -19,6 +19,7 @@ use crate::access::{AuditLine, Authorizer};
 use crate::broker::replica::partition::PartitionKey;
 use crate::config::{NodeConfig, Settings};
 use crate::event::FlushToken;
+use crate::fault_rules::held::Held;
 use crate::log_dirs::LogDirs;
 use crate::log_limit::LogLimit;
 use crate::network::conns::{ClosedConn, Conns};
@@ -58,6 +59,7 @@ pub(crate) struct Env {
     pub(crate) authorizer: Authorizer,
     pub(crate) quotas: Quotas,
     pub(crate) mutes: Mutes,
+    pub(crate) held: Held,
     pub(crate) disk: Arc<dyn Disk>,
     pub(crate) log_dirs: LogDirs,
     pub(crate) now: Now,
@@ -95,6 +97,7 @@ impl Env {
             ),
             quotas: Quotas::new(&settings),
             mutes: Mutes::default(),
+            held: Held::default(),
             login_failures: LoginFailures::default(),
             has_dynamic_listeners: false,
             config,

@@ -123,6 +123,8 @@ pub enum Event {
         /// The cleaning with its last step, which is never [`CleaningStep::Working`].
         result: Result<(Box<Cleaning>, CleaningStep), LogError>,
     },
+    /// Rules were removed from [`NodeConfig::fault_rules`](crate::NodeConfig::fault_rules).
+    FaultRulesRemoved,
     /// The time [`Node::next_deadline`](crate::Node::next_deadline) has been reached.
     Tick,
     /// Start a controlled shutdown, which ends with [`Output::Stopped`](crate::Output::Stopped). If this event is sent

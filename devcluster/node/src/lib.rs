@@ -12,6 +12,7 @@ mod config;
 mod controller;
 mod env;
 mod event;
+mod fault_rules;
 mod inspect;
 mod log_dirs;
 mod log_limit;
@@ -23,6 +24,7 @@ mod output;
 mod quorum;
 mod quota;
 mod seed;
+mod selection;
 mod start;
 mod status;
 mod view;
@@ -39,6 +41,10 @@ pub use config::{
     check_property,
 };
 pub use event::{CleaningToken, ConnId, Event, FlushToken, LinkDownReason, LinkId, Listener};
+pub use fault_rules::{
+    Chance, ErrorName, FaultAction, FaultRule, FaultRules, RuleError, RuleState, RuleStatus,
+    injectable_errors,
+};
 pub use inspect::{CoordinatorView, Inspection, ReplicaView};
 #[cfg(feature = "mutants")]
 pub use mutants::Mutants;
@@ -48,5 +54,6 @@ pub use node::Node;
 pub use output::{Level, Output};
 pub use quota::meter::Window;
 pub use seed::Seed;
+pub use selection::{Api, RequestInfo, Selector, SelectorError, Source, Subject};
 pub use start::{StartError, format};
 pub use status::{BrokerStatus, ControllerStatus, NodeStatus, QuorumStatus};

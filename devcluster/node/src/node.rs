@@ -123,6 +123,7 @@ impl Node {
             Event::Cleaned { token, result } => {
                 self.with_broker(|broker| broker.replica_driver().cleaned(token, result));
             }
+            Event::FaultRulesRemoved => self.env.held.release(&self.env.config.fault_rules, now.mono),
             Event::Tick => self.continue_long_tasks(),
             Event::Shutdown => self.shut_down(),
         }
@@ -174,6 +175,7 @@ impl Node {
             self.env.log_limit.next_deadline(),
             self.env.login_failures.next_deadline(),
             self.env.mutes.next_deadline(),
+            self.env.held.next_deadline(),
             self.has_long_task().then_some(self.env.now.mono),
             shutdown,
         ]
@@ -314,6 +316,7 @@ impl Node {
         self.calls_ended(late);
         self.env.tick_log();
         self.env.close_failed_logins();
+        self.env.release_held();
         self.with_quorum(|quorum| quorum.clean_snapshots());
         self.with_controller(|controller| controller.tick());
         self.registration.tick(&mut self.env, &self.quorum);
@@ -447,6 +450,7 @@ impl Node {
     /// Handles a closed connection. Requests that only this client waited for are dropped.
     fn connection_closed(&mut self, closed: ClosedConn) {
         self.env.mutes.remove(closed.conn);
+        self.env.held.closed(closed.conn);
         for token in &closed.unanswered {
             self.raft_event(kr_raft::Event::RequestGone { id: kr_raft::RequestId(token.0) });
         }

@@ -5,7 +5,7 @@ use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 
-use kr_node::{CleaningToken, FlushToken, ForcedRebalance};
+use kr_node::{CleaningToken, Event, FlushToken, ForcedRebalance};
 use tokio::sync::{mpsc, oneshot, watch};
 
 use crate::cleaner::CleaningResult;
@@ -43,8 +43,8 @@ impl fmt::Display for Exit {
 pub(crate) enum NodeMessage<S> {
     /// Check the control switch.
     Wake,
-    /// Start a controlled shutdown.
-    Shutdown,
+    /// Pass an event to the node.
+    Event(Event),
     /// Return the status of the node.
     Status(oneshot::Sender<S>),
     /// Cut the links to these ports and restore all others.
@@ -91,8 +91,13 @@ impl<S> NodeHandle<S> {
 
     /// Starts a controlled shutdown. [`NodeHandle::exited`] waits for its end.
     pub fn shutdown(&self) {
+        self.send(Event::Shutdown);
+    }
+
+    /// Passes an event to the node. A frozen node gets it when it resumes.
+    pub fn send(&self, event: Event) {
         // Sending fails only if the node has already ended.
-        let _ = self.sender.send(NodeMessage::Shutdown);
+        let _ = self.sender.send(NodeMessage::Event(event));
     }
 
     /// Cuts the links from this node to exactly these ports: data is held back in both directions and no connection is

@@ -232,7 +232,7 @@ impl<C: Core> NodeLoop<C> {
     fn handle_message(&mut self, message: NodeMessage<C::Status>) {
         match message {
             NodeMessage::Wake => {}
-            NodeMessage::Shutdown => self.core.handle(Event::Shutdown, self.clock.now()),
+            NodeMessage::Event(event) => self.core.handle(event, self.clock.now()),
             // Sending fails if the caller has stopped waiting.
             NodeMessage::Status(answer) => drop(answer.send(self.core.status())),
             NodeMessage::CutOff(ports) => self.hub.cut_off(ports),

@@ -132,6 +132,7 @@ impl Core for Echo {
                 self.send(conn, b"tick");
             }
             Event::TlsEstablished { .. } | Event::LoginFailed { .. } => unreachable!("no login is required"),
+            Event::FaultRulesRemoved => {}
             Event::Shutdown => self.out.push_back(Output::Stopped),
         }
     }

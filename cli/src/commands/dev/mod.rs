@@ -25,9 +25,11 @@ mod ready;
 mod rebalance;
 mod registry_args;
 mod renew;
+mod rules;
 mod run;
 mod security_args;
 mod selection;
+mod selector_args;
 mod set_option;
 mod shape_args;
 mod status;
@@ -96,6 +98,9 @@ pub enum DevCommand {
     FailDisk(degrade::DiskArgs),
     /// Force groups to rebalance
     Rebalance(rebalance::RebalanceArgs),
+    /// Inject errors, delays and lost responses into requests
+    #[command(subcommand)]
+    Fault(rules::RuleCommand),
     /// Undo all faults: restore links and disks, resume and start nodes, remove fault rules
     Heal(partition::HealArgs),
     /// Runs the cluster that `up -d` starts
@@ -165,6 +170,7 @@ pub async fn run(command: DevCommand, context: &mut Context) -> Result<Exit, Cli
         DevCommand::FillDisk(args) => degrade::disk(DiskFault::Full, args, context).await,
         DevCommand::FailDisk(args) => degrade::disk(DiskFault::Failed, args, context).await,
         DevCommand::Rebalance(args) => rebalance::run(args, context).await,
+        DevCommand::Fault(command) => rules::run(command, context).await,
         DevCommand::Heal(args) => partition::heal(args, context).await,
         DevCommand::Supervise(_) => detach::supervise(context).await,
     }

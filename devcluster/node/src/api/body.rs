@@ -28,6 +28,14 @@ impl Body {
         }
     }
 
+    /// Returns the request, unless the API is Produce or Fetch.
+    pub(super) fn message(&self) -> Option<&RequestKind> {
+        match self {
+            Self::Message(request) => Some(request),
+            Self::Produce(_) | Self::Fetch(_) => None,
+        }
+    }
+
     /// Returns the request of an API other than Produce and Fetch.
     pub(super) fn into_message(self) -> RequestKind {
         match self {

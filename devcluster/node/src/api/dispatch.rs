@@ -1,9 +1,9 @@
 //! Path of a request through a node:
 //!
 //! ```text
-//! frame -> mute -> login -> header -> row -> quota -> decode -> serve -> access rules -> handler -> Env::answer
-//!                                                                 ^
-//!                   request in an Envelope, request of this node -'
+//! frame -> mute -> login -> header -> row -> quota -> decode -> faults -> serve -> access rules -> handler -> answer
+//!                                                                           ^
+//!                             request in an Envelope, request of this node -'
 //! ```
 //!
 //! Every decoded request passes [`Node::serve`], so a step that applies to all APIs belongs there. A handler that has to
@@ -21,14 +21,14 @@ use super::body::Body;
 use super::handlers::{api_versions, envelope};
 use super::route::{Precheck, Route, request};
 use super::unserved::{self, Unserved};
-use super::{access, table};
+use super::{access, faults, table};
 use crate::controller::{Decide, not_controller};
 use crate::event::{ConnId, Listener};
 use crate::network::conns::Origin;
 use crate::network::login::Stage;
 use crate::network::login::node::offered_secret;
 use crate::network::refusals::refuse;
-use crate::network::rejected_items::{ResponseChanges, empty_response, with_rejected};
+use crate::network::rejected_items::{RejectedItem, ResponseChanges, empty_response, with_rejected};
 use crate::network::request::{Answer, Context};
 use crate::network::responses::failed_envelope;
 use crate::node::Node;
@@ -72,11 +72,30 @@ impl Node {
         let Some(mut ctx) = self.env.conns.request(conn, header) else { return };
         self.env.charge_request(self.quorum.image(), conn, &mut ctx, frame.len());
         match Body::decode(ctx.api_key, ctx.version, body) {
-            Ok(body) => self.serve(&ctx, body, Some(frame)),
+            Ok(body) => self.inject_faults(conn, ctx, body, frame),
             Err(error) => {
                 let reason = format!("unreadable {} from {client}: {error}", row.name);
                 self.env.answer(ctx.token, Answer::HangUp(reason));
             }
+        }
+    }
+
+    /// Applies the fault rules to the request of a connection, and serves what they leave of it.
+    fn inject_faults(&mut self, conn: ConnId, mut ctx: Context, mut body: Body, frame: Bytes) {
+        if self.env.held.drops_requests(conn) {
+            return self.env.answer(ctx.token, Answer::Nothing);
+        }
+        let state = (self.quorum.image(), self.broker.as_ref());
+        let Some(effects) = faults::fire(&mut self.env, state, conn, &ctx, &body) else {
+            return self.serve(&ctx, body, Some(frame));
+        };
+        match faults::apply(&mut self.env, effects, conn, &mut ctx, &mut body) {
+            Ok(rejected) if rejected.is_empty() => self.serve(&ctx, body, Some(frame)),
+            Ok(rejected) => {
+                let remainder = self.register_without(&ctx, rejected);
+                self.serve(&remainder, body, None);
+            }
+            Err(answer) => self.env.answer(ctx.token, answer),
         }
     }
 
@@ -100,6 +119,12 @@ impl Node {
     fn register_remainder(&mut self, ctx: &Context, changes: ResponseChanges) -> Context {
         let origin = Origin::Remainder { outer: ctx.token, changes: Box::new(changes) };
         self.env.conns.register(origin, ctx.header(), ctx.sender())
+    }
+
+    /// Returns the context for a request without its rejected items.
+    fn register_without(&mut self, ctx: &Context, rejected: Vec<RejectedItem>) -> Context {
+        let client = (ctx.principal.clone(), ctx.client);
+        self.register_remainder(ctx, ResponseChanges { rejected, filters: Vec::new(), client })
     }
 
     fn route(&mut self, ctx: &Context, body: Body, frame: Option<Bytes>) {
@@ -152,9 +177,7 @@ impl Node {
         } else if let Some(response) = empty_response(&request) {
             return Answer::now(with_rejected(response, rejected));
         } else {
-            let client = (ctx.principal.clone(), ctx.client);
-            let remainder =
-                self.register_remainder(ctx, ResponseChanges { rejected, filters: Vec::new(), client });
+            let remainder = self.register_without(ctx, rejected);
             self.forward(&remainder, request, None);
         }
         Answer::Later

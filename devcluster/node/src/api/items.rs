@@ -8,7 +8,7 @@ use kr_wire::message::{RequestKind, StrBytes};
 use kr_wire::messages::{DescribeShareGroupOffsetsRequest, OffsetFetchRequest, TopicName};
 use kr_wire::topic_ref::TopicRef;
 
-use crate::network::rejected_items::{RejectedItem, Rejection, split};
+use crate::network::rejected_items::{RejectedItem, Rejection, split, split_partitions};
 
 /// Key types of FindCoordinator.
 const GROUP_KEY: i8 = 0;
@@ -121,6 +121,77 @@ fn take_from_several_lists(request: &mut RequestKind, check: Check<'_>) -> Vec<R
     }
 }
 
+/// Removes and returns the partitions that `check` rejects. It gets the group only for OffsetFetch, which can have several.
+pub(super) fn take_rejected_partitions(
+    request: &mut RequestKind,
+    check: &dyn Fn(Option<&str>, TopicRef, i32) -> Result<(), Rejection>,
+) -> Vec<RejectedItem> {
+    let by_name = |name: &TopicName| TopicRef::Name(name.0.clone());
+    macro_rules! lists {
+        ($($api:ident: $t:ident => $topic:expr, $list:ident $(.$index:ident)?;)*) => {
+            match request {
+                $(RequestKind::$api(r) => {
+                    let mut topics = std::mem::take(&mut r.topics);
+                    let rejected = split_partitions(
+                        &mut topics,
+                        |topic| &mut topic.$list,
+                        |$t, p| check(None, $topic, (*p)$(.$index)?),
+                        |topic| r.clone().with_topics(vec![topic]).into(),
+                    );
+                    r.topics = topics;
+                    rejected
+                })*
+                RequestKind::OffsetFetch(r) => take_rejected_offsets(r, check),
+                _ => Vec::new(),
+            }
+        };
+    }
+    lists! {
+        DeleteRecords: t => by_name(&t.name), partitions.partition_index;
+        DescribeProducers: t => by_name(&t.name), partition_indexes;
+        ListOffsets: t => by_name(&t.name), partitions.partition_index;
+        OffsetCommit: t => topic_ref(&t.name, t.topic_id), partitions.partition_index;
+        OffsetDelete: t => by_name(&t.name), partitions.partition_index;
+        OffsetForLeaderEpoch: t => by_name(&t.topic), partitions.partition;
+        ShareAcknowledge: t => TopicRef::Id(TopicId(t.topic_id)), partitions.partition_index;
+        TxnOffsetCommit: t => topic_ref(&t.name, t.topic_id), partitions.partition_index;
+    }
+}
+
+fn take_rejected_offsets(
+    request: &mut OffsetFetchRequest,
+    check: &dyn Fn(Option<&str>, TopicRef, i32) -> Result<(), Rejection>,
+) -> Vec<RejectedItem> {
+    let mut rejected = Vec::new();
+    if let Some(topics) = &mut request.topics {
+        rejected = split_partitions(
+            topics,
+            |topic| &mut topic.partition_indexes,
+            |topic, index| {
+                check(Some(request.group_id.as_str()), TopicRef::Name(topic.name.0.clone()), *index)
+            },
+            |topic| OffsetFetchRequest::default().with_topics(Some(vec![topic])).into(),
+        );
+    }
+    for group in &mut request.groups {
+        let Some(mut topics) = group.topics.take() else { continue };
+        rejected.extend(split_partitions(
+            &mut topics,
+            |topic| &mut topic.partition_indexes,
+            |topic, index| {
+                check(Some(group.group_id.as_str()), topic_ref(&topic.name, topic.topic_id), *index)
+            },
+            |topic| {
+                OffsetFetchRequest::default()
+                    .with_groups(vec![group.clone().with_topics(Some(vec![topic]))])
+                    .into()
+            },
+        ));
+        group.topics = Some(topics);
+    }
+    rejected
+}
+
 /// Returns the resource of a key in FindCoordinator.
 pub(super) fn coordinator_key(key_type: i8, key: &str) -> Item<'_> {
     match key_type {
@@ -135,10 +206,16 @@ fn named(name: &TopicName) -> Item<'static> {
 }
 
 fn name_or_id(name: &TopicName, id: Uuid) -> Item<'static> {
-    if id.is_nil() { named(name) } else { Item::Topic(TopicRef::Id(TopicId(id))) }
+    Item::Topic(topic_ref(name, id))
 }
 
-fn config_resource(resource_type: i8, name: &StrBytes) -> Item<'_> {
+/// Returns the topic of an item that has a name or an id, depending on the version.
+pub(super) fn topic_ref(name: &TopicName, id: Uuid) -> TopicRef {
+    if id.is_nil() { TopicRef::Name(name.0.clone()) } else { TopicRef::Id(TopicId(id)) }
+}
+
+/// Returns the resource whose configs an item reads or changes.
+pub(super) fn config_resource(resource_type: i8, name: &StrBytes) -> Item<'_> {
     match ConfigResource::from_wire(resource_type) {
         Some(ConfigResource::Topic) => Item::Topic(TopicRef::Name(name.clone())),
         Some(ConfigResource::Group) => Item::Group(name),

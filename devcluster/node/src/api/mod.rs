@@ -4,9 +4,11 @@
 mod access;
 mod body;
 mod dispatch;
+mod faults;
 mod handlers;
 mod items;
 pub(crate) mod refused_clients;
 mod route;
+mod subjects;
 pub(crate) mod table;
 mod unserved;

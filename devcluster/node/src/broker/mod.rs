@@ -35,7 +35,7 @@ pub(crate) struct Broker {
     pub(crate) replicas: Replicas,
     pub(crate) groups: Groups,
     transactions: Transactions,
-    shares: Shares,
+    pub(crate) shares: Shares,
     pub(crate) auto_create: AutoCreate,
     /// True if the applied metadata contains this run's registration. Before that, the metadata may still name this
     /// broker as leader because of its previous run. Records may have been lost in a crash since then, so the broker

@@ -19,6 +19,7 @@ use super::principal::Principal;
 use super::rejected_items::ResponseChanges;
 use super::request::{Context, Sender};
 use crate::event::{ConnId, Listener};
+use crate::fault_rules::effects::ResponseFault;
 use crate::output::Output;
 use crate::quota::RequestQuota;
 
@@ -47,6 +48,7 @@ pub(crate) struct Pending {
     pub(crate) api_version: i16,
     pub(crate) correlation_id: i32,
     pub(crate) quota: RequestQuota,
+    pub(crate) fault: Option<Box<ResponseFault>>,
 }
 
 /// Inbound connection.
@@ -65,6 +67,15 @@ pub(crate) struct Conn {
     answers: VecDeque<Option<Frame<Piece>>>,
     /// Index of the first request in `answers`.
     first_position: u64,
+    /// Index of the request whose response a fault rule replaces by closing the connection.
+    closes_at: Option<u64>,
+}
+
+impl Conn {
+    /// Returns the name of the client library, if the client has sent it.
+    pub(crate) fn software_name(&self) -> Option<&str> {
+        self.software.as_deref()?.split(' ').next()
+    }
 }
 
 /// Connection that was closed.
@@ -95,8 +106,18 @@ impl Conns {
         let (stage, local) = (Stage::first(local.protocol), Arc::new(local));
         let (software, peer, answers) = (None, None, VecDeque::new());
         let principal = Arc::new(Principal::anonymous());
-        let state =
-            Conn { listener, local, remote, principal, stage, software, peer, answers, first_position: 0 };
+        let state = Conn {
+            listener,
+            local,
+            remote,
+            principal,
+            stage,
+            software,
+            peer,
+            answers,
+            first_position: 0,
+            closes_at: None,
+        };
         self.conns.insert(conn, state);
     }
 
@@ -166,7 +187,8 @@ impl Conns {
         self.next_token += 1;
         let RequestHeader { api_key, api_version, correlation_id, client_id } = header;
         let quota = RequestQuota::default();
-        self.pending.insert(token, Pending { origin, api_key, api_version, correlation_id, quota });
+        self.pending
+            .insert(token, Pending { origin, api_key, api_version, correlation_id, quota, fault: None });
         let Sender { listener, client, local, principal } = sender;
         let client_id = client_id.unwrap_or_default();
         Context {
@@ -180,6 +202,7 @@ impl Conns {
             local,
             principal,
             throttle_time: Duration::ZERO,
+            injected_errors: None,
         }
     }
 
@@ -187,6 +210,23 @@ impl Conns {
     pub(crate) fn set_quota(&mut self, token: Token, quota: RequestQuota) {
         if let Some(pending) = self.pending.get_mut(&token) {
             pending.quota = quota;
+        }
+    }
+
+    /// Keeps the effects of fault rules for the response to a request.
+    pub(crate) fn set_fault(&mut self, token: Token, fault: ResponseFault, throttle_time: Duration) {
+        if let Some(pending) = self.pending.get_mut(&token) {
+            pending.fault = Some(Box::new(fault));
+            pending.quota.throttle_time = throttle_time;
+        }
+    }
+
+    /// Has the connection of a request closed when its response would be sent, which is after all earlier responses.
+    pub(crate) fn close_instead_of_response(&mut self, token: Token) {
+        if let Some(Pending { origin: Origin::Conn { conn, position }, .. }) = self.pending.get(&token)
+            && let Some(state) = self.conns.get_mut(conn)
+        {
+            state.closes_at = Some(*position);
         }
     }
 
@@ -213,7 +253,7 @@ impl Conns {
         self.pending.remove(&token)
     }
 
-    /// Stores a response and sends all responses whose turn has come.
+    /// Stores a response and sends all responses whose turn has come. Returns true if the connection must be closed now.
     ///
     /// An empty frame ends a request that has no response (Produce with acks=0). The driver sends nothing for it, but
     /// counts the request as completed.
@@ -223,16 +263,20 @@ impl Conns {
         position: u64,
         frame: Frame<Piece>,
         out: &mut VecDeque<Output>,
-    ) {
-        let Some(state) = self.conns.get_mut(&conn) else { return };
+    ) -> bool {
+        let Some(state) = self.conns.get_mut(&conn) else { return false };
         let index =
             usize::try_from(position - state.first_position).expect("a position is not behind the front");
         state.answers[index] = Some(frame);
         while let Some(Some(_)) = state.answers.front() {
+            if state.closes_at == Some(state.first_position) {
+                return true;
+            }
             let frame = state.answers.pop_front().flatten().expect("the front was just seen to be ready");
             state.first_position += 1;
             out.push_back(Output::Send { conn, frame });
         }
+        false
     }
 }
 

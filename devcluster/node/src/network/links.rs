@@ -19,6 +19,7 @@ use super::conns::Token;
 use super::login::node::NodeSecret;
 use crate::event::{LinkDownReason, LinkId};
 use crate::output::Output;
+use crate::selection::NODE_SOFTWARE;
 
 /// Purpose of a connection. Requests that may wait for a long time have separate connections, so that they do not delay
 /// others.
@@ -250,7 +251,7 @@ impl Links {
         out.extend(login);
         link.stage = Stage::Negotiating;
         let mut request = ApiVersionsRequest::default();
-        request.client_software_name = "kr".into();
+        request.client_software_name = NODE_SOFTWARE.into();
         request.client_software_version = env!("CARGO_PKG_VERSION").into();
         let body = CallBody::message(RequestKind::ApiVersions(request));
         link.transmit(node_id, None, &body, 3, now.mono + CONNECT_TIMEOUT, out)

@@ -6,6 +6,7 @@ pub(crate) mod conns;
 pub(crate) mod endpoint;
 pub(crate) mod forward;
 pub(crate) mod item_refusals;
+mod late_errors;
 pub(crate) mod links;
 pub(crate) mod login;
 pub(crate) mod principal;

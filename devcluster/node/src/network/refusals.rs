@@ -45,11 +45,11 @@ pub(crate) fn refuse(request: &RequestKind, code: ErrorCode, message: &str) -> O
     }
     at_top! {
         code:
-            AddOffsetsToTxn AllocateProducerIds AlterPartition AssignReplicasToDirs BeginQuorumEpoch BrokerHeartbeat
-            BrokerRegistration CreateDelegationToken DescribeDelegationToken DescribeLogDirs ElectLeaders
-            EndQuorumEpoch EndTxn Envelope ExpireDelegationToken FetchSnapshot GetTelemetrySubscriptions Heartbeat
-            JoinGroup LeaveGroup ListConfigResources OffsetDelete PushTelemetry RenewDelegationToken SaslHandshake
-            SyncGroup UpdateRaftVoter Vote;
+            AddOffsetsToTxn AllocateProducerIds AlterPartition ApiVersions AssignReplicasToDirs BeginQuorumEpoch
+            BrokerHeartbeat BrokerRegistration CreateDelegationToken DescribeDelegationToken DescribeLogDirs
+            ElectLeaders EndQuorumEpoch EndTxn Envelope ExpireDelegationToken FetchSnapshot GetTelemetrySubscriptions
+            Heartbeat JoinGroup LeaveGroup ListConfigResources ListGroups ListTransactions OffsetDelete PushTelemetry
+            RenewDelegationToken SaslHandshake SyncGroup UpdateRaftVoter Vote;
         code and message:
             AddRaftVoter AlterPartitionReassignments AlterShareGroupOffsets ConsumerGroupHeartbeat
             ControllerRegistration DeleteShareGroupOffsets DescribeAcls DescribeClientQuotas DescribeCluster

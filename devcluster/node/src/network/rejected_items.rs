@@ -82,6 +82,34 @@ pub(crate) fn split<R: Default + Into<RequestKind>, T>(
     rejected
 }
 
+/// Removes and returns the partitions that `check` rejects, and removes the topics that lose all their partitions.
+/// `alone` builds a request with only one topic.
+pub(crate) fn split_partitions<T: Clone, P>(
+    topics: &mut Vec<T>,
+    partitions: fn(&mut T) -> &mut Vec<P>,
+    check: impl Fn(&T, &P) -> Result<(), Rejection>,
+    alone: impl Fn(T) -> RequestKind,
+) -> Vec<RejectedItem> {
+    let mut rejected = Vec::new();
+    for (position, mut topic) in std::mem::take(topics).into_iter().enumerate() {
+        let (mut kept, before) = (Vec::new(), rejected.len());
+        for partition in std::mem::take(partitions(&mut topic)) {
+            let Err(rejection) = check(&topic, &partition) else {
+                kept.push(partition);
+                continue;
+            };
+            let mut one = topic.clone();
+            partitions(&mut one).push(partition);
+            rejected.push(RejectedItem::new(position, &alone(one), &rejection));
+        }
+        if !kept.is_empty() || rejected.len() == before {
+            *partitions(&mut topic) = kept;
+            topics.push(topic);
+        }
+    }
+    rejected
+}
+
 /// Returns the response to a request without any resources left to forward. Returns `None` if there are some.
 pub(crate) fn empty_response(request: &RequestKind) -> Option<ResponseKind> {
     match request {
@@ -104,31 +132,49 @@ pub(crate) fn with_rejected(mut response: ResponseKind, rejected: Vec<RejectedIt
     response
 }
 
+/// Adds rejected partitions to their topic, or inserts the topic. Depending on the version, an id replaces the name.
+macro_rules! merge_topics {
+    ($all:expr, $one:expr, $position:expr, $name:ident $(or $id:ident)?) => {
+        for topic in $one {
+            let same = $all.iter().position(|other| {
+                $(if !topic.$id.is_nil() { return other.$id == topic.$id; })?
+                other.$name == topic.$name
+            });
+            match same {
+                Some(index) => $all[index].partitions.extend(topic.partitions),
+                None => insert(&mut $all, $position, vec![topic]),
+            }
+        }
+    };
+}
+
 fn merge(response: &mut ResponseKind, RejectedItem { position, response: rejected }: RejectedItem) {
     /// Adds rejected groups, and adds rejected topics to their group.
     macro_rules! merge_groups {
-        ($all:ident, $one:ident) => {
+        ($all:ident, $one:ident, $($key:tt)+) => {
             for group in $one.groups {
                 match $all.groups.iter_mut().find(|other| other.group_id == group.group_id) {
                     _ if group.error_code != 0 => insert(&mut $all.groups, position, vec![group]),
-                    Some(same) if same.error_code == 0 => same.topics.extend(group.topics),
+                    Some(same) if same.error_code == 0 => merge_topics!(same.topics, group.topics, usize::MAX, $($key)+),
                     _ => {}
                 }
             }
         };
     }
     macro_rules! merge_lists {
-        ($($api:ident.$list:ident $(unless $error:ident)?,)*) => {
+        (@ $all:expr, $one:expr) => { insert(&mut $all, position, $one) };
+        (@ $all:expr, $one:expr, $($key:tt)+) => { merge_topics!($all, $one, position, $($key)+) };
+        ($($api:ident.$list:ident $([$($key:tt)+])? $(unless $error:ident)?,)*) => {
             match (response, rejected) {
                 $((ResponseKind::$api(all), ResponseKind::$api(one)) $(if all.$error == 0)? => {
-                    insert(&mut all.$list, position, one.$list)
+                    merge_lists!(@ all.$list, one.$list $(, $($key)+)?)
                 })*
                 (ResponseKind::OffsetFetch(all), ResponseKind::OffsetFetch(one)) if all.error_code == 0 => {
-                    insert(&mut all.topics, position, one.topics);
-                    merge_groups!(all, one);
+                    merge_topics!(all.topics, one.topics, position, name);
+                    merge_groups!(all, one, name or topic_id);
                 }
                 (ResponseKind::DescribeShareGroupOffsets(all), ResponseKind::DescribeShareGroupOffsets(one)) => {
-                    merge_groups!(all, one);
+                    merge_groups!(all, one, topic_name);
                 }
                 _ => {}
             }
@@ -141,23 +187,23 @@ fn merge(response: &mut ResponseKind, RejectedItem { position, response: rejecte
         CreatePartitions.results,
         CreateTopics.topics,
         DeleteGroups.results,
-        DeleteRecords.topics,
+        DeleteRecords.topics[name],
         DeleteShareGroupOffsets.responses unless error_code,
         DeleteTopics.responses,
         DescribeConfigs.results,
         DescribeGroups.groups,
-        DescribeProducers.topics,
+        DescribeProducers.topics[name],
         DescribeTransactions.transaction_states,
         FindCoordinator.coordinators,
         IncrementalAlterConfigs.responses,
-        ListOffsets.topics,
-        OffsetCommit.topics,
-        OffsetDelete.topics unless error_code,
-        OffsetForLeaderEpoch.topics,
-        ShareAcknowledge.responses unless error_code,
+        ListOffsets.topics[name],
+        OffsetCommit.topics[name or topic_id],
+        OffsetDelete.topics[name] unless error_code,
+        OffsetForLeaderEpoch.topics[topic],
+        ShareAcknowledge.responses[topic_id] unless error_code,
         ShareGroupDescribe.groups,
         StreamsGroupDescribe.groups,
-        TxnOffsetCommit.topics,
+        TxnOffsetCommit.topics[name or topic_id],
     }
 }
 

@@ -5,14 +5,19 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use kr_log::Piece;
+use kr_wire::error_code::ErrorCode;
 use kr_wire::frame::Frame;
 use kr_wire::header::RequestHeader;
+use kr_wire::ids::PartitionId;
 use kr_wire::message::{EncodeError, ResponseKind};
+use kr_wire::topic_ref::TopicRef;
 
 use super::conns::Token;
 use super::endpoint::LocalEndpoint;
 use super::principal::Principal;
 use crate::event::Listener;
+use crate::fault_rules::effects::ItemErrors;
+use crate::fault_rules::errors::Timing;
 
 /// Properties of a request, in addition to its body.
 #[derive(Clone, Debug)]
@@ -34,6 +39,8 @@ pub(crate) struct Context {
     /// Throttle time from the quotas that the request exceeded on arrival. Only handlers that encode their response
     /// need it.
     pub(crate) throttle_time: Duration,
+    /// Errors that fault rules inject into the partitions of Produce, Fetch and ShareFetch.
+    pub(crate) injected_errors: Option<Arc<ItemErrors>>,
 }
 
 /// Identity and network addresses of the sender of a request. [`Context`] describes the fields.
@@ -59,6 +66,16 @@ impl Context {
     /// Returns true if the sender has proved that it is a node. In an open cluster, only this node itself has.
     pub(crate) fn is_node(&self) -> bool {
         self.principal.is_node()
+    }
+
+    /// Returns the error that a fault rule injects into a partition before or after the work.
+    pub(crate) fn injected_error(
+        &self,
+        topic: &TopicRef,
+        partition: PartitionId,
+        timing: Timing,
+    ) -> Option<ErrorCode> {
+        self.injected_errors.as_ref()?.of_topic(topic, Some(partition.0), timing)
     }
 
     /// Returns the context in which this node, as the active controller, serves a request that came to its broker.

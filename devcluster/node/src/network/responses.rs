@@ -10,10 +10,12 @@ use kr_wire::messages::EnvelopeResponse;
 
 use super::conns::{Origin, Pending, Token};
 use super::links::{CallReply, CallTag, Ended};
-use super::refusals;
 use super::request::Answer;
+use super::{late_errors, refusals};
 use crate::env::{Env, LocalEvent};
 use crate::event::ConnId;
+use crate::fault_rules::effects::ResponseFault;
+use crate::fault_rules::held::DelayedResponse;
 use crate::output::{Level, Output};
 
 impl Env {
@@ -45,7 +47,7 @@ impl Env {
     /// Sends the response to a request.
     pub(crate) fn respond(&mut self, token: Token, mut response: ResponseKind) {
         let Some(pending) = self.conns.take(token) else { return };
-        let Pending { origin, api_key, api_version, correlation_id, quota } = pending;
+        let Pending { origin, api_key, api_version, correlation_id, quota, fault } = pending;
         let origin = match origin {
             Origin::Local { call } => return self.local_reply(call, response),
             Origin::Remainder { outer, changes } => {
@@ -53,6 +55,9 @@ impl Env {
             }
             origin => origin,
         };
+        if let Some(fault) = &fault {
+            late_errors::apply(&fault.errors, &mut response);
+        }
         if let Origin::Conn { conn, .. } = origin {
             self.throttle_response(conn, &quota, &mut response);
         }
@@ -74,7 +79,7 @@ impl Env {
         match origin {
             Origin::Conn { conn, position } => {
                 let frame = frame.into_iter().map(Piece::from).collect();
-                self.conns.answer(conn, position, frame, &mut self.out);
+                self.send_or_delay(conn, position, frame, fault);
             }
             Origin::Envelope { outer } => {
                 let wrapped = wrapped(&response, &frame);
@@ -88,13 +93,47 @@ impl Env {
     pub(crate) fn respond_frame(&mut self, token: Token, frame: Frame<Piece>) {
         let Some(pending) = self.conns.take(token) else { return };
         match pending.origin {
-            Origin::Conn { conn, position } => self.conns.answer(conn, position, frame, &mut self.out),
+            Origin::Conn { conn, position } => self.send_or_delay(conn, position, frame, pending.fault),
             Origin::Local { call } => match decoded(&pending, frame) {
                 Some(response) => self.local_reply(call, response),
                 None => unreachable!("this node has encoded the response itself"),
             },
             Origin::Envelope { .. } | Origin::Remainder { .. } => {
                 unreachable!("Produce and Fetch are never forwarded")
+            }
+        }
+    }
+
+    fn send_or_delay(
+        &mut self,
+        conn: ConnId,
+        position: u64,
+        frame: Frame<Piece>,
+        fault: Option<Box<ResponseFault>>,
+    ) {
+        match fault.map(|fault| fault.delays).filter(|delays| !delays.is_empty()) {
+            Some(delays) => {
+                self.held.delay(DelayedResponse { conn, position, frame, ready_at: self.now.mono, delays })
+            }
+            None => self.send_response(conn, position, frame),
+        }
+    }
+
+    /// Sends a response on a connection as soon as the earlier ones have been sent.
+    fn send_response(&mut self, conn: ConnId, position: u64, frame: Frame<Piece>) {
+        if self.conns.answer(conn, position, frame, &mut self.out) {
+            self.close(conn);
+        }
+    }
+
+    /// Sends the responses whose injected delay has passed, and closes the connections whose silence has ended.
+    pub(crate) fn release_held(&mut self) {
+        while let Some(DelayedResponse { conn, position, frame, .. }) = self.held.next_due(self.now.mono) {
+            self.send_response(conn, position, frame);
+        }
+        while let Some(conn) = self.held.next_to_close(self.now.mono) {
+            if self.conns.get(conn).is_some() {
+                self.close(conn);
             }
         }
     }

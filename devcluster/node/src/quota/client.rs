@@ -47,7 +47,7 @@ pub(crate) struct ClientQuota {
 #[derive(Clone, Debug, Default)]
 pub(crate) struct RequestQuota {
     /// Throttle time from the charges on arrival.
-    pub(super) throttle_time: Duration,
+    pub(crate) throttle_time: Duration,
     /// Quota for the records in the response to ShareFetch.
     pub(super) share_fetch: Option<Box<ClientQuota>>,
 }

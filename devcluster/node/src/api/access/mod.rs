@@ -14,6 +14,7 @@ use kr_wire::message::{RequestKind, ResponseKind};
 use kr_wire::messages::{BrokerId, FindCoordinatorResponse};
 
 use super::items::{Check, Item, take_rejected};
+use super::subjects::{group_id, transactional_id};
 use crate::access::{Access, ResponseFilter};
 use crate::broker::share::state_parts;
 use crate::broker::txn::responses::init_refused;
@@ -94,10 +95,7 @@ pub(super) fn authorize(
             Ok(Some(ResponseChanges { rejected, filters, client: (ctx.principal.clone(), ctx.client) }))
         }
         Err(Denial::Response(response)) => Err(Answer::Now(response)),
-        Err(Denial::Code(code)) => Err(match denial(request, code, version) {
-            Some(response) => Answer::now(response),
-            None => refusals::answer(request, code, code.message()),
-        }),
+        Err(Denial::Code(code)) => Err(refusal(request, code, version, code.message())),
     }
 }
 
@@ -110,10 +108,13 @@ impl Review<'_> {
             Rule::Special(apply) => apply(self, request)?,
             _ if !self.access.is_restricted() => {}
             Rule::OnCluster(operation) => self.access.require_on_cluster(operation)?,
-            Rule::OnGroup(operation) => self.require(operation, Item::Group(group_id(request)))?,
-            Rule::OnTransaction(operation) => {
-                self.require(operation, Item::TransactionalId(transactional_id(request)))?
+            Rule::OnGroup(operation) => {
+                self.require(operation, Item::Group(group_id(request).map_or("", |id| id.as_str())))?
             }
+            Rule::OnTransaction(operation) => self.require(
+                operation,
+                Item::TransactionalId(transactional_id(request).map_or("", |id| id.as_str())),
+            )?,
             Rule::OnEach(operation) => {
                 self.rejected = self.split(request, &|item| Ok(self.require(operation, item)?))
             }
@@ -137,32 +138,11 @@ impl Review<'_> {
     }
 }
 
-/// Returns the group of a request.
-fn group_id(request: &RequestKind) -> &str {
-    macro_rules! group_id {
-        ($($api:ident)*) => {
-            match request {
-                $(RequestKind::$api(r) => r.group_id.as_str(),)*
-                RequestKind::ShareFetch(r) => r.group_id.as_ref().map_or("", |id| id.as_str()),
-                RequestKind::ShareAcknowledge(r) => r.group_id.as_ref().map_or("", |id| id.as_str()),
-                _ => unreachable!("only APIs with one group have a rule for it"),
-            }
-        };
-    }
-    group_id! {
-        AddOffsetsToTxn AlterShareGroupOffsets ConsumerGroupHeartbeat DeleteShareGroupOffsets Heartbeat JoinGroup
-        LeaveGroup OffsetCommit OffsetDelete OffsetFetch ShareGroupHeartbeat StreamsGroupHeartbeat SyncGroup
-        TxnOffsetCommit
-    }
-}
-
-/// Returns the transactional id of a request.
-fn transactional_id(request: &RequestKind) -> &str {
-    match request {
-        RequestKind::AddOffsetsToTxn(r) => r.transactional_id.as_str(),
-        RequestKind::EndTxn(r) => r.transactional_id.as_str(),
-        RequestKind::TxnOffsetCommit(r) => r.transactional_id.as_str(),
-        _ => unreachable!("only APIs with one transactional id have a rule for it"),
+/// Returns the answer that rejects a whole request.
+pub(super) fn refusal(request: &RequestKind, code: ErrorCode, version: i16, message: &str) -> Answer {
+    match denial(request, code, version) {
+        Some(response) => Answer::now(response),
+        None => refusals::answer(request, code, message),
     }
 }
 

@@ -10,11 +10,13 @@
 use kr_log::Piece;
 use kr_security::acl::AclOperation;
 use kr_wire::error_code::ErrorCode;
-use kr_wire::fetch::{FetchRequest, FetchResponse};
+use kr_wire::fetch::{FetchPartition, FetchRequest, FetchResponse};
+use kr_wire::topic_ref::TopicRef;
 
 use crate::broker::replica::Replicas;
 use crate::broker::replica::fetch::{complete_fetch, follower_progress};
 use crate::broker::replica::fetch_waits::{FetchWait, Target};
+use crate::fault_rules::errors::Timing;
 use crate::network::request::{Answer, Context};
 use crate::quota::{QuotaKind, throttle_millis};
 use crate::view::ClusterView;
@@ -41,10 +43,11 @@ pub(crate) fn handle(
     let max_bytes = request.max_bytes.min(view.settings.fetch_max_bytes).min(allowed_bytes);
     let access = view.access(ctx);
     let as_follower = request.replica.filter(|replica| replica.id.0 >= 0).map(|_| access.require_broker());
-    let target = |(topic, asked)| {
-        let allowed = match as_follower {
-            Some(allowed) => allowed.map_err(|_| ErrorCode::TOPIC_AUTHORIZATION_FAILED),
-            None => access.require_on_topic(AclOperation::Read, &topic, view.image),
+    let target = |(topic, asked): (TopicRef, FetchPartition)| {
+        let allowed = match (ctx.injected_error(&topic, asked.index, Timing::Before), as_follower) {
+            (Some(code), _) => Err(code),
+            (None, Some(allowed)) => allowed.map_err(|_| ErrorCode::TOPIC_AUTHORIZATION_FAILED),
+            (None, None) => access.require_on_topic(AclOperation::Read, &topic, view.image),
         };
         let target = replicas.fetch_target(view.image, topic, asked);
         Target { found: allowed.and(target.found), ..target }

@@ -26,6 +26,7 @@ use crate::broker::share::ShareDriver;
 use crate::broker::share::acknowledgements::{Asked, Outcomes, acknowledgement};
 use crate::broker::share::requests::{NewShareRequest, ShareFetchWait, ShareRequest, Stage};
 use crate::broker::share::sessions::{ENDS, SessionChange, ShareMember};
+use crate::fault_rules::errors::Timing;
 use crate::network::request::{Answer, Context};
 use crate::quota::QuotaKind;
 use crate::view::ClusterView;
@@ -77,8 +78,9 @@ pub(crate) fn handle(driver: &mut ShareDriver<'_>, ctx: &Context, mut request: S
     let ends_session = request.share_session_epoch == ENDS;
     let access = view.access(ctx);
     let denial = |key: &PartitionKey| {
-        let allowed = access.require_on_topic(AclOperation::Read, &TopicRef::Id(key.topic), view.image);
-        allowed.err().map(|code| (*key, code))
+        let topic = TopicRef::Id(key.topic);
+        let denied = || access.require_on_topic(AclOperation::Read, &topic, view.image).err();
+        ctx.injected_error(&topic, key.partition, Timing::Before).or_else(denied).map(|code| (*key, code))
     };
     let (stage, mut asked) = match partitions {
         Err(code) if code == ErrorCode::SHARE_SESSION_LIMIT_REACHED => {

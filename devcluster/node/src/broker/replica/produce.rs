@@ -24,6 +24,8 @@ use super::partition::{NotWritable, PartitionKey};
 use super::verified::{FirstWrite, RefusedPartitions};
 use super::waits::{Owner, ProduceWait};
 use crate::access::Access;
+use crate::fault_rules::effects::error_message;
+use crate::fault_rules::errors::Timing;
 use crate::network::advertised::leader_hint;
 use crate::network::conns::Token;
 use crate::network::endpoint::LocalEndpoint;
@@ -70,14 +72,16 @@ pub(crate) fn append(
         let mut answers = Vec::with_capacity(topic.partitions.len());
         for partition in &topic.partitions {
             let position = (response.topics.len(), answers.len());
-            let appended = match refused {
-                Some(code) => Err(Failure::code(code)),
+            let injected =
+                |timing| ctx.injected_error(&topic.topic, partition.index, timing).map(Failure::injected);
+            let appended = match injected(Timing::Before).or_else(|| refused.map(Failure::code)) {
+                Some(failure) => Err(failure),
                 None => produce(view, replicas, &writing, &topic.topic, partition),
             };
             answers.push(match appended {
                 Ok((answer, key, epoch, end)) => {
                     replicating.push(Replicating { key, end, epoch, position });
-                    answer
+                    injected(Timing::After).map_or(answer, |failure| failure.answer(partition))
                 }
                 Err(failure) => failure.answer(partition),
             });
@@ -263,6 +267,10 @@ impl Failure {
 
     fn with_message(code: ErrorCode, message: &str) -> Self {
         Self { message: Some(message.to_owned()), ..Self::code(code) }
+    }
+
+    fn injected(code: ErrorCode) -> Self {
+        Self::with_message(code, &error_message(code))
     }
 
     /// Builds the error for a partition that the transaction coordinator did not confirm.

@@ -156,6 +156,25 @@ impl FetchSessions {
         }
     }
 
+    /// Returns the partitions that an incremental request will read without naming them.
+    pub(crate) fn implied_partitions(&self, request: &FetchRequest) -> BTreeSet<Asked> {
+        let Some(session) = self.sessions.get(&request.session_id).filter(|_| request.session_epoch > 0)
+        else {
+            return BTreeSet::new();
+        };
+        let mut implied = match session.follower {
+            Some(_) => session.due.clone(),
+            None => session.partitions.keys().cloned().collect(),
+        };
+        let named = asked(request).into_iter().map(|(topic, partition)| (topic, partition.index));
+        let forgotten =
+            request.forgotten.iter().flat_map(|t| t.partitions.iter().map(|p| (t.topic.clone(), *p)));
+        for key in named.chain(forgotten) {
+            implied.remove(&key);
+        }
+        implied
+    }
+
     fn open(&mut self, request: &FetchRequest, partitions: &[(TopicRef, FetchPartition)], now: Mono) -> i32 {
         let by_id = partitions.iter().any(|(topic, _)| matches!(topic, TopicRef::Id(_)));
         let follower = request.replica.filter(|_| by_id).map(|replica| replica.id);

@@ -110,6 +110,11 @@ impl ShareSessions {
         Ok(session)
     }
 
+    /// Returns the partitions in the session of a member.
+    pub(crate) fn partitions(&self, member: &ShareMember) -> &[PartitionKey] {
+        self.sessions.get(member).map_or(&[], |session| &session.partitions)
+    }
+
     /// Ends a session.
     pub(crate) fn end(&mut self, member: &ShareMember) {
         self.sessions.remove(member);

@@ -1,0 +1,123 @@
+//! Options that select requests, for fault rules and the trace.
+
+use clap::builder::{PossibleValuesParser, TypedValueParser};
+use kr_devcluster::{Api, Remote, Selector, Source};
+use kr_text::ranges::Ranges;
+use kr_text::spelling::nearest;
+
+use super::clusters::remote_error;
+use super::process::parse_targets;
+use crate::commands::prelude::*;
+
+/// Maximum number of partitions in one option.
+const PARTITIONS_MAX: usize = 10_000;
+
+/// Conditions that a request must meet. An option that is repeated matches any of its values.
+#[derive(Clone, Debug, Default, Args)]
+pub struct SelectorArgs {
+    /// APIs, such as Produce or Fetch,ListOffsets [default: all]
+    #[arg(long = "api", value_name = "API", value_delimiter = ',', value_parser = parse_api, help_heading = HEADING)]
+    apis: Vec<Api>,
+
+    /// Topic in the request; in this and the other names, * stands for any text
+    #[arg(long = "topic", value_name = "TOPIC", value_delimiter = ',', value_parser = parse_name, help_heading = HEADING)]
+    topics: Vec<String>,
+
+    /// Partitions in the request, such as 0 or 0,2-4
+    #[arg(long = "partition", value_name = "PARTITIONS", value_parser = parse_partitions, help_heading = HEADING)]
+    partitions: Vec<Ranges>,
+
+    /// Group in the request; Fetch requests name none
+    #[arg(long = "group", value_name = "GROUP", value_parser = parse_name, help_heading = HEADING)]
+    groups: Vec<String>,
+
+    /// Transactional id in the request
+    #[arg(long = "transactional-id", value_name = "ID", value_parser = parse_name, help_heading = HEADING)]
+    transactional_ids: Vec<String>,
+
+    /// Client id of the sender
+    #[arg(long = "client-id", value_name = "ID", help_heading = HEADING)]
+    client_ids: Vec<String>,
+
+    /// User that has logged in; ANONYMOUS on a cluster without logins
+    #[arg(long = "user", value_name = "NAME", value_parser = parse_name, help_heading = HEADING)]
+    users: Vec<String>,
+
+    /// Nodes that receive the request: 2, 1-3, or a target such as @leader:orders-0, which is looked up once
+    #[arg(long = "node", value_name = "TARGET", help_heading = HEADING)]
+    nodes: Vec<String>,
+
+    /// Senders: applications, commands of kr, or the cluster's own nodes [default: client]
+    #[arg(long, value_name = "SENDER", value_delimiter = ',', value_parser = source_parser(), help_heading = HEADING)]
+    from: Vec<Source>,
+}
+
+const HEADING: &str = "Selection of requests";
+
+impl SelectorArgs {
+    /// Returns the selector, with the nodes that the targets select now.
+    pub(super) async fn selector(&self, remote: &Remote) -> Result<Selector, CliError> {
+        let mut selector = self.selector_without_nodes()?;
+        if !self.nodes.is_empty() {
+            let targets = parse_targets(self.nodes.iter().map(String::as_str))?;
+            selector.nodes = remote.resolve(targets).await.map_err(remote_error)?;
+        }
+        Ok(selector)
+    }
+
+    /// Returns the part of the selector that needs no cluster. Fails if it can never match.
+    pub(super) fn selector_without_nodes(&self) -> Result<Selector, CliError> {
+        let user = |name: &String| name.strip_prefix("User:").unwrap_or(name).to_owned();
+        let selector = Selector {
+            apis: self.apis.clone(),
+            topics: self.topics.clone(),
+            partitions: self.partitions.iter().flat_map(Ranges::numbers).collect(),
+            groups: self.groups.clone(),
+            transactional_ids: self.transactional_ids.clone(),
+            client_ids: self.client_ids.clone(),
+            users: self.users.iter().map(user).collect(),
+            nodes: Vec::new(),
+            from: self.from.clone(),
+        };
+        match selector.check() {
+            Ok(()) => Ok(selector),
+            Err(error) => {
+                Err(error.hint().into_iter().fold(CliError::usage(error.to_string()), CliError::hint))
+            }
+        }
+    }
+}
+
+fn parse_api(text: &str) -> Result<Api, String> {
+    Api::find(text).ok_or_else(|| match nearest(text, Api::all().map(Api::name)) {
+        Some(name) => format!("Kafka has no such API; did you mean {name}?"),
+        None => {
+            "Kafka has no such API; use a name such as Produce, Fetch, Metadata or OffsetCommit".to_owned()
+        }
+    })
+}
+
+/// Refuses an empty name, which usually comes from an unset variable.
+fn parse_name(text: &str) -> Result<String, String> {
+    if text.is_empty() {
+        Err("the name is empty; use '*' for any name".to_owned())
+    } else {
+        Ok(text.to_owned())
+    }
+}
+
+fn parse_partitions(text: &str) -> Result<Ranges, String> {
+    let partitions = Ranges::parse(text, "partitions")?;
+    if partitions.numbers().count() > PARTITIONS_MAX {
+        return Err(format!(
+            "these are more than {PARTITIONS_MAX} partitions; leave out the option to select all"
+        ));
+    }
+    Ok(partitions)
+}
+
+fn source_parser() -> impl TypedValueParser<Value = Source> {
+    let find =
+        |name: String| Source::ALL.into_iter().find(|source| source.name() == name).ok_or("unknown sender");
+    PossibleValuesParser::new(Source::ALL.map(Source::name)).try_map(find)
+}

@@ -1,0 +1,122 @@
+//! Fault rules of a running cluster, for this process and for others. `kr_node` defines the rules and applies them.
+
+use std::time::{Duration, Instant};
+
+use kr_node::{Event, FaultRule, Level, RuleError, RuleState, RuleStatus};
+use kr_server::Clock;
+use kr_wire::time::Mono;
+
+use crate::cluster::Cluster;
+use crate::control::{Remote, RemoteError, Reply, Request, invalid_response};
+
+/// Pause between two checks while waiting for hits.
+const HITS_POLL: Duration = Duration::from_millis(10);
+
+fn now() -> Mono {
+    Clock::of_process().now().mono
+}
+
+impl Cluster {
+    /// Adds a rule. It applies to all requests that any node receives from now on, until the cluster ends.
+    ///
+    /// # Errors
+    /// Fails if the rule can never fire, or if there are too many.
+    pub async fn add_rule(&self, rule: FaultRule) -> Result<RuleStatus, RuleError> {
+        let added = self.inner.fault_rules.add(rule, now())?;
+        self.log(Level::Info, &format!("fault rule {} added: {}", added.id, added.rule));
+        Ok(added)
+    }
+
+    /// Returns the rules with their hits, oldest first. Rules that no longer fire stay until they are removed.
+    pub async fn rules(&self) -> Vec<RuleStatus> {
+        self.inner.fault_rules.list(now())
+    }
+
+    /// Removes and returns rules. The responses that they delay are sent, and the connections that they have silenced
+    /// are closed.
+    ///
+    /// # Errors
+    /// Fails if an id is unknown. No rule is removed in this case.
+    pub async fn remove_rules(&self, ids: &[u64]) -> Result<Vec<RuleStatus>, RuleError> {
+        self.inner.fault_rules.find(ids, now())?;
+        Ok(self.remove_rules_if(|id| ids.contains(&id)).await)
+    }
+
+    /// Removes and returns all rules, like [`Cluster::remove_rules`].
+    pub async fn remove_all_rules(&self) -> Vec<RuleStatus> {
+        self.remove_rules_if(|_| true).await
+    }
+
+    async fn remove_rules_if(&self, is_selected: impl Fn(u64) -> bool) -> Vec<RuleStatus> {
+        let removed = self.inner.fault_rules.remove(is_selected, now());
+        for RuleStatus { id, hits, .. } in &removed {
+            self.log(Level::Info, &format!("fault rule {id} removed; hits: {hits}"));
+        }
+        self.send_to_nodes(|| Event::FaultRulesRemoved).await;
+        removed
+    }
+}
+
+/// Returns the number of hits to wait for: the requested number, or all hits of a rule with a limit, or one.
+pub fn awaited_hits(status: &RuleStatus, requested: Option<u64>) -> u64 {
+    requested.or(status.rule.times).unwrap_or(1)
+}
+
+impl Remote {
+    /// Calls [`Cluster::add_rule`].
+    pub async fn add_rule(&self, rule: FaultRule) -> Result<RuleStatus, RemoteError> {
+        let added = self.call_for_rules(Request::AddRule(Box::new(rule))).await?.pop();
+        added.ok_or_else(|| invalid_response(&Reply::Rules(Vec::new())))
+    }
+
+    /// Calls [`Cluster::rules`].
+    pub async fn rules(&self) -> Result<Vec<RuleStatus>, RemoteError> {
+        self.call_for_rules(Request::Rules).await
+    }
+
+    /// Calls [`Cluster::remove_rules`].
+    pub async fn remove_rules(&self, ids: &[u64]) -> Result<Vec<RuleStatus>, RemoteError> {
+        self.call_for_rules(Request::RemoveRules(ids.to_vec())).await
+    }
+
+    /// Calls [`Cluster::remove_all_rules`].
+    pub async fn remove_all_rules(&self) -> Result<Vec<RuleStatus>, RemoteError> {
+        self.call_for_rules(Request::RemoveAllRules).await
+    }
+
+    /// Waits until each of these rules has its [`awaited_hits`], one of them no longer can, or the time is up. Returns the
+    /// rules in all three cases.
+    ///
+    /// # Errors
+    /// Also fails if a rule does not exist or is removed.
+    pub async fn wait_for_hits(
+        &self,
+        ids: &[u64],
+        hits: Option<u64>,
+        timeout: Duration,
+    ) -> Result<Vec<RuleStatus>, RemoteError> {
+        let began = Instant::now();
+        loop {
+            let mut rules = self.rules().await?;
+            rules.retain(|status| ids.contains(&status.id));
+            if let Some(id) = ids.iter().find(|id| rules.iter().all(|status| status.id != **id)) {
+                let error = RuleError::Unknown(*id);
+                return Err(RemoteError::Refused { message: error.to_string(), hint: error.hint() });
+            }
+            let missing: Vec<_> =
+                rules.iter().filter(|status| status.hits < awaited_hits(status, hits)).collect();
+            let has_ended = missing.iter().any(|status| status.state != RuleState::Active);
+            if missing.is_empty() || has_ended || began.elapsed() >= timeout {
+                return Ok(rules);
+            }
+            tokio::time::sleep(HITS_POLL).await;
+        }
+    }
+
+    async fn call_for_rules(&self, request: Request) -> Result<Vec<RuleStatus>, RemoteError> {
+        match self.call(&request, self.action_timeout()).await? {
+            Reply::Rules(rules) => Ok(rules),
+            other => Err(invalid_response(&other)),
+        }
+    }
+}
