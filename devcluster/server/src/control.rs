@@ -3,7 +3,12 @@
 //! A paused thread waits in [`Control::checkpoint`], so the node reads and answers nothing, and its timers stop. Other
 //! nodes see the same as with a process that was stopped by SIGSTOP.
 
+use std::sync::mpsc::{Receiver, RecvTimeoutError};
 use std::sync::{Condvar, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+/// Interval at which a thread that waits for a channel checks if its node was killed.
+const KILL_POLL: Duration = Duration::from_millis(20);
 
 /// State that the supervisor requests.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -52,6 +57,13 @@ impl Control {
                 }
             }
         }
+    }
+
+    /// Blocks the thread until the channel is closed or the node is killed.
+    pub(crate) fn wait_until_closed(&self, channel: &Receiver<()>) {
+        while channel.recv_timeout(KILL_POLL) == Err(RecvTimeoutError::Timeout)
+            && self.wanted() != Wanted::Killed
+        {}
     }
 
     fn lock(&self) -> MutexGuard<'_, Wanted> {

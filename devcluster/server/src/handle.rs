@@ -47,6 +47,8 @@ pub(crate) enum NodeMessage<S> {
     Event(Event),
     /// Return the status of the node.
     Status(oneshot::Sender<S>),
+    /// Confirm on the first channel, and then do nothing until the second one is closed.
+    Freeze(oneshot::Sender<()>, std::sync::mpsc::Receiver<()>),
     /// Cut the links to these ports and restore all others.
     CutOff(BTreeSet<u16>),
     /// Delay the links to these ports, and no others.
@@ -57,6 +59,22 @@ pub(crate) enum NodeMessage<S> {
     Flushed(FlushToken, Result<(), String>),
     /// A cleaning needs its log or has failed.
     Cleaned(CleaningToken, CleaningResult),
+}
+
+/// Keeps a node from changing its files. Dropping it lets the node continue.
+#[derive(Debug)]
+pub struct Freeze {
+    confirmation: Option<oneshot::Receiver<()>>,
+    _end: std::sync::mpsc::Sender<()>,
+}
+
+impl Freeze {
+    /// Waits until the node has stopped between two events, or has ended.
+    pub async fn confirmed(&mut self) {
+        if let Some(confirmation) = self.confirmation.take() {
+            let _ = confirmation.await;
+        }
+    }
 }
 
 /// A node that was started with [`crate::NodeServer::spawn`]. Dropping the handle kills the node.
@@ -82,6 +100,14 @@ impl<S> NodeHandle<S> {
     /// Resumes a frozen node.
     pub fn resume(&self) {
         self.control.set(Wanted::Running);
+    }
+
+    /// Stops the node between two events, so that its files can be copied. Unlike a pause, only the caller can end it.
+    pub fn freeze(&self) -> Freeze {
+        let ((confirm, confirmation), (end, ended)) = (oneshot::channel(), std::sync::mpsc::channel());
+        let _ = self.sender.send(NodeMessage::Freeze(confirm, ended));
+        // A paused node reads the message only when it is resumed.
+        Freeze { confirmation: (!self.is_paused()).then_some(confirmation), _end: end }
     }
 
     /// Returns true if the node is frozen.

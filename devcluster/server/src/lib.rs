@@ -27,7 +27,7 @@ use kr_wire::time::{Mono, Now};
 pub use crate::clock::Clock;
 pub use crate::faulty_disk::{DiskDefect, FaultyDisk};
 pub use crate::flush::FlushPool;
-pub use crate::handle::{Exit, NodeHandle};
+pub use crate::handle::{Exit, Freeze, NodeHandle};
 pub use crate::limits::Limits;
 pub use crate::locked_node::LockedNode;
 pub use crate::net::login::{check_tls, tls_config};

@@ -235,6 +235,10 @@ impl<C: Core> NodeLoop<C> {
             NodeMessage::Event(event) => self.core.handle(event, self.clock.now()),
             // Sending fails if the caller has stopped waiting.
             NodeMessage::Status(answer) => drop(answer.send(self.core.status())),
+            NodeMessage::Freeze(confirm, ended) => {
+                let _ = confirm.send(());
+                self.mailbox.control.wait_until_closed(&ended);
+            }
             NodeMessage::CutOff(ports) => self.hub.cut_off(ports),
             NodeMessage::SlowDown(delays) => self.slow_links.set_delays(delays),
             NodeMessage::Rebalance(only, answer) => {
